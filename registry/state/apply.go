@@ -28,7 +28,7 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	defer s.applying.Unlock()
 	defer s.writer.db.close()
 	results := make([][]Result, len(entries))
-	a := &applier{Store: s, w: &s.writer, published: *s.published.Load()}
+	a := &applier{Store: s, w: &s.writer, shown: *s.shown.Load()}
 	for i := range entries {
 		e := &entries[i]
 		var err error
@@ -51,7 +51,7 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 type applier struct {
 	*Store
 	w         *writer
-	published published     // state to publish at the next commit
+	shown shown     // state to show at the next commit
 	hashes    []hashedEntry // of the entries that the next commit covers
 	batch     *Batch
 	command   int             // its number in the batch
@@ -65,8 +65,8 @@ func (a *applier) entry(e *Entry) ([]Result, error) {
 	}
 	a.w.applied.Index, a.w.applied.Term = e.Index, e.Term
 	if e.Configuration {
-		a.published.configuration = configurationRow{Index: e.Index, Data: e.Data}
-		return nil, a.w.setRow(keyConfiguration, &a.published.configuration)
+		a.shown.configuration = configurationRow{Index: e.Index, Data: e.Data}
+		return nil, a.w.setRow(keyConfiguration, &a.shown.configuration)
 	}
 	batch, err := a.own.decode(e.Data)
 	if err != nil {
@@ -86,7 +86,7 @@ func (a *applier) entry(e *Entry) ([]Result, error) {
 		if results[i], err = a.apply(&batch.Commands[i]); err != nil {
 			return nil, fmt.Errorf("command %d: %w", i, err)
 		}
-		results[i].Index, results[i].Incarnation = e.Index, a.published.incarnations.Present().Number
+		results[i].Index, results[i].Incarnation = e.Index, a.shown.incarnations.Present().Number
 	}
 	if err := a.sweep(); err != nil { // after the commands: an erasure is due at once
 		return nil, fmt.Errorf("sweep: %w", err)
@@ -226,7 +226,7 @@ func (a *applier) commit() error {
 	for _, r := range a.w.touched {
 		a.versions.bump(slotOf(r))
 	}
-	// Bump before publishing: a reader that waited for this index must not take an answer under the old
+	// Bump before showing the state: a reader that waited for this index must not take an answer under the old
 	// policy for current.
 	if policies {
 		a.versions.bump(everything)
@@ -239,12 +239,12 @@ func (a *applier) commit() error {
 		a.w.firstDue = due
 	}
 	a.w.reset()
-	a.Store.hashes.add(a.hashes...) // before publishing: HashAt must know the published index
+	a.Store.hashes.add(a.hashes...) // before showing the state: HashAt must know the shown index
 	a.hashes = a.hashes[:0]
-	p := a.published
+	p := a.shown
 	p.applied, p.counters, p.firstDue = a.w.applied, a.counters, a.w.firstDue
-	a.Store.published.Store(&p)
-	// Bump after publishing too: a stamp taken in between has the new version, but its answer may be under
+	a.Store.shown.Store(&p)
+	// Bump after showing the state too: a stamp taken in between has the new version, but its answer may be under
 	// the old policy.
 	if policies {
 		a.versions.bump(everything)

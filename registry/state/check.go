@@ -14,14 +14,14 @@ type Proposal struct{ command Command }
 func (p Proposal) Command() Command { return p.command }
 
 // at returns the times that a check at the leader's time clock uses.
-func (p *published) at(clock registry.Millis) moment {
+func (p *shown) at(clock registry.Millis) moment {
 	return moment{now: max(clock, p.counters.LastTime+1), clock: clock}
 }
 
 // dated sets the index and the incarnation of a known result. The index comes from the row, which is read
 // last, because p may be older than the rows that were read. The incarnation in p is right: a node that must
 // begin a new incarnation does so before it accepts writes as leader.
-func (p *published) dated(r reader, known *Result, err error) (*Result, error) {
+func (p *shown) dated(r reader, known *Result, err error) (*Result, error) {
 	if err != nil || known == nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (p *published) dated(r reader, known *Result, err error) (*Result, error) {
 // Internal if the store fails. Otherwise it is a kind that the rule for the type lists: Lineage.Check,
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
-	p := s.published.Load()
+	p := s.shown.Load()
 	row := rowOf(CommandOf(o.Message().Header().Typ))
 	switch {
 	case row == nil:

@@ -71,7 +71,7 @@ func (a *applier) level(c *Command) (Result, error) {
 			return Result{}, err
 		}
 	}
-	if before < LogLevel && level >= LogLevel && a.published.policy != nil {
+	if before < LogLevel && level >= LogLevel && a.shown.policy != nil {
 		message, err := policyMessage(a.w, a.counters.Policy)
 		if err != nil {
 			return Result{}, err

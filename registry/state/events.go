@@ -18,7 +18,7 @@ import (
 // The entries and their incarnation are of one moment. Otherwise an entry could be returned under the number
 // of an incarnation that has another entry at that position.
 func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
-	p := s.published.Load() // before the snapshot, which may be newer
+	p := s.shown.Load() // before the snapshot, which may be newer
 	if from >= p.counters.NextPosition {
 		return nil, nil
 	}

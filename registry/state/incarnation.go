@@ -52,7 +52,7 @@ func (l Incarnations) Shared(number uint64) (position, index uint64, known bool)
 }
 
 // Incarnations returns the journal's incarnations as of the last commit.
-func (s *Store) Incarnations() Incarnations { return s.published.Load().incarnations }
+func (s *Store) Incarnations() Incarnations { return s.shown.Load().incarnations }
 
 // Registry returns the identity of the registry: the name of its journal's first incarnation. All nodes and
 // all backups of the registry share it for ever. ok is false at level 1.
@@ -87,10 +87,10 @@ func (a *applier) incarnation(c *Command) (Result, error) {
 func (a *applier) begin(position, index uint64) (Result, error) {
 	salt := a.salt(false)
 	i := Incarnation{
-		Number: max(a.published.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
+		Number: max(a.shown.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
-	a.published.incarnations = append(slices.Clip(a.published.incarnations), i)
+	a.shown.incarnations = append(slices.Clip(a.shown.incarnations), i)
 	return Result{Seq: i.Number}, a.w.setRow(incarnationKey(i.Number), &incarnationRow{
 		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.Began})
 }

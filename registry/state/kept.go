@@ -29,7 +29,7 @@ func (a *applier) newBases(j judged) *bases {
 	next := j.Next()
 	return &bases{
 		a: a, before: j.before, records: make(map[uint64][]registry.Digest),
-		next: next.Undoable(a.now, a.published.policy.Window()),
+		next: next.Undoable(a.now, a.shown.policy.Window()),
 	}
 }
 
@@ -41,7 +41,7 @@ func (b *bases) until(d registry.Digest) (registry.Millis, error) {
 			return 0, err
 		}
 		if slices.Contains(digests, d) {
-			return s.Time.Add(b.a.published.policy.Window()), nil
+			return s.Time.Add(b.a.shown.policy.Window()), nil
 		}
 	}
 	return 0, nil
@@ -51,7 +51,7 @@ func (b *bases) until(d registry.Digest) (registry.Millis, error) {
 // them off, the window is over, or the first key of their base has signed above them.
 func (b *bases) over() (ended []registry.Standing) {
 	before := b.before.lineage
-	for _, s := range before.Undoable(before.Updated, b.a.published.policy.Window()) {
+	for _, s := range before.Undoable(before.Updated, b.a.shown.policy.Window()) {
 		still := slices.ContainsFunc(b.next, func(n registry.Standing) bool { return n.Op == s.Op })
 		if !still {
 			ended = append(ended, s)

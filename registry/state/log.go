@@ -29,7 +29,7 @@ const logChunk = 4096
 // means now: at least sealEntries entries wait, or the log is empty. ok is false if nothing can be sealed:
 // the journal is empty, or the level is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
-	p := s.published.Load()
+	p := s.shown.Load()
 	sealed, next := uint64(p.trees.Log.Size()), p.counters.NextPosition
 	switch {
 	case p.counters.Level < LogLevel || next == 0:
@@ -59,13 +59,13 @@ func (a *applier) seal(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	epoch := a.published.incarnations.Present().Number
+	epoch := a.shown.incarnations.Present().Number
 	a.w.trees = a.db.NewBatch()
-	next, seal, err := a.published.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
+	next, seal, err := a.shown.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
 	if err != nil {
 		return Result{}, fmt.Errorf("seal the journal: %w", err)
 	}
-	a.published.trees, a.published.sealedAt = &next, a.now
+	a.shown.trees, a.shown.sealedAt = &next, a.now
 	position := a.append(journalRow{entry: JournalEntry{
 		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: epoch, Time: a.now,
 	}})
@@ -76,19 +76,19 @@ func (a *applier) seal(c *Command) (Result, error) {
 // raised before this node had followed the journal. Then unsealed first does the rest of that work, which can
 // take minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
-	committed := a.Store.published.Load().counters.NextPosition
-	for committed-uint64(a.published.trees.Log.Size()) > a.chunk {
+	committed := a.Store.shown.Load().counters.NextPosition
+	for committed-uint64(a.shown.trees.Log.Size()) > a.chunk {
 		batch := a.db.NewBatch()
-		next, err := a.follow(a.published.trees, committed, batch)
+		next, err := a.follow(a.shown.trees, committed, batch)
 		if err == nil {
 			err = batch.Commit(pebble.NoSync)
 		}
 		if err := errors.Join(err, batch.Close()); err != nil {
 			return nil, err
 		}
-		a.published.trees = next
+		a.shown.trees = next
 	}
-	leaves, err := readLeaves(a.db, uint64(a.published.trees.Log.Size()), committed)
+	leaves, err := readLeaves(a.db, uint64(a.shown.trees.Log.Size()), committed)
 	for position := committed; position < a.counters.NextPosition && err == nil; position++ {
 		_, err = a.w.view(journalKey(position), func(v []byte) error {
 			leaf, err := decodeLeaf(position, v)
@@ -102,14 +102,14 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 // FollowLog puts the next entries of the journal into the log and the map while the level is too low for
 // seals. If more is true, call it again: there may be more entries. A million entries take half a minute.
 func (s *Store) FollowLog() (more bool, err error) {
-	p := s.published.Load()
+	p := s.shown.Load()
 	if p.counters.Level >= LogLevel || uint64(p.trees.Log.Size()) == p.counters.NextPosition {
 		return false, nil
 	}
 	batch := s.db.NewBatch()
 	next, err := s.follow(p.trees, p.counters.NextPosition, batch)
 	if err == nil {
-		err = s.publishTrees(p.trees, next, batch)
+		err = s.showTrees(p.trees, next, batch)
 	}
 	if err := errors.Join(err, batch.Close()); err != nil {
 		return false, fmt.Errorf("follow the journal: %w", err)
@@ -120,7 +120,7 @@ func (s *Store) FollowLog() (more bool, err error) {
 // TrySeal does what a seal would do now, and keeps nothing of it. If a damaged file is in the way, TrySeal
 // finds it before a seal is committed.
 func (s *Store) TrySeal() error {
-	p := s.published.Load()
+	p := s.shown.Load()
 	leaves, err := readLeaves(s.db, uint64(p.trees.Log.Size()), p.counters.NextPosition)
 	if err != nil {
 		return err
@@ -141,12 +141,12 @@ func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.
 	return &next, err
 }
 
-// publishTrees commits batch, which leads from one value of the trees to the next. It does nothing if Apply
+// showTrees commits batch, which leads from one value of the trees to the next. It does nothing if Apply
 // has changed the trees meanwhile, because the level has risen.
-func (s *Store) publishTrees(from, to *trees.Trees, batch *pebble.Batch) error {
+func (s *Store) showTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
-	p := *s.published.Load()
+	p := *s.shown.Load()
 	if p.trees != from {
 		return nil
 	}
@@ -154,17 +154,17 @@ func (s *Store) publishTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 		return err
 	}
 	p.trees = to
-	s.published.Store(&p)
+	s.shown.Store(&p)
 	return nil
 }
 
 // LogSize returns how many entries of the journal are in the log.
-func (s *Store) LogSize() uint64 { return uint64(s.published.Load().trees.Log.Size()) }
+func (s *Store) LogSize() uint64 { return uint64(s.shown.Load().trees.Log.Size()) }
 
 // Unlogged returns how many entries of the journal FollowLog still has to put into the log. At a level with
 // seals it returns 0, because the next seal takes the new entries in.
 func (s *Store) Unlogged() uint64 {
-	p := s.published.Load()
+	p := s.shown.Load()
 	if p.counters.Level >= LogLevel {
 		return 0
 	}
@@ -172,7 +172,7 @@ func (s *Store) Unlogged() uint64 {
 }
 
 // loadLog reads the log and the map.
-func (s *Store) loadLog(p *published) error {
+func (s *Store) loadLog(p *shown) error {
 	t, err := trees.Load(s.db)
 	if err != nil {
 		return err

@@ -69,7 +69,7 @@ func TestFollowLog(t *testing.T) {
 	w.creates(5)
 	stop()
 	must(t, followAll(w.s))
-	if size := uint64(w.s.published.Load().trees.Log.Size()); size != w.s.NextPosition() || w.s.Unlogged() != 0 {
+	if size := uint64(w.s.shown.Load().trees.Log.Size()); size != w.s.NextPosition() || w.s.Unlogged() != 0 {
 		t.Errorf("the log has %d of %d entries, and %d are still to be logged", size, w.s.NextPosition(), w.s.Unlogged())
 	}
 	w.verify()
@@ -201,7 +201,7 @@ func TestSealCommand(t *testing.T) {
 	entries, err := w.s.Journal(next, 2)
 	must(t, err)
 	if len(entries) != 1 || entries[0].Type != registry.EntrySeal || entries[0].Salt != nil || entries[0].Object != nil || entries[0].ID != "" ||
-		entries[0].Subject != registry.SubjectKey(w.s.published.Load().trees.Map.Root()) {
+		entries[0].Subject != registry.SubjectKey(w.s.shown.Load().trees.Map.Root()) {
 		t.Errorf("the entry of the seal: %+v", entries)
 	}
 }

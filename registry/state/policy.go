@@ -35,7 +35,7 @@ func (a *applier) policy(p *registry.SignedPolicy) (Result, error) {
 		return Result{}, err
 	}
 	a.counters.Policy, a.counters.LastTime = p.Version, a.now
-	a.published.policy, a.published.policyName = &p.Policy, p.Name
+	a.shown.policy, a.shown.policyName = &p.Policy, p.Name
 	a.w.policies = true
 	res := Result{Op: p.Name, Seq: p.Version}
 	if a.counters.Level < LogLevel {
@@ -58,7 +58,7 @@ func (a *applier) enterPolicy(version uint64, message jws.Message) error {
 	}
 	a.enter(entryOf{
 		typ: registry.EntryPolicy, seq: version - first, message: message,
-		object: &objectRef{ref: refOfPolicy(a.published.policy.Country), seq: version},
+		object: &objectRef{ref: refOfPolicy(a.shown.policy.Country), seq: version},
 	})
 	return nil
 }

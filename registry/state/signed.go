@@ -19,7 +19,7 @@ func signed[T registry.Signed](row commandRow, parse, replay func([]byte) (T, er
 	}
 	row.judge = func(g grounds, o registry.Signed) (verdict, error) { return judge(g, o.(T)) }
 	row.apply = func(a *applier, c *Command) (Result, error) {
-		if a.published.policy == nil && c.Type != PolicyCommand {
+		if a.shown.policy == nil && c.Type != PolicyCommand {
 			return Result{}, noPolicy()
 		}
 		o, parsed := c.object.(T)
@@ -33,7 +33,7 @@ func signed[T registry.Signed](row commandRow, parse, replay func([]byte) (T, er
 		if err != nil {
 			return Result{}, c.unreadable(err)
 		}
-		g := grounds{reader: a.w, moment: a.at(), policy: a.published.policy, counters: a.counters}
+		g := grounds{reader: a.w, moment: a.at(), policy: a.shown.policy, counters: a.counters}
 		if g.issuer, err = loadIssuer(g, o); err != nil {
 			return Result{}, err
 		}

@@ -30,16 +30,16 @@ type Store struct {
 	hashes hashRing // of the newest entries
 	own    ownBatches
 
-	// published holds the small values that reads use. Each commit replaces it as a whole.
-	published atomic.Pointer[published]
+	// shown holds the small values that reads use. Each commit replaces it as a whole.
+	shown atomic.Pointer[shown]
 
 	growth    growth
 	scrubbing sync.Mutex // allows one CompactErased at a time
 	applying  sync.Mutex // held by ApplyBatch, and briefly by CompactErased, SetConfiguration and FollowLog
 }
 
-// published has the small values of the state, all as of one commit.
-type published struct {
+// shown has the small values of the state, all as of one commit.
+type shown struct {
 	applied       appliedRow
 	configuration configurationRow
 	counters      countersRow
@@ -75,7 +75,7 @@ func Open(dir string, o Options) (*Store, error) {
 
 // load reads the small values of the state.
 func (s *Store) load() error {
-	p := &published{counters: countersRow{Level: firstLevel}}
+	p := &shown{counters: countersRow{Level: firstLevel}}
 	r := committed{s.db}
 	for _, row := range []struct {
 		key []byte
@@ -112,7 +112,7 @@ func (s *Store) load() error {
 	}
 	p.firstDue, s.counters = w.firstDue, p.counters
 	s.hashes.add(w.hashed())
-	s.published.Store(p)
+	s.shown.Store(p)
 	return nil
 }
 
@@ -129,7 +129,7 @@ func (s *Store) Close() error {
 
 // Applied returns the index and term of the last entry that reads can see.
 func (s *Store) Applied() (index, term uint64) {
-	p := s.published.Load()
+	p := s.shown.Load()
 	return p.applied.Index, p.applied.Term
 }
 
@@ -193,7 +193,7 @@ func (s *Store) Damage() error {
 
 // Configuration returns the newest encoded Raft configuration and its index, or nil and 0 if there is none.
 func (s *Store) Configuration() (data []byte, index uint64) {
-	c := s.published.Load().configuration
+	c := s.shown.Load().configuration
 	return c.Data, c.Index
 }
 
@@ -202,7 +202,7 @@ func (s *Store) Configuration() (data []byte, index uint64) {
 func (s *Store) SetConfiguration(data []byte, index uint64) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
-	p := *s.published.Load()
+	p := *s.shown.Load()
 	p.configuration = configurationRow{Index: index, Data: data}
 	value, err := encodeRow(&p.configuration)
 	if err == nil {
@@ -211,36 +211,36 @@ func (s *Store) SetConfiguration(data []byte, index uint64) error {
 	if err != nil {
 		return fmt.Errorf("set the Raft configuration: %w", err)
 	}
-	s.published.Store(&p)
+	s.shown.Store(&p)
 	return nil
 }
 
 // Policy returns the policy in force, or nil if there is none yet. The caller must not modify it.
-func (s *Store) Policy() *registry.Policy { return s.published.Load().policy }
+func (s *Store) Policy() *registry.Policy { return s.shown.Load().policy }
 
 // Level returns the level of the state (DESIGN 8).
-func (s *Store) Level() uint32 { return s.published.Load().counters.Level }
+func (s *Store) Level() uint32 { return s.shown.Load().counters.Level }
 
 // NextPosition returns the position of the next journal entry, which is also the number of entries.
-func (s *Store) NextPosition() uint64 { return s.published.Load().counters.NextPosition }
+func (s *Store) NextPosition() uint64 { return s.shown.Load().counters.NextPosition }
 
 // LastTime returns the registry time of the last journal entry or policy.
-func (s *Store) LastTime() registry.Millis { return s.published.Load().counters.LastTime }
+func (s *Store) LastTime() registry.Millis { return s.shown.Load().counters.LastTime }
 
 // StateHash returns a hash of all writes so far and of all replicated rows, as of index. All nodes that
 // applied the same entries have the same hash, however the entries were batched.
 func (s *Store) StateHash() (index uint64, hash [32]byte) {
-	a := s.published.Load().applied
+	a := s.shown.Load().applied
 	return a.Index, stateHash(a.Chain, contentHashOf(a.Content))
 }
 
 // ErasureIndex returns the index of the last entry that removed something for good. To remove its bytes too,
 // truncate the Raft log up to this index and call CompactErased.
-func (s *Store) ErasureIndex() uint64 { return s.published.Load().applied.Erasure }
+func (s *Store) ErasureIndex() uint64 { return s.shown.Load().applied.Erasure }
 
 // DueTick reports whether work is due at registry time now. Applying any Batch does such work. If no write
 // comes, the leader proposes a tick.
-func (s *Store) DueTick(now registry.Millis) bool { return s.published.Load().firstDue < now }
+func (s *Store) DueTick(now registry.Millis) bool { return s.shown.Load().firstDue < now }
 
 // Home returns the country that is responsible for a record now. Records cannot move until federation.
 func (s *Store) Home(id registry.ID) registry.Country { return id.Country() }
