@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -41,6 +42,10 @@ const (
 	maxPointer   = 256
 	pointerWords = 3
 )
+
+// ownName matches all names that a Dir makes. Nothing else may be removed: an operator can keep a key or a backup in
+// the same directory, under a name that begins alike.
+var ownName = regexp.MustCompile(`^(state|state\.current(\.tmp)?|state(-[0-9]+){3}(\.partial)?|checkpoint(-[0-9]+){2})$`)
 
 // OpenDir reads which state in dir is in force, and removes what a crash left of others. Only one
 // process at a time may use dir.
@@ -86,7 +91,7 @@ func (d *Dir) checkPointer() error {
 		return err
 	}
 	for _, name := range names {
-		if strings.HasPrefix(name, statePrefix) && !strings.HasSuffix(name, partial) {
+		if ownName.MatchString(name) && strings.HasPrefix(name, statePrefix) && !strings.HasSuffix(name, partial) {
 			return fmt.Errorf("%s holds %s, and %s, which says whether it is in force, is missing: put it back, or %s", d.dir, name, pointerFile, boltlog.Wipe)
 		}
 	}
@@ -103,8 +108,7 @@ func (d *Dir) removeStale() error {
 		return err
 	}
 	for _, name := range names {
-		stale := strings.HasPrefix(name, statePrefix) || strings.HasPrefix(name, checkpoints) || name == firstState || name == pointerFile+files.TemporarySuffix
-		if !stale || name == d.current {
+		if !ownName.MatchString(name) || name == d.current || name == pointerFile {
 			continue
 		}
 		if err := d.fs.RemoveAll(d.fs.PathJoin(d.dir, name)); err != nil {

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"path"
 	"slices"
 	"testing"
@@ -50,5 +51,25 @@ func TestWhatIsNotInForceIsRemovedAtTheNextStart(t *testing.T) {
 				t.Errorf("there are %q, and %s is in force, %v: expected %q", left, p.current, err, want)
 			}
 		})
+	}
+}
+
+// Former bug: a start removed everything whose name began with state- or checkpoint-, and the second try of a restore
+// everything that began with state.
+func TestAnOperatorsFilesStay(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	names := []string{"checkpoint-key.pem", "state-copy", "state-2026-07-01.backup", "state.backup"}
+	for _, name := range names {
+		if err := files.Create(path.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := OpenDir(vfs.Default, dir)
+	if err := errors.Join(err, RemoveAll(dir)); err != nil {
+		t.Fatal(err)
+	}
+	if left, _ := vfs.Default.List(dir); len(left) != len(names) {
+		t.Errorf("%q are left of %q", left, names)
 	}
 }

@@ -61,7 +61,9 @@ func (d *Dir) adopt(path string, h archive.Header, configuration []byte) error {
 func RemoveAll(dir string) error {
 	all, err := filepath.Glob(filepath.Join(dir, firstState+"*"))
 	for _, path := range all {
-		err = errors.Join(err, os.RemoveAll(path))
+		if ownName.MatchString(filepath.Base(path)) {
+			err = errors.Join(err, os.RemoveAll(path))
+		}
 	}
 	return err
 }
