@@ -57,8 +57,7 @@ func (m Map) Root() Hash { return m.top.hash }
 //
 // The new size can be smaller than that of m. The openings are then those that [Row.At] returns for it. A
 // node uses this after its start, to get from the newest map back to the published one.
-// The error's kind is Invalid for changes in another order, and Damaged for a row that is empty or has an
-// incomplete version.
+// The error's kind is Invalid for changes in another order, and Damaged if rows do not fit m.
 func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucket) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
@@ -101,9 +100,10 @@ func (b *builder) update(t tree, p prefix, changes []Change) (tree, error) {
 
 // bucket is update for a bucket. If it has become too large, it is divided.
 func (b *builder) bucket(old tree, p prefix, changes []Change) (tree, error) {
-	if err := b.read(p, changes); err != nil {
+	if err := b.read(p, old.hash); err != nil { // or a damaged row would get into the next root
 		return tree{}, err
 	}
+	b.change(changes)
 	t, err := b.build(p, old.hash)
 	if err == nil && t.below != nil && old.hash != (Hash{}) {
 		err = b.store(p, Hash{})

@@ -30,13 +30,10 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 		t, p = t.below[side], p.next(side)
 	}
 	s := source{rows: rows, size: m.size}
-	if err := s.read(p, nil); err != nil {
+	if err := s.read(p, t.hash); err != nil {
 		return nil, err
 	}
 	found := s.next
-	if hashOf(found) != t.hash {
-		return nil, errorf(Damaged, "bucket %x of the map at size %d: its rows have another hash", p.name(), m.size)
-	}
 	if len(found) == 0 {
 		return []byte{proofEmpty}, nil
 	}

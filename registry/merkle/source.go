@@ -26,27 +26,35 @@ type source struct {
 	scan   bool      // there may be more rows than those in next
 }
 
-// read fills next with all subjects whose keys begin with p. changes overrides the rows.
-func (s *source) read(p prefix, changes []Change) error {
+// read fills next with the subjects of the bucket whose keys begin with p. They must have this hash.
+func (s *source) read(p prefix, hash Hash) error {
 	s.next = s.buffer[:0]
 	k, row, err := s.rows.Seek(p.key)
 	for ; err == nil && row != nil && p.covers(&k); k, row, err = s.rows.Next() {
-		for len(changes) > 0 && compare(&changes[0].Key, &k) < 0 {
-			s.add(changes[0].Key, changes[0].Opening)
-			changes = changes[1:]
-		}
-		if len(changes) > 0 && changes[0].Key == k {
-			continue
-		}
 		if err := s.addRow(k, row); err != nil {
 			return err
 		}
 	}
+	s.buffer = s.next
+	if err == nil && hashOf(s.next) != hash {
+		return errorf(Damaged, "bucket %x of the map at size %d: its rows have another hash", p.name(), s.size)
+	}
+	return err
+}
+
+// change applies changes to the subjects that were just read.
+func (s *source) change(changes []Change) {
+	old, read := s.next, len(s.next) // the result is made behind them
 	for _, c := range changes {
+		for ; len(old) > 0 && compare(&old[0].key, &c.Key) <= 0; old = old[1:] {
+			if old[0].key != c.Key {
+				s.next = append(s.next, old[0])
+			}
+		}
 		s.add(c.Key, c.Opening)
 	}
-	s.buffer = s.next
-	return err
+	s.buffer = append(s.next, old...)
+	s.next = s.buffer[read:]
 }
 
 // add appends a subject, unless it has no leaves.
