@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"bytes"
 	"encoding/base64"
 
 	"github.com/go-json-experiment/json"
@@ -13,20 +14,28 @@ import (
 // Limits of a page, which ParseBundle checks (DESIGN 13).
 const (
 	MaxBundle  = 1 << 20 // bytes; checked before anything is parsed
-	MaxEntries = 256     // in one history
+	MaxEntries = 256     // in the history of a record
 )
 
 // Bundle is the answer of a registry with everything that proves it. The package comment describes its JSON
 // form. Parsing it proves nothing: see Verify.
 type Bundle struct {
-	V         int         `json:"v"`    // 1
-	Log       string      `json:"log"`  // C2SP tlog-proof of the seal, with the checkpoint
-	Seal      Seal        `json:"seal"` // the last leaf of the log
-	Policy    *History    `json:"policy,omitzero"`
-	Record    *History    `json:"record,omitzero"`
-	Providers []History   `json:"providers,omitempty"`
-	Strands   []Placement `json:"strands,omitempty"`
-	Subject   *Lookup     `json:"subject,omitzero"`
+	V         int           `json:"v"`    // 1
+	Log       string        `json:"log"`  // C2SP tlog-proof of the seal, with the checkpoint
+	Seal      Seal          `json:"seal"` // the last leaf of the log
+	Policy    *History      `json:"policy,omitzero"`
+	Record    *History      `json:"record,omitzero"`
+	Version   registry.OpID `json:"version,omitzero"` // of the record: Strands are those of this operation
+	Providers []History     `json:"providers,omitempty"`
+	Strands   []Placement   `json:"strands,omitempty"`
+	Subject   *Lookup       `json:"subject,omitzero"`
+}
+
+// Query says what an asker wants in the bundle of a record. The zero Query asks for everything.
+type Query struct {
+	From       uint64        // how many leaves of the record the asker has proved before: Subject.From
+	PolicyFrom uint64        // the same for the policy
+	Version    registry.OpID // show the strands of this operation instead of the present ones
 }
 
 // Seal is what a seal says of the map at its place in the log.
@@ -82,10 +91,8 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 		return nil, wrong("the bundle has version %d: expected 1", b.V)
 	}
 	histories := b.Providers
-	for _, h := range []*History{b.Policy, b.Record} {
-		if h != nil {
-			histories = append(histories[:len(histories):len(histories)], *h)
-		}
+	if b.Record != nil { // the policy has no pages: only MaxBundle limits its history
+		histories = append(histories[:len(histories):len(histories)], *b.Record)
 	}
 	for _, h := range histories {
 		if len(h.Entries) > MaxEntries {
@@ -132,6 +139,39 @@ func Join(first, second *Bundle) (*Bundle, error) {
 	record.From, record.Entries = a.From, append(a.Entries[:len(a.Entries):len(a.Entries)], b.Entries...)
 	joined.Record = &record
 	return &joined, nil
+}
+
+// An asker takes at most so many pages of one history, and so many bytes. That is enough for a usual passport that
+// has used up the default quota on each day of ten years.
+const (
+	MaxPages      = 1024
+	MaxPagesBytes = 256 << 20
+)
+
+// ParsePages reads the pages of one bundle, which stand one after the other, and joins them. The error's kind is
+// Unverifiable.
+func ParsePages(raw []byte) (joined *Bundle, err error) {
+	for n := 0; n < MaxPages; n++ {
+		d := jsontext.NewDecoder(bytes.NewBuffer(raw[:min(len(raw), MaxBundle)]))
+		text, err := d.ReadValue()
+		if err != nil {
+			return nil, wrong("page %d of the bundle: expected JSON of at most %d bytes: %v", n+1, MaxBundle, err)
+		}
+		page, err := ParseBundle(text)
+		if err == nil && joined != nil {
+			page, err = Join(joined, page)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if joined, raw = page, bytes.TrimSpace(raw[d.InputOffset():]); len(raw) == 0 {
+			return joined, nil
+		}
+		if _, more := joined.Next(); !more {
+			return nil, wrong("the bundle ends with page %d: expected nothing after it", n+1)
+		}
+	}
+	return nil, wrong("the bundle has more than %d pages", MaxPages)
 }
 
 // Next returns the count from which the next page has to continue. ok is false if there is no next page.

@@ -36,6 +36,29 @@ func FuzzParseBundle(f *testing.F) {
 	})
 }
 
+func FuzzParsePages(f *testing.F) {
+	s := newScene(f)
+	first := s.bundle(s.alice, 0)
+	first.Record.Entries, first.Record.More = first.Record.Entries[:1], true
+	f.Add(append(first.JSON(), s.bundle(s.alice, 1).JSON()...))
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		if _, err := ParsePages(raw); err != nil && !errors.Is(err, registry.Unverifiable) {
+			t.Errorf("%s: %v", registry.KindOf(err), err)
+		}
+	})
+}
+
+func FuzzParseCheckpoint(f *testing.F) {
+	s := newScene(f)
+	c, _ := s.bundle(s.alice, 0).Checkpoint()
+	f.Add(c.Note)
+	f.Fuzz(func(t *testing.T, signed string) {
+		if c, err := ParseCheckpoint(signed); err == nil && !strings.HasPrefix(signed, c.Text()+"\n") {
+			t.Errorf("%q is written as %q", signed, c.Text())
+		}
+	})
+}
+
 func FuzzParseTrust(f *testing.F) {
 	s := newScene(f)
 	b := s.bundle(s.vault, 0)

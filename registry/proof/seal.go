@@ -4,12 +4,10 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/transparency-dev/formats/log"
 	formats "github.com/transparency-dev/formats/note"
 	tlogproof "github.com/transparency-dev/formats/proof"
 	"golang.org/x/mod/sumdb/note"
@@ -92,15 +90,11 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	case !slices.ContainsFunc(o.logs, func(v note.Verifier) bool { return signedBy(n.Sigs, v) != nil }):
 		return nil, wrong("the checkpoint of %s is not signed by a key that the trust file names for this log", name)
 	}
-	var c log.Checkpoint
-	if _, err := c.Unmarshal([]byte(n.Text)); err != nil || string(c.Marshal()) != n.Text {
-		// Witnesses do not compare any further lines.
-		return nil, wrong("checkpoint of %s: expected three lines: origin, size and root", name)
+	c, err := ParseCheckpoint(text)
+	if err != nil {
+		return nil, err
 	}
-	if len(c.Hash) != len(merkle.Hash{}) || c.Size == 0 || c.Size > math.MaxInt64 {
-		return nil, wrong("checkpoint of %s: size %d and a root of %d bytes: no log with a seal has them", name, c.Size, len(c.Hash))
-	}
-	return &opened{Checkpoint{Origin: name, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: text}, o, n.Sigs}, nil
+	return &opened{c, o, n.Sigs}, nil
 }
 
 var strictBase64 = base64.StdEncoding.Strict()

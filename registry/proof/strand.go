@@ -20,16 +20,36 @@ type Strand struct {
 }
 
 func (v *verifier) strands(b *Bundle) error {
-	if len(b.Strands) == 0 {
-		return nil
+	var history *registry.Replay
+	if b.Record != nil {
+		history = v.answer.Record(b.Record.ID).history
+	}
+	if b.Version != "" {
+		return v.version(b, history)
 	}
 	var record *registry.Record
-	if b.Record != nil {
-		if s := v.answer.Record(b.Record.ID); s.Status() == registry.Active {
-			record = s.history.InForce()
+	if history != nil && history.Lineage().Status == registry.Active {
+		record = history.InForce()
+	}
+	return v.strandsIn(b, record, &v.answer.Strands)
+}
+
+// version checks a bundle that names a version. history is that of its record, and can be nil.
+func (v *verifier) version(b *Bundle, history *registry.Replay) error {
+	if history != nil {
+		for _, o := range history.Operations() {
+			if o.Operation.Name == b.Version {
+				v.answer.Version = &Version{Accepted: o}
+				return v.strandsIn(b, o.Operation.Record, &v.answer.Version.Strands)
+			}
 		}
 	}
-	if record == nil {
+	return wrong("version %.80q is no operation of the bundle's record", b.Version)
+}
+
+// strandsIn checks the strands of the bundle against a record, which can be nil, and appends them to proved.
+func (v *verifier) strandsIn(b *Bundle, record *registry.Record, proved *[]Strand) error {
+	if record == nil && len(b.Strands) > 0 {
 		return wrong("the bundle has strands without an active record that they are in")
 	}
 	for i := range b.Strands {
@@ -45,7 +65,7 @@ func (v *verifier) strands(b *Bundle) error {
 		if err != nil {
 			return err
 		}
-		v.answer.Strands = append(v.answer.Strands, s)
+		*proved = append(*proved, s)
 	}
 	return nil
 }
@@ -56,6 +76,10 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	proved, err := v.lookUp(what, merkle.StrandKey(string(passport), d.Text), p.Map)
 	if err != nil {
 		return s, err
+	}
+	if d.Strand.Provider.Country() != v.log.country && proved.Opening.Count == 0 && p.Last == nil && p.Chain == nil {
+		s.Withheld = registry.NotAccepted // this log can prove no more of a provider of another country
+		return s, nil
 	}
 	provider := v.answer.Record(d.Strand.Provider)
 	if provider == nil {

@@ -81,6 +81,17 @@ func ParseTrust(text []byte) (*Trust, error) {
 	return &p.Trust, nil
 }
 
+// TrustOnly returns a trust file that demands the signature of one log, and no witness. key is the log's note
+// verifier key. The error's kind is Invalid.
+func TrustOnly(key string) ([]byte, error) {
+	text := []byte("log " + key + "\nquorum " + none + "\n")
+	if strings.ContainsAny(key, " \t\n") {
+		return nil, bad("key of a log %.80q: expected one word", key)
+	}
+	_, err := ParseTrust(text)
+	return text, err
+}
+
 type trustParser struct {
 	Trust
 	used map[string]bool // names that are in a group

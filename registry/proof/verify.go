@@ -11,8 +11,15 @@ import (
 type Answer struct {
 	Checkpoint
 	Strands []Strand // of the record, as far as the registry shows them
+	Version *Version // set instead of Strands if the bundle names a version of the record
 
 	subjects map[merkle.Key]*Subject
+}
+
+// Version is a record as one operation left it. Acceptances and endpoints of its strands are those of the seal.
+type Version struct {
+	registry.Accepted
+	Strands []Strand
 }
 
 // Known returns what the asker has proved of a subject before, or nil. An Answer's method Subject is a Known.

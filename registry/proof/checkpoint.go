@@ -1,0 +1,88 @@
+package proof
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/transparency-dev/formats/log"
+	tlogproof "github.com/transparency-dev/formats/proof"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// Origin returns the name of a country's log (DESIGN 11): <host>/<country>, or <host>/<country>/<epoch> unless
+// epoch is 0.
+func Origin(host string, country registry.Country, epoch uint64) string {
+	if epoch == 0 {
+		return host + "/" + string(country)
+	}
+	return fmt.Sprintf("%s/%s/%d", host, country, epoch)
+}
+
+// Text returns what a log signs: origin, size and root, as C2SP tlog-checkpoint specifies.
+func (c Checkpoint) Text() string {
+	return string(log.Checkpoint{Origin: c.Origin, Size: uint64(c.Size), Hash: c.Root[:]}.Marshal())
+}
+
+// ParseCheckpoint reads origin, size and root from a signed checkpoint. It checks no signature, so it proves
+// nothing. The error's kind is Unverifiable.
+func ParseCheckpoint(signed string) (Checkpoint, error) {
+	text := signed[:strings.LastIndex(signed, "\n\n")+1]
+	name, _, _ := strings.Cut(text, "\n")
+	var c log.Checkpoint
+	if _, err := c.Unmarshal([]byte(text)); err != nil || string(c.Marshal()) != text {
+		// Witnesses do not compare any further lines.
+		return Checkpoint{}, wrong("checkpoint of %.80s: expected three lines: origin, size and root", name)
+	}
+	if len(c.Hash) != len(merkle.Hash{}) || c.Size == 0 || c.Size > math.MaxInt64 {
+		return Checkpoint{}, wrong("checkpoint of %.80s: size %d and a root of %d bytes: no log with a seal has them", name, c.Size, len(c.Hash))
+	}
+	return Checkpoint{Origin: name, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: signed}, nil
+}
+
+// SealProof returns the member log of a bundle. hashes prove that the seal is the last leaf of c.
+func (c Checkpoint) SealProof(hashes []merkle.Hash) string {
+	p := tlogproof.TLogProof{Index: uint64(c.Size - 1), Checkpoint: []byte(c.Note)}
+	for _, h := range hashes {
+		p.Hashes = append(p.Hashes, h)
+	}
+	return string(p.Marshal())
+}
+
+// Checkpoint returns the checkpoint that the bundle claims, as ParseCheckpoint does.
+func (b *Bundle) Checkpoint() (Checkpoint, error) {
+	_, signed, _ := strings.Cut(b.Log, "\n\n")
+	return ParseCheckpoint(signed)
+}
+
+// Extends checks that the log of c begins with all leaves of an older checkpoint of the same origin. tiles are
+// those of c, and need not be trusted. The error's kind is Unverifiable, or the error is that of tiles.
+func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
+	switch {
+	case c.Origin != older.Origin:
+		return wrong("the checkpoint is of the log %s: expected %s", c.Origin, older.Origin)
+	case c.Size < older.Size:
+		return wrong("the log %s has shrunk from %d to %d entries", c.Origin, older.Size, c.Size)
+	case c.Size == older.Size && c.Root != older.Root:
+		return wrong("the log %s has forked: two checkpoints of size %d have the roots %s and %s", c.Origin, c.Size, older.Root, c.Root)
+	case c.Size == older.Size:
+		return nil
+	}
+	whole, err := merkle.OpenLog(c.Size, tiles)
+	var hashes []merkle.Hash
+	if err == nil {
+		hashes, err = whole.ProveGrowth(older.Size, tiles)
+	}
+	switch {
+	case errors.Is(err, merkle.Damaged) || err == nil && whole.Root() != c.Root:
+		return wrong("the tiles of the log %s do not fit its checkpoint of size %d", c.Origin, c.Size)
+	case err != nil:
+		return err
+	case merkle.CheckGrowth(hashes, c.Size, c.Root, older.Size, older.Root) != nil:
+		return wrong("the log %s has forked: its first %d entries are not those of the earlier checkpoint", c.Origin, older.Size)
+	}
+	return nil
+}
