@@ -37,8 +37,9 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 			return nil, errors.Join(fmt.Errorf("apply entry %d: %w", e.Index, err), s.load())
 		}
 		a.hashes = append(a.hashes, a.w.hashed())
-		// The next seal reads the rows that this one wrote, so they must be committed.
-		if a.w.size > a.w.limit || a.w.trees != nil || i == len(entries)-1 {
+		// The next seal reads the rows that this one wrote, so they must be committed. A checkpoint must
+		// be committed before the next seal drops the versions of the map that was published before.
+		if a.w.size > a.w.limit || a.w.trees != nil || a.w.published || i == len(entries)-1 {
 			if err := a.commit(); err != nil {
 				return nil, fmt.Errorf("apply up to entry %d: %w", e.Index, err)
 			}
@@ -50,13 +51,13 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 // applier applies the entries of one ApplyBatch.
 type applier struct {
 	*Store
-	w         *writer
-	shown shown     // state to show at the next commit
-	hashes    []hashedEntry // of the entries that the next commit covers
-	batch     *Batch
-	command   int             // its number in the batch
-	budget    int             // how many more rows this entry may sweep
-	now       registry.Millis // registry time of the Raft entry and of all its journal entries
+	w       *writer
+	shown   shown         // state to show at the next commit
+	hashes  []hashedEntry // of the entries that the next commit covers
+	batch   *Batch
+	command int             // its number in the batch
+	budget  int             // how many more rows this entry may sweep
+	now     registry.Millis // registry time of the Raft entry and of all its journal entries
 }
 
 func (a *applier) entry(e *Entry) ([]Result, error) {
@@ -219,7 +220,7 @@ func (a *applier) at() moment { return moment{now: a.now, clock: a.batch.Time} }
 // until a flush. The order matters: first the rows, then the versions, then the applied index. So a reader
 // that waited for an index never takes an older cached answer for current.
 func (a *applier) commit() error {
-	grown, sealed, policies := a.w.grown, a.w.sealed, a.w.policies
+	grown, sealed, published, policies := a.w.grown, a.w.sealed, a.w.published, a.w.policies
 	if err := a.w.commit(a.db); err != nil {
 		return err
 	}
@@ -249,6 +250,6 @@ func (a *applier) commit() error {
 	if policies {
 		a.versions.bump(everything)
 	}
-	a.growth.tell(grown, sealed)
+	a.growth.tell(grown, sealed, published)
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // synthetic makes create operations of the usual form: one strand, in a record padded to 8 digests. It does
@@ -198,6 +199,42 @@ func BenchmarkDisk(b *testing.B) {
 		b.ReportMetric(float64(s.Metrics().DiskBytes)/float64(n), "B/passport")
 		must(b, s.Close())
 	}
+}
+
+// BenchmarkPublished measures a state with a published log: how long it takes to open, with the top of the map and
+// the way back over one seal to the published map, and what the bundle of a random passport costs.
+func BenchmarkPublished(b *testing.B) {
+	dir := filepath.Join(b.TempDir(), "state")
+	s, err := Open(dir, Options{})
+	must(b, err)
+	w := bareWorld(b, s)
+	defer func() { must(b, w.s.Close()) }()
+	n := benchRows(b, 100_000)
+	ids := w.fill(n, max(1, n/100_000), 8)
+	s.chunk = 1 << 18 // only to be done sooner
+	w.publish()
+	w.creates(4)
+	w.seal()
+	b.Run("open", func(b *testing.B) {
+		defer processor(b)()
+		for b.Loop() {
+			b.StopTimer()
+			must(b, w.s.Close())
+			b.StartTimer()
+			w.s, err = Open(dir, Options{})
+			must(b, err)
+		}
+	})
+	b.Run("bundle", func(b *testing.B) {
+		defer processor(b)()
+		size := 0
+		for b.Loop() {
+			bundle, err := w.bundle(ids[rand.IntN(len(ids))], proof.Query{})
+			must(b, err)
+			size += len(bundle.JSON())
+		}
+		b.ReportMetric(float64(size)/float64(b.N), "B/bundle")
+	})
 }
 
 func BenchmarkRecord(b *testing.B) {

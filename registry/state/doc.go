@@ -24,6 +24,7 @@
 //     both for the other signed objects;
 //   - writer.go writes and hashes rows;
 //   - log.go seals the journal, and brings the log and the map up to date (DESIGN 11);
+//   - publish.go keeps the signed checkpoint, and bundle.go proves records under it (DESIGN 13);
 //   - kept.go decides how long disclosures are held;
 //   - sweep.go and scrub.go remove them, from the state and from the files;
 //   - diskfull.go handles a full disk.

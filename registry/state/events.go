@@ -122,9 +122,11 @@ type growth struct {
 	mu      sync.Mutex
 	entries chan struct{} // closed when there is a new entry that is no seal
 	all     chan struct{} // closed when there is any new entry
+
+	published chan struct{} // closed when there is a new checkpoint
 }
 
-func (g *growth) tell(grown, sealed bool) {
+func (g *growth) tell(grown, sealed, published bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if grown {
@@ -132,6 +134,9 @@ func (g *growth) tell(grown, sealed bool) {
 	}
 	if grown || sealed {
 		renew(&g.all)
+	}
+	if published {
+		renew(&g.published)
 	}
 }
 

@@ -90,6 +90,7 @@ func (a *applier) begin(position, index uint64) (Result, error) {
 		Number: max(a.shown.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
+	a.shown.endPublication()
 	a.shown.incarnations = append(slices.Clip(a.shown.incarnations), i)
 	return Result{Seq: i.Number}, a.w.setRow(incarnationKey(i.Number), &incarnationRow{
 		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.Began})

@@ -130,6 +130,12 @@ func policyKey(version uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte("mpolicy"), version)
 }
 
+func policyEntryKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mlogged"), seq) }
+
+func checkpointKey(epoch uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte("mcheckpoint"), epoch)
+}
+
 func be64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 // after returns the first key that is greater than all keys with this prefix, or nil if there is none.

@@ -15,7 +15,7 @@ const (
 	firstLevel = 1
 	MaxLevel   = 4 // the newest level that this release knows
 
-	// LogLevel brings the log: policies are entries of the journal, and seals too.
+	// LogLevel brings the log: policies are entries of the journal, and seals too. Checkpoints are published.
 	LogLevel = 4
 )
 
@@ -33,6 +33,7 @@ const (
 
 	IncarnationCommand CommandType = 7 // Bytes: position 8 and Raft index 8 where histories part
 	SealCommand        CommandType = 8 // Bytes: none; seals all journal entries before it
+	CheckpointCommand  CommandType = 9 // Bytes: the note verifier key, a line feed, the signed checkpoint
 )
 
 // String returns the name of what the command carries.
@@ -60,6 +61,7 @@ var commands = []commandRow{
 	{command: TickCommand, name: "tick", level: 1, apply: (*applier).tick},
 	{command: IncarnationCommand, name: "incarnation", level: 2, apply: (*applier).incarnation},
 	{command: SealCommand, name: "seal", level: LogLevel, apply: (*applier).seal},
+	{command: CheckpointCommand, name: "checkpoint", level: LogLevel, apply: (*applier).checkpoint},
 }
 
 // addition is something that signed objects may contain only from a certain level on. A release that does not

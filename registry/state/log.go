@@ -26,7 +26,8 @@ const (
 const logChunk = 4096
 
 // SealDue returns the time of the leader's clock at which the journal must be sealed again. The zero time
-// means now: at least sealEntries entries wait, or the log is empty. ok is false if nothing can be sealed:
+// means now: at least sealEntries entries wait, or this incarnation has no seal yet.
+// ok is false if nothing can be sealed:
 // the journal is empty, or the level is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
 	p := s.shown.Load()
@@ -34,12 +35,12 @@ func (s *Store) SealDue() (due time.Time, ok bool) {
 	switch {
 	case p.counters.Level < LogLevel || next == 0:
 		return due, false
-	case next-sealed >= sealEntries || sealed == 0:
+	case next-sealed >= sealEntries || !p.sealed():
 		return due, true
 	case next > sealed:
-		return p.sealedAt.Time().Add(sealEvery), true
+		return registry.Millis(p.lastLeaf.Time()).Time().Add(sealEvery), true
 	}
-	return p.sealedAt.Time().Add(idleSealEvery), true
+	return registry.Millis(p.lastLeaf.Time()).Time().Add(idleSealEvery), true
 }
 
 // SealProposal returns a proposal to seal the journal.
@@ -65,7 +66,7 @@ func (a *applier) seal(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("seal the journal: %w", err)
 	}
-	a.shown.trees, a.shown.sealedAt = &next, a.now
+	a.shown.trees, a.shown.lastLeaf = &next, seal
 	position := a.append(journalRow{entry: JournalEntry{
 		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: epoch, Time: a.now,
 	}})
@@ -171,7 +172,7 @@ func (s *Store) Unlogged() uint64 {
 	return p.counters.NextPosition - uint64(p.trees.Log.Size())
 }
 
-// loadLog reads the log and the map.
+// loadLog reads the log, the map, and what is published of them.
 func (s *Store) loadLog(p *shown) error {
 	t, err := trees.Load(s.db)
 	if err != nil {
@@ -181,9 +182,19 @@ func (s *Store) loadLog(p *shown) error {
 	if size := uint64(t.Log.Size()); size > p.counters.NextPosition {
 		return fmt.Errorf("the log has %d leaves, but the journal %d entries", size, p.counters.NextPosition)
 	} else if size > 0 {
-		p.sealedAt, err = s.writtenAt(size - 1)
+		if p.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1); err != nil {
+			return err
+		}
 	}
-	return err
+	return s.loadPublications(p)
+}
+
+func readLeaf(r pebble.Reader, index int64) (merkle.Leaf, error) {
+	leaves, err := readLeaves(r, uint64(index), uint64(index)+1)
+	if err != nil {
+		return merkle.Leaf{}, err
+	}
+	return leaves[0], nil
 }
 
 // readLeaves returns the leaves of the journal's entries from position from on, before position end.

@@ -320,13 +320,15 @@ type actor struct {
 	spare  []registry.Disclosure // strands to be placed
 	old    []*registry.Operation
 	said   []*registry.Acceptance
+
+	remembered memory // of an asker who verifies all records at each checkpoint
 }
 
 func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	w := bareWorld(rt, openMem(rt, fs))
 	// Sometimes few, so that many rows have to wait.
 	w.s.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
-	a := &actor{world: w, rt: rt, m: &model{policy: w.s.Policy(), records: map[registry.ID]*modelRecord{},
+	a := &actor{world: w, rt: rt, remembered: memory{}, m: &model{policy: w.s.Policy(), records: map[registry.ID]*modelRecord{},
 		said: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: w.s.LastTime()}}
 	for _, name := range []string{"Vault", "Fault"} {
 		o := &org{person: *newPerson(rt), sign: newKey(rt, jws.Ed25519), name: name, url: "https://vault.example/"}
@@ -677,6 +679,7 @@ func (a *actor) random() {
 		"old":   func(*rapid.T) { a.replay() },
 		"idle":  func(*rapid.T) { a.idle() },
 		"seal":  func(*rapid.T) { a.seal() },
+		"prove": func(*rapid.T) { a.publishAndProve() },
 		"rules": func(*rapid.T) { a.nextPolicy() },
 	})
 }

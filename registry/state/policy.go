@@ -56,11 +56,11 @@ func (a *applier) enterPolicy(version uint64, message jws.Message) error {
 	if err != nil {
 		return err
 	}
-	a.enter(entryOf{
+	position, now := a.enter(entryOf{
 		typ: registry.EntryPolicy, seq: version - first, message: message,
 		object: &objectRef{ref: refOfPolicy(a.shown.policy.Country), seq: version},
 	})
-	return nil
+	return a.w.setRow(policyEntryKey(version-first), &statementRow{Message: messageParts(message), Position: position, Time: now})
 }
 
 // refOfPolicy stands for the policy of a country where a journal entry names its subject.

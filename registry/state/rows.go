@@ -137,7 +137,7 @@ type standingRow struct {
 	Count    uint64             // number of journal entries of types 16 to 19
 }
 
-// statementRow is an accepted status or acceptance.
+// statementRow is an accepted status or acceptance, or a policy that has a journal entry.
 type statementRow struct {
 	_        struct{} `cbor:",toarray"`
 	Message  messageRow

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
@@ -47,8 +48,10 @@ type shown struct {
 	policyName    registry.OpID
 	firstDue      registry.Millis
 	incarnations  Incarnations
-	trees         *trees.Trees    // up to the last seal; below LogLevel, as far as FollowLog has got
-	sealedAt      registry.Millis // registry time of the last seal
+	trees         *trees.Trees // up to the last seal; below LogLevel, as far as FollowLog has got
+	lastLeaf      merkle.Leaf  // of the log; from the first seal on, it is the last seal
+	publication   *Publication // nil if none of the present incarnation is published
+	former        []string     // the last signed checkpoints of earlier incarnations
 }
 
 // Open opens the state in dir. If dir is empty or does not exist, it creates the state, or fails if
@@ -65,7 +68,7 @@ func Open(dir string, o Options) (*Store, error) {
 		return nil, fmt.Errorf("open the state in %s: %w", dir, plain(err))
 	}
 	s := &Store{db: db, disk: d, readOnly: o.ReadOnly, versions: newVersionTable(), orgs: newOrganisationCache(), chunk: logChunk}
-	s.growth.tell(true, true)
+	s.growth.tell(true, true, true)
 	if err := s.load(); err != nil {
 		d.close()
 		return nil, errors.Join(fmt.Errorf("open the state in %s: %w", dir, err), db.Close())

@@ -88,12 +88,13 @@ type writer struct {
 	content contentHash
 	scratch []byte
 
-	firstDue registry.Millis // no row in spaceDue has an earlier time; noneDue if there is no row
-	touched  []ref           // records whose versions the next commit bumps
-	policies bool            // the policy changed
-	grown    bool            // the journal has new entries that are no seals
-	sealed   bool            // the journal has a new seal
-	trees    *pebble.Batch   // what a seal changes in the log and the map; nil if there was no seal
+	firstDue  registry.Millis // no row in spaceDue has an earlier time; noneDue if there is no row
+	touched   []ref           // records whose versions the next commit bumps
+	policies  bool            // the policy changed
+	grown     bool            // the journal has new entries that are no seals
+	sealed    bool            // the journal has a new seal
+	published bool            // there is a new checkpoint
+	trees     *pebble.Batch   // what a seal changes in the log and the map; nil if there was no seal
 }
 
 // noneDue is later than every registry time.
@@ -294,7 +295,8 @@ func (w *writer) commit(db *pebble.DB) error {
 func (w *writer) reset() {
 	w.db.close()
 	clear(w.rows)
-	w.size, w.touched, w.policies, w.grown, w.sealed = 0, w.touched[:0], false, false, false
+	w.size, w.touched = 0, w.touched[:0]
+	w.policies, w.grown, w.sealed, w.published = false, false, false, false
 	if w.trees != nil {
 		_ = w.trees.Close() // it is in memory only
 		w.trees = nil

@@ -41,7 +41,10 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 			}
 		}
 	}
-	return stored.checkMap(ctx, r, last)
+	if err := stored.checkMap(ctx, r, last); err != nil {
+		return err
+	}
+	return stored.checkLinks(ctx, r)
 }
 
 func checkPiece(r pebble.Reader, p merkle.Piece) error {

@@ -10,6 +10,7 @@
 //	lL ‖ level 1 ‖ index 8 ‖ place 1   hashes of a tile, from this place on (merkle.Piece)
 //	lM ‖ subject 32                    the openings of a subject (merkle.Row)
 //	lB ‖ name                          the hash of a bucket of the map
+//	lC ‖ subject 32 ‖ count 8          the chain of a strand after count leaves 32 ‖ its next leaf 82
 //
 // The log and the map do not grow with each entry of the journal, but with each seal. Until then, the entries
 // wait in the journal. A state that has no seals yet, because its level is too low, is followed in the

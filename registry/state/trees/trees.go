@@ -16,6 +16,8 @@ import (
 type Trees struct {
 	Log merkle.Log
 	Map merkle.Map // at the size of the log
+
+	Kept int64 // size of the log whose map must stay provable beside the newest one; 0 for none
 }
 
 // Keys begin with the letter of the state's local rows, and a capital letter that no other of these rows has.
@@ -29,6 +31,7 @@ const (
 	spaceTile   = 'L'
 	spaceRow    = 'M'
 	spaceBucket = 'B'
+	spaceLink   = 'C'
 )
 
 const headSize = 8 + 32 + 32
@@ -138,16 +141,7 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 // changes returns the new openings of the subjects of leaves, in the order of their keys, and writes their
 // rows.
 func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) ([]merkle.Change, error) {
-	bySubject := make([]merkle.Leaf, 0, len(leaves))
-	for _, l := range leaves {
-		if l.Type() != merkle.TypeSeal {
-			bySubject = append(bySubject, l)
-		}
-	}
-	slices.SortStableFunc(bySubject, func(a, b merkle.Leaf) int {
-		x, y := a.Subject(), b.Subject()
-		return slices.Compare(x[:], y[:])
-	})
+	bySubject := sortedBySubject(leaves)
 	it, err := r.NewIter(&pebble.IterOptions{UseL6Filters: true}) // most subjects are new, and have no row
 	if err != nil {
 		return nil, err
@@ -162,12 +156,28 @@ func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, s
 		}
 		opening := row.At(t.Log.Size())
 		for ; len(bySubject) > 0 && bySubject[0].Subject() == subject; bySubject = bySubject[1:] {
+			err = errors.Join(err, saveLink(b, opening, bySubject[0]))
 			opening = opening.Next(bySubject[0])
 		}
 		changes = append(changes, merkle.Change{Key: subject, Opening: opening})
-		err = errors.Join(it.Error(), b.Set(key, row.With(size, opening), nil))
+		err = errors.Join(err, it.Error(), b.Set(key, row.With(size, opening, t.Kept), nil))
 	}
 	return changes, errors.Join(err, it.Close())
+}
+
+// sortedBySubject returns the leaves that are no seals. Leaves of one subject keep their order.
+func sortedBySubject(leaves []merkle.Leaf) []merkle.Leaf {
+	bySubject := make([]merkle.Leaf, 0, len(leaves))
+	for _, l := range leaves {
+		if l.Type() != merkle.TypeSeal {
+			bySubject = append(bySubject, l)
+		}
+	}
+	slices.SortStableFunc(bySubject, func(a, b merkle.Leaf) int {
+		x, y := a.Subject(), b.Subject()
+		return slices.Compare(x[:], y[:])
+	})
+	return bySubject
 }
 
 // extend appends leaves to the log.

@@ -1,0 +1,335 @@
+package state
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state/trees"
+)
+
+// ErrUnpublished says that there is no checkpoint under which anything can be proved. Its kind is Unavailable.
+var ErrUnpublished = registry.Errorf(registry.Unavailable,
+	"this registry has published no checkpoint of its log yet: try again; if this lasts, its operator must set checkpoint-key on all voters and run dcann cluster upgrade")
+
+// Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13). It
+// shows public strands only. step is called for each entry that is read, and its error ends the work.
+//
+// The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is
+// NotFound for a version that the record did not have then, and Conflict if q claims to know entries that the
+// published log does not have.
+func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step func() error) (*proof.Bundle, error) {
+	return l.prove(ctx, func(p *prover) error {
+		p.step = step
+		return p.record(id, q)
+	})
+}
+
+// SubjectBundle returns the proof of what the published map says of any subject. It has no signed object:
+// everybody can read subjects in the log, and an acceptance names its passport. The error's kind is Unavailable.
+func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
+	return l.prove(ctx, func(p *prover) error {
+		_, proved, err := p.lookUp(subject)
+		p.bundle.Subject = &proof.Lookup{Key: proof.Bytes32(subject), Map: proved}
+		return err
+	})
+}
+
+// prover makes one bundle. Its rows may be newer than the seal. So it takes from them only as many entries as the
+// sealed map counts. No older rows are held for it, since they would hold up erasure.
+type prover struct {
+	committed
+	under  *Publication
+	bundle *proof.Bundle
+	bytes  int // of the entries in bundle
+	step   func() error
+}
+
+// prove lets fill complete a bundle under the published checkpoint.
+func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
+	for {
+		next, under := l.NextPublished(), l.Published()
+		if under == nil || under.subjects == nil {
+			return nil, ErrUnpublished
+		}
+		if b, err := l.proveUnder(under, fill); !errors.Is(err, errOvertaken) {
+			return b, err
+		}
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// errOvertaken says that the rows have a newer checkpoint already, and may have dropped the older map.
+var errOvertaken = errors.New("another checkpoint was published")
+
+func (l Log) proveUnder(under *Publication, fill func(*prover) error) (*proof.Bundle, error) {
+	snap := l.s.snapshot()
+	defer snap.close()
+	p := &prover{committed: committed{snap.Snapshot}, under: under, bundle: &proof.Bundle{V: 1, Log: under.sealProof, Seal: under.seal}}
+	var row checkpointRow
+	if err := p.row(checkpointKey(under.Epoch), &row); err != nil {
+		return nil, err
+	}
+	if !bytes.HasSuffix(row.Command, []byte(under.Note)) {
+		return nil, errOvertaken
+	}
+	if err := fill(p); err != nil {
+		return nil, err
+	}
+	return p.bundle, nil
+}
+
+func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error) {
+	return trees.Prove(p, *p.under.subjects, subject)
+}
+
+// row reads a row that must exist.
+func (p *prover) row(key []byte, row any) error {
+	found, err := p.view(key, func(v []byte) error { return decodeRow(v, row) })
+	if err == nil && !found {
+		err = fmt.Errorf("a row of space %c is missing", key[0])
+	}
+	return err
+}
+
+// journal reads an entry of the journal, which must exist.
+func (p *prover) journal(position uint64) (row journalRow, err error) {
+	found, err := p.view(journalKey(position), func(v []byte) (err error) {
+		row, err = decodeJournal(position, v)
+		return err
+	})
+	if err == nil && !found {
+		err = fmt.Errorf("journal entry %d is missing", position)
+	}
+	return row, err
+}
+
+// entry returns a signed object with the time and the salt of its journal entry.
+func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
+	row, err := p.journal(position)
+	if err == nil && row.entry.Salt == nil {
+		err = fmt.Errorf("journal entry %d has no salt", position)
+	}
+	if err != nil {
+		return proof.Entry{}, err
+	}
+	return proof.Entry{Time: row.entry.Time, Salt: *row.entry.Salt, JWS: compact}, p.step()
+}
+
+func (p *prover) record(id registry.ID, q proof.Query) error {
+	opening, proved, err := p.lookUp(merkle.RecordKey(string(id)))
+	h := &proof.History{ID: id, Map: proved}
+	p.bundle.Record = h
+	switch {
+	case err != nil:
+		return err
+	case q.From > opening.Count:
+		return unknownEntries("from", q.From, opening.Count)
+	case opening.Count == 0 || opening.Standing.Record() == merkle.Erased:
+		return nil
+	}
+	rec, err := loadRecord(p, id)
+	switch {
+	case err != nil:
+		return err
+	case rec == nil:
+		return errors.New("a record of the map has no row")
+	case rec.lineage.Status == registry.Erased:
+		return registry.Errorf(registry.Unavailable, "%s was erased after the published checkpoint: try again", id)
+	}
+	if q.From < opening.Count {
+		if err := p.policies(id.Country(), q.PolicyFrom); err != nil {
+			return err
+		}
+		if err := p.history(rec, q.From, opening.Count); err != nil || h.More {
+			return err
+		}
+	}
+	seq := opening.Count - 1 // of a passport, each leaf is an operation
+	if q.Version != "" {
+		if seq, err = p.version(rec, q.Version); err != nil {
+			return err
+		}
+	}
+	if rec.lineage.Kind != registry.Passport || opening.Standing.Record() != merkle.Active {
+		return nil
+	}
+	return p.strands(rec, seq)
+}
+
+func unknownEntries(parameter string, from, count uint64) error {
+	return registry.Errorf(registry.Conflict,
+		"%s is %d, and the published log has %d such entries: this node may be behind; ask with consistency=linearizable, or without %[1]s", parameter, from, count)
+}
+
+// version names an operation as the version that the bundle shows, and returns its seq.
+func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
+	seq, found, err := findOperation(p, rec, op)
+	if found && err == nil {
+		var row *operationRow
+		row, err = operationAt(p, rec, seq)
+		found = err == nil && row.Position < uint64(p.under.Size)
+	}
+	if err == nil && !found {
+		err = registry.Errorf(registry.NotFound, "%s has no operation %s in the published log", rec.id, op)
+	}
+	p.bundle.Version = op
+	return seq, err
+}
+
+// policies adds the history of the policy, without the first from entries.
+func (p *prover) policies(country registry.Country, from uint64) error {
+	opening, proved, err := p.lookUp(merkle.PolicyKey(string(country)))
+	if err == nil && from > opening.Count {
+		err = unknownEntries("policy_from", from, opening.Count)
+	}
+	if err != nil {
+		return err
+	}
+	h := &proof.History{Map: proved}
+	p.bundle.Policy = h
+	for n := from; n < opening.Count; n++ {
+		var row statementRow
+		if err := p.row(policyEntryKey(n), &row); err != nil {
+			return err
+		}
+		e, err := p.entry(row.Position, row.Message.message().Compact())
+		if err != nil {
+			return err
+		}
+		h.From, h.Entries, p.bytes = from, append(h.Entries, e), p.bytes+len(e.JWS)
+	}
+	return nil
+}
+
+// pageBytes is the size of signed objects at which a page ends. It leaves room for the strands and their proofs.
+const pageBytes = proof.MaxBundle / 4
+
+// history adds a page of the entries of a record that has count leaves, without the first from leaves.
+func (p *prover) history(rec *record, from, count uint64) error {
+	h := p.bundle.Record
+	var w walk // of an organisation, only a walk from the start tells which leaves are operations
+	if rec.lineage.Kind == registry.Passport {
+		w.operations = from
+	}
+	for h.From = from; w.leaves() < count; {
+		if n := len(h.Entries); n == proof.MaxEntries || n > 0 && p.bytes >= pageBytes {
+			h.More = true
+			break
+		}
+		before := w.leaves()
+		e, err := w.next(p, rec)
+		switch {
+		case err != nil:
+			return err
+		case before >= from:
+			h.Entries, p.bytes = append(h.Entries, e), p.bytes+len(e.JWS)
+		case w.leaves() > from:
+			return registry.Errorf(registry.Conflict, "from is %d, between the two leaves of one operation: expected a count that a bundle has proved", from)
+		}
+	}
+	return nil
+}
+
+// walk goes through the entries of a record in the order of the journal. It counts the leaves behind it.
+type walk struct{ operations, standings uint64 }
+
+func (w *walk) leaves() uint64 { return w.operations + w.standings }
+
+// next returns the next operation or status. There must be one.
+func (w *walk) next(p *prover, rec *record) (e proof.Entry, err error) {
+	var op *operationRow
+	if w.operations <= rec.lineage.Seq {
+		if op, err = operationAt(p, rec, w.operations); err != nil {
+			return e, err
+		}
+	}
+	if rec.Standing != nil {
+		var status statementRow
+		found, err := p.view(rec.ref.status(w.standings), func(v []byte) error { return decodeRow(v, &status) })
+		if err != nil {
+			return e, err
+		}
+		if found && (op == nil || status.Position < op.Position) {
+			w.standings++
+			return p.entry(status.Position, status.Message.message().Compact())
+		}
+	}
+	if op == nil {
+		return e, errors.New("the map counts more entries of a record than the state has")
+	}
+	own := objectRef{ref: rec.ref, seq: w.operations}
+	w.operations++
+	if e, err = p.entry(op.Position, op.Message.message().Compact()); err != nil || rec.Standing == nil {
+		return e, err
+	}
+	second, err := p.journal(op.Position + 1) // at least the seal follows
+	if err == nil && second.object != nil && *second.object == own {
+		w.standings++
+		e.Standing = (*proof.Bytes32)(second.entry.Salt)
+	}
+	return e, err
+}
+
+// strands adds the public strands of the record that operation seq carried, and their providers.
+func (p *prover) strands(rec *record, seq uint64) error {
+	row, err := operationAt(p, rec, seq)
+	if err != nil || row.recordJSON() == nil {
+		return err
+	}
+	op, err := row.operation()
+	if err != nil {
+		return err
+	}
+	held, err := publicStrands(p.committed, rec)
+	for _, digest := range op.Record.Strands {
+		if s := held[digest]; s != nil && err == nil {
+			err = p.strand(rec, s.disclosure())
+		}
+	}
+	return err
+}
+
+func (p *prover) strand(rec *record, d registry.Disclosure) error {
+	subject := merkle.StrandKey(string(rec.id), d.Text)
+	opening, proved, err := p.lookUp(subject)
+	if err != nil {
+		return err
+	}
+	placed := proof.Placement{Disclosure: d.Text, Map: proved}
+	if opening.Count > 0 {
+		var row statementRow
+		found, err := p.view(rec.ref.acceptance(d.Digest.Bytes(), opening.Count-1), func(v []byte) error { return decodeRow(v, &row) })
+		// If level 1 has lost the strand's count, its leaves have other numbers than a verifier expects.
+		if err != nil || !found || row.Position >= uint64(p.under.Size) {
+			return err
+		}
+		last, err := p.entry(row.Position, row.Message.message().Compact())
+		if err != nil {
+			return err
+		}
+		chain, err := trees.Chain(p, subject, opening.Count-1)
+		if err != nil {
+			return err
+		}
+		placed.Last, placed.Chain = &last, (*proof.Bytes32)(&chain)
+	}
+	b, provider := p.bundle, d.Strand.Provider
+	b.Strands = append(b.Strands, placed)
+	listed := provider == rec.id || slices.ContainsFunc(b.Providers, func(h proof.History) bool { return h.ID == provider })
+	if listed || provider.Country() != rec.id.Country() {
+		return nil
+	}
+	_, proved, err = p.lookUp(merkle.RecordKey(string(provider)))
+	b.Providers = append(b.Providers, proof.History{ID: provider, Map: proved})
+	return errors.Join(err, p.step())
+}

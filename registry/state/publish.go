@@ -1,0 +1,247 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state/trees"
+)
+
+// Publication is the newest signed checkpoint of the log in one incarnation of the journal (DESIGN 11). It must
+// not be modified.
+type Publication struct {
+	proof.Checkpoint        // without Quorum
+	Key              string // note verifier key of the log's signature
+
+	// What all bundles under this checkpoint share.
+	seal      proof.Seal
+	sealProof string
+	subjects  *merkle.Map // nil if the seal was more than maxRewind entries behind when the state was opened
+}
+
+// maxRewind is how many entries a node reads at its start, at most, to get from the newest map back to the
+// published one. A registry is further behind only if it has stopped publishing.
+const maxRewind = 1 << 16
+
+// checkpointRow holds the bytes of the last CheckpointCommand of an incarnation.
+type checkpointRow struct {
+	_       struct{} `cbor:",toarray"`
+	Command []byte
+}
+
+// CheckpointProposal returns a proposal to publish a signed checkpoint. key is the note verifier key of its
+// signature. The command must be alone in its entry.
+func CheckpointProposal(key, signed string) (Proposal, error) {
+	c := Command{Type: CheckpointCommand, Bytes: []byte(key + "\n" + signed)}
+	_, err := parsePublication(c.Bytes)
+	return Proposal{c}, err
+}
+
+func parsePublication(command []byte) (*Publication, error) {
+	key, signed, _ := strings.Cut(string(command), "\n")
+	verifier, err := note.NewVerifier(key)
+	if err == nil {
+		_, err = note.Open([]byte(signed), note.VerifierList(verifier))
+	}
+	p := &Publication{Key: key}
+	if err == nil {
+		p.Checkpoint, err = proof.ParseCheckpoint(signed)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("signed checkpoint: %v", err) // not %w: this is no refusal
+	}
+	return p, nil
+}
+
+// checkpoint applies a command that publishes the newest seal. A node whose log has another root stops.
+func (a *applier) checkpoint(c *Command) (Result, error) {
+	p, err := parsePublication(c.Bytes)
+	if err != nil {
+		return Result{}, c.unreadable(err)
+	}
+	// A seal may commit parts of the log before its entry. If it shared the entry with a checkpoint, a node that
+	// applies the entry again after a crash would find the log ahead, and would refuse what the others took.
+	if len(a.batch.Commands) != 1 {
+		return Result{}, registry.Errorf(registry.Invalid, "a checkpoint must be alone in its entry")
+	}
+	t := *a.shown.trees
+	if !a.shown.sealed() || p.Size != t.Log.Size() {
+		return Result{}, registry.Errorf(registry.Conflict, "the checkpoint of size %d does not end in the newest seal", p.Size)
+	}
+	if p.Root != t.Log.Root() {
+		return Result{}, fmt.Errorf("the log of this node has the root %s at size %d, but a majority has %s: %s", t.Log.Root(), p.Size, p.Root, IfRootDiffers)
+	}
+	if err := a.complete(p); err != nil {
+		return Result{}, err
+	}
+	t.Kept, p.subjects = p.Size, &t.Map
+	a.shown.trees, a.shown.publication, a.w.published = &t, p, true
+	return Result{}, a.w.setRow(checkpointKey(p.Epoch), &checkpointRow{Command: c.Bytes})
+}
+
+// IfRootDiffers tells the operator what to do with a node whose log differs from that of the majority.
+const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: it gets the state of the others"
+
+// complete adds the seal and its proof to p.
+func (s *Store) complete(p *Publication) error {
+	seal, hashes, err := s.Log().proveSeal(p.Size, p.Root)
+	if err != nil {
+		return err
+	}
+	root, epoch, _ := seal.Seal()
+	p.seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(seal.Time())}
+	p.Epoch, p.Time, p.sealProof = epoch, p.seal.Time.Time(), p.SealProof(hashes)
+	return nil
+}
+
+// loadPublications reads the last checkpoint of each incarnation, and makes the published map again.
+func (s *Store) loadPublications(into *shown) error {
+	for _, i := range into.incarnations {
+		var row checkpointRow
+		found, err := committed{s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
+		into.endPublication()
+		if found && err == nil {
+			into.publication, err = parsePublication(row.Command)
+		}
+		if err != nil {
+			return fmt.Errorf("read the published checkpoint: %w", err)
+		}
+	}
+	p, t := into.publication, into.trees
+	if p == nil {
+		return nil
+	}
+	if err := s.complete(p); err != nil || t.Log.Size()-p.Size > maxRewind {
+		return err
+	}
+	since, err := readLeaves(s.db, uint64(p.Size), uint64(t.Log.Size()))
+	if err != nil {
+		return err
+	}
+	t.Kept = p.Size
+	m, err := t.KeptMap(s.db, since)
+	if err == nil && m.Root() != merkle.Hash(p.seal.Root) {
+		err = errors.New("its rows make another root than the seal names")
+	}
+	if err != nil {
+		return fmt.Errorf("read the published map: %w", err)
+	}
+	p.subjects = &m
+	return nil
+}
+
+// endPublication is called when an incarnation ends. Nothing is proved under its checkpoint any more, because
+// readers may have seen later ones that the registry has lost.
+func (p *shown) endPublication() {
+	if p.publication != nil {
+		p.former = append(slices.Clip(p.former), p.publication.Note)
+	}
+	p.publication = nil
+}
+
+// sealed reports whether the log ends in a seal of the present incarnation.
+func (p *shown) sealed() bool {
+	_, epoch, ok := p.lastLeaf.Seal()
+	return ok && epoch == p.incarnations.Present().Number
+}
+
+// Log is the log of a store, for signing and for readers (DESIGN 11, 13). It is safe for concurrent use.
+type Log struct{ s *Store }
+
+// Log returns the log of the journal.
+func (s *Store) Log() Log { return Log{s} }
+
+// Head returns the size and the root of the log, published or not.
+func (l Log) Head() (size int64, root merkle.Hash) {
+	log := l.s.shown.Load().trees.Log
+	return log.Size(), log.Root()
+}
+
+// Published returns the newest checkpoint, or nil if none was published in the present incarnation.
+func (l Log) Published() *Publication { return l.s.shown.Load().publication }
+
+// NextPublished returns a channel that is closed when another checkpoint is published. To miss none, take the
+// channel before the call of Published.
+func (l Log) NextPublished() <-chan struct{} {
+	l.s.growth.mu.Lock()
+	defer l.s.growth.mu.Unlock()
+	return l.s.growth.published
+}
+
+// Former returns the last signed checkpoint that the registry still has of each earlier incarnation, oldest first.
+// The caller must not modify the list.
+func (l Log) Former() []string { return l.s.shown.Load().former }
+
+// Unpublished returns origin, size, root and epoch of the checkpoint that is to be signed. host is the operator's
+// part of the origin. ok is false if the newest seal is published, or is of an earlier incarnation.
+func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
+	p := l.s.shown.Load()
+	log, present := p.trees.Log, p.incarnations.Present()
+	if !p.sealed() || p.publication != nil && p.publication.Size == log.Size() {
+		return c, false
+	}
+	// Only a journal that was never restored goes without the epoch. If it has entries from level 1, nobody
+	// knows whether it was.
+	suffix := present.Number
+	if len(p.incarnations) == 1 && present.Position == 0 {
+		suffix = 0
+	}
+	return proof.Checkpoint{Origin: proof.Origin(host, p.policy.Country, suffix), Size: log.Size(), Root: log.Root(), Epoch: present.Number}, true
+}
+
+// Holds returns nil if the stored tiles make this root at this size, and the last of these leaves is a seal.
+func (l Log) Holds(size int64, root merkle.Hash) error {
+	_, _, err := l.proveSeal(size, root)
+	return err
+}
+
+func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes []merkle.Hash, err error) {
+	tiles := trees.Tiles{Reader: l.s.db}
+	log, err := merkle.OpenLog(size, tiles)
+	if err == nil {
+		hashes, err = log.ProveLeaf(size-1, tiles)
+	}
+	if err == nil {
+		seal, err = readLeaf(l.s.db, size-1)
+	}
+	if err == nil && (seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil) {
+		err = fmt.Errorf("it has the root %s: expected %s, and a seal at the end", log.Root(), root)
+	}
+	if err != nil {
+		return seal, nil, fmt.Errorf("the stored log at size %d: %w", size, err)
+	}
+	return seal, hashes, nil
+}
+
+// Tile returns a tile of hashes or of entries as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind is
+// NotFound if the published log does not have the whole tile.
+func (l Log) Tile(t merkle.Tile) ([]byte, error) {
+	if p := l.Published(); p == nil || !t.In(p.Size) {
+		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint says how long that is", t.Path())
+	}
+	if t.Level == merkle.Entries {
+		from := uint64(t.Index) * 256
+		leaves, err := readLeaves(l.s.db, from, from+uint64(t.Width))
+		entries := make([]byte, 0, len(leaves)*(2+merkle.LeafSize))
+		for _, leaf := range leaves {
+			entries = merkle.AppendEntry(entries, leaf)
+		}
+		return entries, err
+	}
+	hashes, err := trees.Tiles{Reader: l.s.db}.Tile(t)
+	size := t.Width * len(merkle.Hash{})
+	if err == nil && len(hashes) < size {
+		err = fmt.Errorf("read %s: it has %d bytes", t.Path(), len(hashes))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return hashes[:size], nil
+}

@@ -1,0 +1,111 @@
+package trees
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// Prove returns what m says of a subject, and the proof of that. m is the newest map that r shows, or the kept
+// one.
+func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
+	rows, err := openRows(r)
+	if err != nil {
+		return merkle.Opening{}, nil, err
+	}
+	proof, err := m.Prove(subject, rows)
+	if err := errors.Join(err, rows.close()); err != nil {
+		return merkle.Opening{}, nil, fmt.Errorf("prove a subject: %w", err)
+	}
+	opening, err := merkle.CheckSubject(proof, m.Root(), subject)
+	return opening, proof, err
+}
+
+// KeptMap returns the map at the size t.Kept. since are all leaves of the log from there on.
+func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
+	rows, err := openRows(r)
+	if err != nil {
+		return m, err
+	}
+	defer func() { err = errors.Join(err, rows.close()) }()
+	var changes []merkle.Change
+	for _, l := range slices.CompactFunc(sortedBySubject(since), func(a, b merkle.Leaf) bool { return a.Subject() == b.Subject() }) {
+		_, row, err := rows.Seek(l.Subject())
+		if err != nil {
+			return m, err
+		}
+		changes = append(changes, merkle.Change{Key: l.Subject(), Opening: row.At(t.Kept)})
+	}
+	return t.Map.Update(t.Kept, changes, rows, nil)
+}
+
+// A link is a leaf of a strand with the chain before it. A bundle needs that chain to prove the strand's last
+// statement. Without links, each bundle would read all earlier statements, and no quota limits their number. The
+// first leaf has no link, because the chain before it is zero.
+const linkSize = 32 + merkle.LeafSize
+
+func linkKey(subject merkle.Key, before uint64) []byte {
+	return binary.BigEndian.AppendUint64(append([]byte{local, spaceLink}, subject[:]...), before)
+}
+
+// saveLink stores the link of a leaf, if it needs one. before is the opening of its subject without the leaf.
+func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
+	if before.Count == 0 || l.Type() != merkle.TypeAccepted && l.Type() != merkle.TypeWithdrawn {
+		return nil
+	}
+	return b.Set(linkKey(l.Subject(), before.Count), append(before.Chain[:], l.Bytes()...), nil)
+}
+
+// Chain returns the chain of the first count leaves of a strand that has more leaves than that.
+func Chain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
+	if count == 0 {
+		return chain, nil
+	}
+	link, closer, err := r.Get(linkKey(strand, count))
+	if err != nil {
+		return chain, fmt.Errorf("read link %d of a strand: %w", count, err)
+	}
+	copy(chain[:], link)
+	return chain, closer.Close()
+}
+
+// checkLinks checks that each link leads to the next one of its strand, and the last one to the map.
+func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
+	it, err := r.NewIter(bounds(spaceLink))
+	if err != nil {
+		return err
+	}
+	for ok := it.First(); ok && err == nil; ok = it.Next() {
+		if err = ctx.Err(); err == nil {
+			err = t.checkLink(r, it.Key(), it.Value())
+		}
+	}
+	return errors.Join(err, it.Close())
+}
+
+func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
+	damaged := fmt.Errorf("link %x does not fit the map", key[2:])
+	if len(link) != linkSize || len(key) < 8 {
+		return damaged
+	}
+	before := merkle.Opening{Count: binary.BigEndian.Uint64(key[len(key)-8:]), Chain: merkle.Hash(link)}
+	leaf, err := merkle.ParseLeaf(link[len(before.Chain):])
+	if err != nil || !bytes.Equal(key, linkKey(leaf.Subject(), before.Count)) {
+		return damaged
+	}
+	next, _, err := Prove(r, t.Map, leaf.Subject())
+	if err == nil && next.Count > before.Count+1 {
+		next.Chain, err = Chain(r, leaf.Subject(), before.Count+1)
+	}
+	if err == nil && next.Chain != before.Next(leaf).Chain {
+		return damaged
+	}
+	return err
+}
