@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // Config has all settings of a node. A field with its zero value has its default, unless noted. These
@@ -84,6 +85,15 @@ type Config struct {
 	// set. Later starts do not, but if it is given, it must agree with the policy in force.
 	Policy string
 
+	// CheckpointKey is a file with the Ed25519 key that signs the checkpoints of the log (dcann key new), mode
+	// 0600. All voters need the same key, and replicas none. While a node without it leads, nothing new can be
+	// proved. With Dev, the default is a key that the node creates under Data.
+	CheckpointKey string
+
+	// LogHost is the host name of the registry's operator, such as registry.example. The log's origin is this
+	// name and the country, and clients pin it. It is the same on all voters. Required with CheckpointKey.
+	LogHost string
+
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
 	// (accreditation.pem, mode 0600) and signs a first policy with it. Only user-assigned countries are
 	// allowed (DESIGN 3), because anyone who controls the machine can accredit any organisation.
@@ -134,6 +144,9 @@ type Config struct {
 type Parts struct {
 	// Clock is what the node takes for the clocks of its machine. nil: clock.Machine.
 	Clock clock.Clocks
+
+	// CheckpointSigner stands in for Config.CheckpointKey, for a key in a hardware module. It may be nil.
+	CheckpointSigner jws.Signer
 
 	// Wire changes how the node's part in the cluster is put together. It may be nil.
 	Wire func(*cluster.Config)
@@ -246,6 +259,9 @@ func (c Config) Validate() error {
 		return invalid("remove-dead-after is %v: expected at least %v, which a restart takes, or to be negative for never", c.RemoveDeadAfter, minRemoveDeadAfter)
 	}
 	if err := c.validateNodes(); err != nil {
+		return err
+	}
+	if err := c.validateLog(); err != nil {
 		return err
 	}
 	return c.validateDev()

@@ -186,6 +186,12 @@ var diskMetrics = []metric{
 	gauge("dcann_state_level", "Level of the state (dcann cluster upgrade).", func(l values) float64 { return float64(l.session.store.Level()) }),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(l values) float64 { return float64(l.session.store.NextPosition()) }),
 	gauge("dcann_log_entries", "Entries of the journal that are in the log. Look when it has not grown for 2 minutes: nothing is sealed.", func(l values) float64 { return float64(l.session.store.LogSize()) }),
+	gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none. Page when above 120: at 300 clients refuse all proofs.", func(l values) float64 {
+		if p := l.session.store.Log().Published(); p != nil {
+			return max(0, time.Since(p.Time).Seconds())
+		}
+		return math.Inf(1)
+	}),
 }
 
 // registerMetrics adds the metrics of the node and of the process to those of package api.

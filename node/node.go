@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/registry"
 )
@@ -29,8 +30,9 @@ type Node struct {
 	version string
 	log     *slog.Logger
 	lock    *dirLock
-	cert    *certificate // nil without TLS
-	mesh    *peer.Mesh   // nil if the node is alone
+	cert    *certificate   // nil without TLS
+	mesh    *peer.Mesh     // nil if the node is alone
+	notary  *notary.Notary // nil without a checkpoint key
 	current atomic.Pointer[session]
 	waiting atomic.Pointer[string] // what the start waits for while there is no session
 
@@ -103,6 +105,11 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	if !begun && (n.founds() || n.config.Policy != "") {
 		if _, err := firstPolicy(n.config); err != nil {
+			return err
+		}
+	}
+	if n.config.signs() {
+		if n.notary, err = openNotary(n.config); err != nil {
 			return err
 		}
 	}

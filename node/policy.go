@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -85,14 +84,7 @@ func devKey(dir string) (jws.PrivateKey, error) {
 	if begun, err := checkData(dir); begun || err != nil {
 		return jws.PrivateKey{}, errors.Join(err, invalid("the accreditation key %s is missing, and a registry is there already, which would not know another: put the file back, or set data to an empty directory", path))
 	}
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return key, err
-	}
-	if text, err = key.PEM(); err != nil {
-		return key, err
-	}
-	return key, files.Replace(path, text, 0o600)
+	return createKey(path)
 }
 
 // firstPolicy returns the policy that this node proposes if the registry has none. It checks a policy file

@@ -111,7 +111,7 @@ func (n *Node) clusterConfig() cluster.Config {
 		links = &mesh{peer: n.mesh, log: n.log}
 	}
 	c := n.config.cluster(links)
-	c.Version = n.version
+	c.Version, c.Notary = n.version, n.notary
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
 		n.log.Info("waiting to begin", "for", what)

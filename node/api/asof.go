@@ -12,13 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// asOf holds the values of Dcann-Index and Dcann-Staleness, which say how current an answer is. They are
-// ready to be assigned.
-type asOf struct{ index, staleness []string }
+// asOf holds the values of Dcann-Index, Dcann-Staleness and Dcann-Sealed, which say how current an answer is.
+// They are ready to be assigned.
+type asOf struct{ index, staleness, sealed []string }
 
 func (at asOf) put(h http.Header) {
 	h["Dcann-Index"] = at.index
 	h["Dcann-Staleness"] = at.staleness
+	if at.sealed != nil {
+		h[wire.HeaderSealed] = at.sealed
+	}
 }
 
 // failed returns err. If err means that something does not exist, failed also sets the headers of asOf,
@@ -35,7 +38,7 @@ func (at asOf) failed(c echo.Context, err error) error {
 // at least as current as it says.
 func (s *Server) asOf() asOf {
 	staleness := stalenessValue(s.cluster.Staleness())
-	return asOf{index: s.indexValue(), staleness: staleness}
+	return asOf{index: s.indexValue(), staleness: staleness, sealed: s.sealedValue()}
 }
 
 // indexHeader is the last value of Dcann-Index, ready to be used again.
@@ -53,6 +56,25 @@ func (s *Server) indexValue() []string {
 	next := &indexHeader{index: now, value: []string{now.String()}}
 	s.index.Store(next)
 	return next.value
+}
+
+// sealedHeader is the last value of Dcann-Sealed, ready to be used again.
+type sealedHeader struct {
+	size  int64
+	value []string
+}
+
+// sealedValue returns the published size as a header value, or nil if nothing is published.
+func (s *Server) sealedValue() []string {
+	p, last := s.state.Log().Published(), s.sealed.Load()
+	if p == nil {
+		return nil
+	}
+	if last == nil || last.size != p.Size {
+		last = &sealedHeader{p.Size, []string{strconv.FormatInt(p.Size, 10)}}
+		s.sealed.Store(last)
+	}
+	return last.value
 }
 
 // writtenValue returns Dcann-Index for the answer to a write that reads show from index on. If another node

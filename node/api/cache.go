@@ -66,7 +66,7 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 }
 
 // send writes a, or 304 if the client already has it. It returns an error if If-Match or If-None-Match is not
-// met. This is the hot path: it allocates nothing.
+// met. This is the hot path: all values are ready to be assigned.
 func (s *Server) send(c echo.Context, a *rendered, at asOf) error {
 	same := false
 	if a.status == http.StatusOK {
@@ -77,7 +77,7 @@ func (s *Server) send(c echo.Context, a *rendered, at asOf) error {
 	}
 	w := c.Response()
 	h := w.Writer.Header()
-	// A map with up to eight headers never grows. So two headers are left out: nosniff, which the media types
+	// Each header costs time on this path. So two headers are left out: nosniff, which the media types
 	// of these answers do not need, and Content-Length where net/http adds it.
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed

@@ -59,6 +59,9 @@ type Config struct {
 	// take. Default wire.BodySilence and wire.BodyTimeout.
 	BodySilence, BodyTimeout time.Duration
 
+	// SealWait is how long a request with sealed=true waits for a checkpoint. Default wire.MaxWait.
+	SealWait time.Duration
+
 	// Heartbeat is how long a stream of events may be silent. Default wire.Heartbeat.
 	Heartbeat time.Duration
 
@@ -110,6 +113,7 @@ func (c Config) withDefaults() Config {
 	positive(&c.WriteTimeout, wire.WriteTimeout)
 	positive(&c.BodySilence, wire.BodySilence)
 	positive(&c.BodyTimeout, wire.BodyTimeout)
+	positive(&c.SealWait, wire.MaxWait)
 	positive(&c.Heartbeat, wire.Heartbeat)
 	if c.Metrics == nil {
 		c.Metrics = prometheus.NewRegistry()

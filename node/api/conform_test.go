@@ -63,7 +63,7 @@ func instances(mediaType string, body []byte) (list []any, err error) {
 				texts = append(texts, data)
 			}
 		}
-	case "text/plain", "text/html", wire.TypeYAML, wire.TypeOperation, wire.TypeStatement:
+	case "text/plain", "text/html", wire.TypeYAML, wire.TypeTile, wire.TypeOperation, wire.TypeStatement:
 		return []any{string(body)}, nil
 	}
 	for _, text := range texts {
@@ -131,7 +131,7 @@ func (c *contract) check(a answer) error {
 // error has the header Vary if the good answer has it.
 func (op *operation) checkCaching(a answer) (err error) {
 	tag, kept := a.Header.Get("Etag"), a.Header.Get("Cache-Control")
-	if (tag != "") != (kept == valueRevalidate[0]) && kept != "" {
+	if (tag != "") != (kept == valueRevalidate[0]) && kept != "" { // tiles have a lifetime instead
 		err = fmt.Errorf("ETag %q with Cache-Control %q", tag, kept)
 	}
 	_, varies := op.responses[http.StatusOK].headers["Vary"]
@@ -225,6 +225,12 @@ func template(path string) string {
 		return wire.PathIdentifiers + "{did}"
 	case strings.HasPrefix(path, wire.PathRecords) && strings.HasSuffix(path, wire.SuffixOperations):
 		return wire.PathRecords + "{did}" + wire.SuffixOperations
+	case strings.HasPrefix(path, wire.PathRecords) && strings.HasSuffix(path, wire.SuffixBundle):
+		return wire.PathRecords + "{did}" + wire.SuffixBundle
+	case strings.HasPrefix(path, wire.PathSubjects) && strings.HasSuffix(path, wire.SuffixBundle):
+		return wire.PathSubjects + "{subject}" + wire.SuffixBundle
+	case strings.HasPrefix(path, wire.PathTiles):
+		return wire.PathTiles + "{tile}"
 	case strings.HasPrefix(path, wire.PathRecords) && path != wire.PathRecords:
 		return wire.PathRecords + "{did}"
 	}

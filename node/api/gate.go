@@ -74,7 +74,7 @@ func (s *Server) confirmed(ctx context.Context) (asOf, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return asOf{}, waited(err, "a confirmation of leadership")
 	}
-	return asOf{index: s.indexValue(), staleness: stalenessValues[0]}, nil
+	return asOf{index: s.indexValue(), staleness: stalenessValues[0], sealed: s.sealedValue()}, nil
 }
 
 // justStarted reports whether this node has not heard from a leader since its start. It usually hears from
@@ -169,6 +169,14 @@ func parseUint(q url.Values, name string) (uint64, error) {
 		return 0, invalid("%s %.24q: expected an integer from 0 to 2^63-1, as 17", name, q.Get(name))
 	}
 	return uint64(n), nil
+}
+
+// optionalUint is parseUint for a parameter that is 0 if it is not given.
+func optionalUint(q url.Values, name string) (uint64, error) {
+	if !q.Has(name) {
+		return 0, nil
+	}
+	return parseUint(q, name)
 }
 
 // parseBool returns a parameter that is true or false, or def if it is not given.

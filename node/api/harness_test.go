@@ -18,6 +18,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -45,6 +46,7 @@ type setting struct {
 	policy func(*registry.Policy)
 	raft   func(Cluster) Cluster
 	server func(*http.Server)
+	signer jws.Signer // of checkpoints; nil: nothing is published
 }
 
 // newServer starts a registry with a policy. It is closed when the test ends.
@@ -55,7 +57,11 @@ func newServer(t testing.TB, with setting) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cl, err := cluster.Open(t.Context(), cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1}, store, nil, slog.New(slog.DiscardHandler))
+	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1}
+	if with.signer != nil {
+		member.Notary = &notary.Notary{Host: "registry.example", Key: with.signer, Guard: filepath.Join(dir, "signed")}
+	}
+	cl, err := cluster.Open(t.Context(), member, store, nil, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(errors.Join(err, store.Close()))
 	}

@@ -69,6 +69,7 @@ tags:
   - {name: resolution, description: W3C DID Resolution v1}
   - {name: reading, description: "Records, history, events"}
   - {name: writing, description: Signed operations and statements}
+  - {name: proofs, description: "The published log, and bundles that prove answers offline"}
   - {name: node, description: The registry and this node}
 paths:
   /1.0/identifiers/{did}:
@@ -176,6 +177,7 @@ paths:
             ETag: {$ref: "#/components/headers/ETag"}
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Record"}}
@@ -210,6 +212,7 @@ paths:
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
             Vary: {$ref: "#/components/headers/Vary"}
           content:
@@ -221,6 +224,127 @@ paths:
         "410": {$ref: "#/components/responses/Gone"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/records/{did}/bundle:
+    get:
+      tags: [proofs]
+      operationId: getRecordBundle
+      summary: The proof of a record, or of its absence, as of the published checkpoint
+      description: |
+        A record that does not exist, or was erased, is answered with 200 and the proof of that. If `record.more`
+        is true, ask again with `from`. 404 is for a `versionId` that the record does not have. 503 is also the
+        answer of a registry that publishes no log.
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - name: from
+          in: query
+          description: How many leaves of the record the asker has already. They are left out
+          schema: {$ref: "#/components/schemas/Count"}
+        - name: policy_from
+          in: query
+          description: The same for the policy
+          schema: {$ref: "#/components/schemas/Count"}
+        - name: versionId
+          in: query
+          description: An operation. The bundle shows its strands instead of the present ones, and the whole history
+          schema: {$ref: "#/components/schemas/OpID"}
+        - $ref: "#/components/parameters/sealed"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200": {$ref: "#/components/responses/Proved"}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "409": {$ref: "#/components/responses/CountUnknown"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/subjects/{subject}/bundle:
+    get:
+      tags: [proofs]
+      operationId: getSubjectBundle
+      summary: The proof of what the map says of any subject, such as a granted strand
+      description: It shows the number of the subject's leaves and its standing, or its absence, and nothing signed.
+      parameters:
+        - name: subject
+          in: path
+          required: true
+          description: The key of the subject
+          schema: {$ref: "#/components/schemas/Hash"}
+        - $ref: "#/components/parameters/sealed"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200": {$ref: "#/components/responses/Proved"}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /checkpoint:
+    get:
+      tags: [proofs]
+      operationId: getCheckpoint
+      summary: The newest signed checkpoint of the log (C2SP tlog-checkpoint)
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200":
+          description: Origin, size and root, an empty line, and the signatures
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+          content:
+            text/plain: {schema: {type: string}}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /tile/{tile}:
+    get:
+      tags: [proofs]
+      operationId: getTile
+      summary: Hashes or entries of the log, up to the published size (C2SP tlog-tiles)
+      parameters:
+        - name: tile
+          in: path
+          required: true
+          description: "Level or `entries`, index, and the width of a partial tile: `0/x001/234`, `entries/000.p/5`"
+          schema: {$ref: "#/components/schemas/TilePath"}
+        - name: epoch
+          in: query
+          description: |
+            The epoch in the seal of the asker's checkpoint; any other than the present one or 0 is 404. After a
+            restore, the same path has other content. With this parameter, no cache mixes the two
+          schema: {$ref: "#/components/schemas/Count"}
+      responses:
+        "200":
+          description: Hashes of 32 bytes, or leaves of 82 bytes, each after its length in 2 bytes
+          headers:
+            Cache-Control:
+              description: For a full tile, and for a partial one
+              required: true
+              schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60"]}
+          content:
+            application/octet-stream: {schema: {type: string}}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
@@ -249,6 +373,7 @@ paths:
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
             Vary: {$ref: "#/components/headers/Vary"}
           content:
@@ -267,6 +392,8 @@ paths:
     post:
       tags: [writing]
       operationId: submitOperation
+      parameters:
+        - $ref: "#/components/parameters/sealed"
       summary: Submit one signed operation
       description: |
         Idempotent: an operation that was accepted before is answered with its first result and 200. After
@@ -315,6 +442,7 @@ paths:
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Vary: {$ref: "#/components/headers/Vary"}
           content:
             application/x-ndjson: {schema: {$ref: "#/components/schemas/BatchLine"}}
@@ -380,6 +508,7 @@ paths:
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
             Vary: {$ref: "#/components/headers/Vary"}
             X-Accel-Buffering: {$ref: "#/components/headers/Buffering"}
@@ -422,6 +551,7 @@ paths:
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
             Vary: {$ref: "#/components/headers/Vary"}
           content:
@@ -438,6 +568,8 @@ paths:
     post:
       tags: [writing]
       operationId: submitStatus
+      parameters:
+        - $ref: "#/components/parameters/sealed"
       summary: The registry's word on an organisation
       requestBody:
         required: true
@@ -465,6 +597,8 @@ paths:
     post:
       tags: [writing]
       operationId: submitAcceptance
+      parameters:
+        - $ref: "#/components/parameters/sealed"
       summary: A provider's word on a strand placed with it
       requestBody:
         required: true
@@ -499,6 +633,7 @@ paths:
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Registry"}}
@@ -620,6 +755,13 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
 components:
   parameters:
+    sealed:
+      name: sealed
+      in: query
+      description: |
+        true waits until a published checkpoint covers the write or, for a bundle, all that this node shows. That
+        takes up to a second. After 10 s the answer is 503, although a write stays accepted
+      schema: {type: boolean, default: false}
     did:
       name: did
       in: path
@@ -698,6 +840,9 @@ components:
       description: "ETags of answers that the client has. If one of them is still true: 304, or 412 for POST"
       schema: {type: string}
   headers:
+    Sealed:
+      description: The size of the published log. Entries at lower positions can be proved. Absent if there is none
+      schema: {type: integer, minimum: 1}
     Index:
       description: |
         The Raft index that this node had applied. Given as min_index to any node, its answer is at least as new. Its
@@ -740,6 +885,28 @@ components:
       required: true
       schema: {type: string, pattern: "^https://"}
   responses:
+    Proved:
+      description: A page of a bundle, at most 1 MiB
+      headers:
+        Cache-Control: {$ref: "#/components/headers/CacheControl"}
+        Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+        Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+        Vary: {$ref: "#/components/headers/Vary"}
+      content:
+        application/json: {schema: {$ref: "#/components/schemas/Bundle"}}
+    CountUnknown:
+      description: "`from` or `policy_from` is no count that the published log had, or `min_index` was lost"
+      headers:
+        Cache-Control: {$ref: "#/components/headers/CacheControl"}
+      content:
+        application/problem+json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Problem"
+              - properties:
+                  type: {const: "https://dcann.org/problems/conflict"}
+                  status: {const: 409}
     Resolved:
       description: The document, or what the DID URL names in it
       headers:
@@ -747,6 +914,7 @@ components:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Vary: {$ref: "#/components/headers/Vary"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/Resolution"}}
@@ -761,6 +929,7 @@ components:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Vary: {$ref: "#/components/headers/Vary"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
     NotModified:
       description: The client has it
@@ -768,6 +937,7 @@ components:
         ETag: {$ref: "#/components/headers/ETag"}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
     FileNotModified:
       description: The client has it
@@ -782,6 +952,7 @@ components:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Vary: {$ref: "#/components/headers/Vary"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
     Deactivated:
       description: Deactivated or erased. The document is null and the metadata say deactivated
@@ -790,6 +961,7 @@ components:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Vary: {$ref: "#/components/headers/Vary"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/DeactivatedResolution"}}
@@ -799,6 +971,7 @@ components:
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
       content:
         application/json: {schema: {$ref: "#/components/schemas/Submitted"}}
     KnownBefore:
@@ -806,6 +979,7 @@ components:
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/WrittenIndex"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
       content:
         application/json: {schema: {$ref: "#/components/schemas/Submitted"}}
     NoNews:
@@ -834,6 +1008,7 @@ components:
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
@@ -921,6 +1096,7 @@ components:
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
+        Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
       content:
         application/problem+json:
@@ -1704,6 +1880,67 @@ components:
             root: {$ref: "#/components/schemas/Hash", description: Of the map of all subjects}
             epoch: {$ref: "#/components/schemas/Count", description: "Of the log: the incarnation of the journal"}
     Hash: {type: string, pattern: "^[0-9a-f]{64}$", description: SHA-256}
+    TilePath: {type: string, pattern: "^(entries|[0-9]{1,2})/(x[0-9]{3}/)*[0-9]{3}([.]p/[0-9]{1,3})?$"}
+    Bytes32: {type: string, pattern: "^[A-Za-z0-9_-]{43}$", description: 32 bytes in base64url}
+    MapProof: {type: string, pattern: "^[A-Za-z0-9_-]+$", description: "base64url; see registry/merkle/doc.go"}
+    Bundle:
+      type: object
+      description: registry/proof/doc.go specifies what each member proves, and how to check it. Times are ms since 1970
+      additionalProperties: false
+      required: [v, log, seal]
+      properties:
+        v: {const: 1}
+        log: {type: string, description: "C2SP tlog-proof of the seal, with the checkpoint"}
+        seal:
+          type: object
+          additionalProperties: false
+          required: [root, epoch, time]
+          properties:
+            root: {$ref: "#/components/schemas/Bytes32"}
+            epoch: {$ref: "#/components/schemas/Count"}
+            time: {$ref: "#/components/schemas/Count"}
+        policy: {$ref: "#/components/schemas/ProvedHistory"}
+        record: {$ref: "#/components/schemas/ProvedHistory"}
+        version: {$ref: "#/components/schemas/OpID"}
+        providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
+        strands:
+          type: array
+          maxItems: 64
+          items:
+            type: object
+            additionalProperties: false
+            required: [disclosure, map]
+            properties:
+              disclosure: {type: string}
+              map: {$ref: "#/components/schemas/MapProof"}
+              chain: {$ref: "#/components/schemas/Bytes32"}
+              last: {$ref: "#/components/schemas/ProvedEntry"}
+        subject:
+          type: object
+          additionalProperties: false
+          required: [key, map]
+          properties:
+            key: {$ref: "#/components/schemas/Bytes32"}
+            map: {$ref: "#/components/schemas/MapProof"}
+    ProvedHistory:
+      type: object
+      additionalProperties: false
+      required: [map]
+      properties:
+        id: {$ref: "#/components/schemas/DID"}
+        map: {$ref: "#/components/schemas/MapProof"}
+        from: {$ref: "#/components/schemas/Count"}
+        entries: {type: array, description: Of a record at most 256, items: {$ref: "#/components/schemas/ProvedEntry"}}
+        more: {const: true}
+    ProvedEntry:
+      type: object
+      additionalProperties: false
+      required: [time, salt, jws]
+      properties:
+        time: {$ref: "#/components/schemas/Count"}
+        salt: {$ref: "#/components/schemas/Bytes32"}
+        jws: {type: string, description: The signed object without disclosures}
+        standing: {$ref: "#/components/schemas/Bytes32"}
     Registry:
       type: object
       additionalProperties: false
@@ -1713,6 +1950,10 @@ components:
         version: {type: string, description: Of the software}
         logOrigin: {type: string, description: Absent while no log is published}
         checkpointKey: {type: string, description: Absent while no log is published}
+        formerCheckpoints:
+          type: array
+          description: Of each log that a restore or a recovery ended, the last checkpoint that the registry has
+          items: {type: string}
         accreditationKeys: {type: array, items: {$ref: "#/components/schemas/Multikey"}}
         serviceKeys: {type: array, items: {$ref: "#/components/schemas/Multikey"}}
         incarnation:

@@ -17,6 +17,14 @@ import (
 func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
 	command := state.CommandOf(how.Typ)
 	return func(c echo.Context) error {
+		q, err := query(c.Request(), wire.ParamSealed)
+		if err != nil {
+			return err
+		}
+		sealed, err := parseBool(q, wire.ParamSealed, false)
+		if err != nil {
+			return err
+		}
 		body, err := s.readSigned(c, how.Type, how.MaxBytes)
 		if err != nil {
 			return err
@@ -29,15 +37,16 @@ func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
+		if sealed && !s.awaitPublished(c.Request().Context(), result.Position+1) {
+			return registry.Errorf(registry.Unavailable,
+				"%s was accepted at position %d, but no published checkpoint covers it yet: send it again to wait on", result.Op, result.Position)
+		}
 		return s.submitted(c, result)
 	}
 }
 
-// readSigned reads the body of a signed object. It refuses a request with a query.
+// readSigned reads the body of a signed object.
 func (s *Server) readSigned(c echo.Context, mediaType string, limit int) ([]byte, error) {
-	if _, err := query(c.Request()); err != nil {
-		return nil, err
-	}
 	if err := expectType(c.Request(), mediaType); err != nil {
 		return nil, err
 	}
@@ -121,6 +130,7 @@ func (s *Server) submitted(c echo.Context, r state.Result) error {
 	h["Content-Type"] = valueJSON
 	h["Cache-Control"] = valueNoStore
 	h["Dcann-Index"] = s.writtenValue(placeOf(r))
+	h[wire.HeaderSealed] = s.sealedValue()
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	c.Response().WriteHeader(status)
 	_, _ = c.Response().Write(body)

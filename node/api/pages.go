@@ -53,7 +53,7 @@ func (s *Server) rendered(ctx context.Context, p *page, render func(context.Cont
 	select {
 	case s.paging <- struct{}{}:
 	case <-time.After(wire.MaxWait):
-		return registry.Errorf(registry.Unavailable, "too many pages of histories and organisations are asked for: ask again, or ask another node")
+		return registry.Errorf(registry.Unavailable, "too many pages of histories, proofs and organisations are asked for: ask again, or ask another node")
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -122,11 +122,7 @@ func (p *page) send(c echo.Context, s *Server, at asOf) error {
 // includes operations that were undone.
 func (s *Server) history(c echo.Context) error {
 	r := c.Request()
-	did, err := didParam(c)
-	if err != nil {
-		return err
-	}
-	id, err := registry.ParseID(did)
+	id, err := idParam(c)
 	if err != nil {
 		return err
 	}

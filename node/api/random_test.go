@@ -72,7 +72,8 @@ type request struct {
 }
 
 func (r *request) target() string {
-	path := strings.Replace(r.op.path, "{did}", url.PathEscape(r.path), 1)
+	value := url.PathEscape(r.path)
+	path := strings.NewReplacer("{did}", value, "{subject}", value, "{tile}", value).Replace(r.op.path)
 	for i, q := range r.query {
 		value := strings.ReplaceAll(url.QueryEscape(q[1]), "+", "%20")
 		path += string("?&"[min(i, 1)]) + url.QueryEscape(q[0]) + "=" + value

@@ -83,6 +83,15 @@ func (s *Server) checkHome(id registry.ID) error {
 	return nil
 }
 
+// idParam returns the identifier in the path. The error's kind is Invalid.
+func idParam(c echo.Context) (registry.ID, error) {
+	did, err := didParam(c)
+	if err != nil {
+		return "", err
+	}
+	return registry.ParseID(did)
+}
+
 // didParam returns the identifier in the path, decoded.
 func didParam(c echo.Context) (string, error) {
 	did := c.Param("did")

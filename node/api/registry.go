@@ -36,7 +36,9 @@ func (s *Server) registry(c echo.Context) error {
 	if i := s.state.Incarnations().Present(); i.Number > 0 {
 		incarnation = &wire.Incarnation{Number: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
 	}
+	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
 	return writeJSON(c, http.StatusOK, wire.Registry{
+		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
 		Incarnation: incarnation,
 		Country:     p.Country, Version: s.config.Version,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),

@@ -26,6 +26,7 @@ type Server struct {
 	cache   *cache
 	limits  *limits
 	index   atomic.Pointer[indexHeader]
+	sealed  atomic.Pointer[sealedHeader]
 
 	proxyWarning sync.Once // see warnOfProxy
 
@@ -126,6 +127,10 @@ func (s *Server) register() {
 	s.route(post, wire.PathIdentifiers+"*", s.postIdentifier).vary = valueVaryAccept
 	s.route(get, wire.PathRecords+":did", s.record)
 	s.route(get, wire.PathRecords+":did"+wire.SuffixOperations, s.history).vary = valueVaryCoding
+	s.route(get, wire.PathRecords+":did"+wire.SuffixBundle, s.recordBundle).vary = valueVaryCoding
+	s.route(get, wire.PathSubjects+":subject"+wire.SuffixBundle, s.subjectBundle).vary = valueVaryCoding
+	s.route(get, wire.PathCheckpoint, s.checkpoint)
+	s.route(get, wire.PathTiles+"*", s.tile)
 	s.route(post, wire.PathResolve, s.resolveBatch).vary = valueVaryCoding
 	for _, how := range wire.Submissions {
 		s.route(post, how.Path, s.submission(how))

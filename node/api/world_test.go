@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -42,7 +43,8 @@ func newWorld(t *testing.T, c *contract) *world {
 	f := newServer(t, setting{
 		policy: func(p *registry.Policy) { p.RecoveryWindow = 1 },
 		raft:   func(c Cluster) Cluster { return impatient{c} },
-		api:    func(c *Config) { c.StreamLife = time.Millisecond },
+		api:    func(c *Config) { c.StreamLife, c.SealWait = time.Millisecond, time.Millisecond },
+		signer: newKey(t),
 	})
 	w := &world{f: f, contract: c}
 	erased, _ := f.passport()
@@ -68,6 +70,7 @@ func newWorld(t *testing.T, c *contract) *world {
 		}
 	}
 	w.parties = []*party{holder, provider, pending, suspended, withheld, gone, closed, erased}
+	f.trust()
 	w.know()
 	return w
 }
@@ -83,6 +86,7 @@ func (w *world) know() {
 		"service":     {"strand-1", "strand-2", "endpoint.1", "endpoint.2", "grant-1", "#strand-1"},
 		"relativeRef": {"", "a/b?c=d#e", "../x", "https://elsewhere.example/", "%2e%2e/"},
 		"ifNoneMatch": {"*", `"x", W/"y"`},
+		"TilePath":    {"0/000.p/1", "entries/000.p/2", "0/999", "1/x001/000"}, "Hash": {fmt.Sprintf("%x", w.holder.id.Subject())},
 	}
 	for _, p := range w.parties {
 		id := string(p.id)

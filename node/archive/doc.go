@@ -16,7 +16,7 @@
 //
 //   - 16 bytes: "dcann archive 1" and a line feed. Another version of the format has another number.
 //   - 4 bytes: the length of the header, at most 8 MiB.
-//   - The header: a Header as JSON, with its members in the order of the struct, none left out but asOf, no
+//   - The header: a Header as JSON, with its members in the order of the struct, none left out but asOf and published, no
 //     whitespace between them, configuration in base64 and times in UTC. No other spelling is accepted.
 //   - 32 bytes: SHA-256 of the header.
 //   - For each file that the header lists: its bytes, as many as the header says, then 32 bytes, their

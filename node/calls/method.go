@@ -26,11 +26,13 @@ const (
 	MethodCheck      = "check"      // to the leader: compare all nodes
 	MethodHash       = "hash"       // from the leader: the state hash at an index
 	MethodDiffers    = "differs"    // from the leader: a majority has another state than you
+	MethodRoot       = "root"       // from the leader: size and root of your log, once you have applied an index
 )
 
 // methods are all methods that this release knows.
 var methods = []string{
-	MethodHello, MethodAdmit, MethodFollow, MethodConfirm, MethodReadIndex, MethodSubmit, MethodMembership, MethodOverview, MethodCheck, MethodHash, MethodDiffers,
+	MethodHello, MethodAdmit, MethodFollow, MethodConfirm, MethodReadIndex, MethodSubmit, MethodMembership, MethodOverview,
+	MethodCheck, MethodHash, MethodDiffers, MethodRoot,
 }
 
 // CheckMethod returns an error if this release does not know the method.

@@ -43,6 +43,8 @@ func (c *Cluster) answer(ctx context.Context, from, method string, request []byt
 		return calls.Respond(ctx, request, func(_ context.Context, q differsRequest) (calls.None, error) { return c.comparison.onDiffers(from, q) })
 	case calls.MethodHash:
 		return calls.Respond(ctx, request, c.comparison.onHash)
+	case calls.MethodRoot:
+		return calls.Respond(ctx, request, c.sealer.publisher.onRoot)
 	}
 	return nil, calls.UnknownMethod(method)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -105,7 +106,7 @@ func (x *comparison) onDiffers(from string, q differsRequest) (calls.None, error
 	if from != x.leader() || !known || hexOf(hash) == q.Hash {
 		return calls.None{}, nil
 	}
-	x.upkeep.endUnfit(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: keep a copy of its data directory to find out why, empty it, and start the node again: it gets the state of the others", x.cfg.Name, q.Index))
+	x.upkeep.endUnfit(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: %s", x.cfg.Name, q.Index, state.IfRootDiffers))
 	return calls.None{}, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
@@ -128,6 +129,9 @@ type Config struct {
 
 	// CompareEvery is how often a leader compares the states of all members.
 	CompareEvery time.Duration
+
+	// Notary signs the checkpoints of the log. nil: nothing is published while this node leads.
+	Notary *notary.Notary
 
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string

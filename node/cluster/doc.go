@@ -16,6 +16,7 @@
 //	upkeep       upkeep.go      looks after the files: flushes, cuts the log, removes erased data (scrub.go)
 //	                            and ends the node if its disk hangs and others can lead
 //	sealer       sealer.go      seals the journal when registry/state says that it is due
+//	publisher    publisher.go   signs the checkpoint of a seal on which a majority agrees, and publishes it
 //	comparison   compare.go     compares the states of all members (check.go)
 //	freeSpace    freespace.go   keeps a reserve on the disk: below it, no client's write is accepted
 //	entrance     entrance.go    asks others how new this node's data are, then lets it take part in Raft

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/dcann/dcann/registry/state"
@@ -11,10 +12,11 @@ import (
 // the journal's log and map up to date, on every node, so that the level can be raised.
 type sealer struct {
 	*core
-	office   *office
-	writes   *writes
-	clocks   *clocks
-	standing *standing
+	office    *office
+	writes    *writes
+	clocks    *clocks
+	standing  *standing
+	publisher *publisher
 
 	behind bool // follow had something to do the last time
 }
@@ -51,22 +53,24 @@ func (s *sealer) run() {
 func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 	due, ok := s.data.State.SealDue()
 	if !ok {
-		return s.follow(), false
+		return s.follow(), s.data.State.NextPosition() == 0
 	}
 	t := s.office.leading()
-	if t == nil {
+	if t == nil || s.writes.checkWritable(t) != nil || s.data.State.Damage() != nil {
 		return sealerPause, false
 	}
+	// One seal is under way at a time. If it cannot be published, the next one takes its place.
+	published := s.publisher.publish(ctx, t)
 	if wait := due.Sub(max(s.clocks.now(), s.data.State.LastTime()).Time()); wait > 0 {
-		return min(wait, sealerPause), true
-	}
-	if s.writes.checkWritable(t) != nil || s.data.State.Damage() != nil {
-		return sealerPause, false
+		return min(wait, sealerPause), published
 	}
 	// The only voter goes on with a damaged file. It would end if it had to apply a seal that needs this
 	// file, and could not start again.
-	if s.standing.soleVoter.Load() && s.data.State.TrySeal() != nil {
-		return sealerPause, false
+	if s.standing.soleVoter.Load() {
+		if err := s.data.State.TrySeal(); err != nil {
+			s.publisher.report(fmt.Errorf("%w: restore a backup", err))
+			return sealerPause, false
+		}
 	}
 	bounded, cancel := context.WithTimeout(ctx, s.cfg.ProposeTimeout)
 	defer cancel()

@@ -58,6 +58,9 @@ func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state
 	if p := copied.Policy(); p != nil {
 		h.Country = string(p.Country)
 	}
+	if p := copied.Log().Published(); p != nil {
+		h.Published = p.Note
+	}
 	if check != nil {
 		err = check(copied)
 	}

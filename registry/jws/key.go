@@ -8,6 +8,7 @@ import (
 	"crypto/elliptic"
 	"crypto/sha256"
 	"math/big"
+	"slices"
 
 	"filippo.io/edwards25519"
 	"github.com/mr-tron/base58"
@@ -51,6 +52,9 @@ type PublicKey struct {
 	ed   ed25519.PublicKey
 	p256 *ecdsa.PublicKey
 }
+
+// Ed25519 returns a copy of an Ed25519 key, and nil for a key of another algorithm.
+func (k PublicKey) Ed25519() ed25519.PublicKey { return slices.Clone(k.ed) }
 
 // ParseMultikey parses a key and accepts only its canonical form. An Ed25519 key must be the canonical
 // encoding (y < p) of a point of the prime-order subgroup, so points of small or mixed order are refused. A

@@ -24,7 +24,7 @@ const (
 	DefaultPage     = 100
 
 	// MaxWait is the longest time that a request waits for each of these: min_index, a confirmation of
-	// leadership, the outcome of a write, its turn.
+	// leadership, the outcome of a write, a published seal, its turn.
 	MaxWait = 10 * time.Second
 	// MaxStaleness is how old the data of a bounded read may be (DESIGN 9).
 	MaxStaleness = registry.MaxStaleness

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // The paths (DESIGN 12), but for those of Submissions.
@@ -12,6 +13,10 @@ const (
 	PathIdentifiers   = "/1.0/identifiers/" // + DID: W3C DID Resolution
 	PathRecords       = "/v1/records/"      // + DID
 	SuffixOperations  = "/operations"       // after PathRecords + DID: the history
+	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
+	SuffixBundle      = "/bundle"           // after a record or a subject: its proof
+	PathCheckpoint    = "/checkpoint"
+	PathTiles         = "/tile/" // + level and index, as C2SP tlog-tiles says
 	PathResolve       = "/v1/resolve"
 	PathBatch         = "/v1/operations/batch"
 	PathEvents        = "/v1/events"
@@ -33,6 +38,7 @@ const (
 	TypeEventStream  = "text/event-stream"
 	TypeOperation    = "application/sd-jwt" // RFC 9901
 	TypeStatement    = "application/jwt"    // RFC 7519
+	TypeTile         = "application/octet-stream"
 	TypeYAML         = "application/yaml"
 	TypeResolution   = "application/did-resolution"
 	TypeDID          = "application/did"
@@ -55,6 +61,10 @@ const (
 	// linearizable, or if the node is the only voter. It is StalenessUnknown if the node has not heard from a
 	// leader since it started.
 	HeaderStaleness = "Dcann-Staleness"
+	// HeaderSealed is the size of the published log: entries at lower positions can be proved. It is absent
+	// while nothing is published.
+	HeaderSealed = "Dcann-Sealed"
+
 	// HeaderRequestID is the ID under which a request appears in the node's log. A client may choose it: 1 to
 	// 64 characters of [A-Za-z0-9._-].
 	HeaderRequestID = "X-Request-Id"
@@ -72,8 +82,13 @@ const (
 	ParamMinIndex    = "min_index"   // a Cursor: wait until this node has applied that index
 	ParamAfter       = "after"       // exclusive: a Cursor (events), a seq (history) or next (organisations)
 	ParamLimit       = "limit"
-	ParamFollow      = "follow" // for events: true (default) or false
-	ParamSeals       = "seals"  // for events: true or false (default)
+	ParamFollow      = "follow"      // for events: true (default) or false
+	ParamSeals       = "seals"       // for events: true or false (default)
+	ParamSealed      = "sealed"      // for writes and bundles: true waits for the published seal
+	ParamFrom        = "from"        // for bundles: proof.Query.From
+	ParamPolicyFrom  = "policy_from" // for bundles: proof.Query.PolicyFrom
+	ParamVersion     = "versionId"   // for bundles: proof.Query.Version
+	ParamEpoch       = "epoch"       // for tiles: keeps caches from mixing the logs before and after a restore
 	ParamRole        = "role"
 	ParamName        = "name"
 	ParamDomain      = "domain"
@@ -105,6 +120,25 @@ func HistoryPath(id registry.ID, after *uint64, limit int) string {
 		q.Set(ParamLimit, strconv.Itoa(limit))
 	}
 	return withQuery(RecordPath(id)+SuffixOperations, q)
+}
+
+// BundlePath returns the path of one page of the proof of id. With sealed, the node first waits until all that it
+// shows is published.
+func BundlePath(id registry.ID, q proof.Query, sealed bool) string {
+	v := url.Values{}
+	if q.From > 0 {
+		v.Set(ParamFrom, strconv.FormatUint(q.From, 10))
+	}
+	if q.PolicyFrom > 0 {
+		v.Set(ParamPolicyFrom, strconv.FormatUint(q.PolicyFrom, 10))
+	}
+	if q.Version != "" {
+		v.Set(ParamVersion, string(q.Version))
+	}
+	if sealed {
+		v.Set(ParamSealed, "true")
+	}
+	return withQuery(RecordPath(id)+SuffixBundle, v)
 }
 
 // EventsPath returns the path of the events after a place in the journal. If limit is 0, there is no limit.

@@ -127,9 +127,10 @@ type BatchLine struct {
 // Registry is the answer to GET /.well-known/dcann-registry. It describes the registry.
 type Registry struct {
 	Country           registry.Country `json:"country"`
-	Version           string           `json:"version"`                // of the software
-	LogOrigin         string           `json:"logOrigin,omitzero"`     // absent while no log is published
-	CheckpointKey     string           `json:"checkpointKey,omitzero"` // note verifier key (DESIGN 11)
+	Version           string           `json:"version"`                     // of the software
+	LogOrigin         string           `json:"logOrigin,omitzero"`          // absent while no log is published
+	CheckpointKey     string           `json:"checkpointKey,omitzero"`      // note verifier key (DESIGN 11)
+	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // of logs that a restore ended
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
 	Incarnation       *Incarnation     `json:"incarnation,omitzero"` // absent at level 1

@@ -1,0 +1,180 @@
+package api
+
+import (
+	"context"
+	"encoding/hex"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// A tile never changes within one log. A partial one is soon replaced by a longer one, so it is not worth keeping.
+var (
+	valueFullTile    = []string{"public, max-age=31536000, immutable"}
+	valuePartialTile = []string{"public, max-age=60"}
+)
+
+// checkpoint answers GET /checkpoint (C2SP tlog-tiles).
+func (s *Server) checkpoint(c echo.Context) error {
+	_, fresh, err := readQuery(c.Request())
+	if err != nil {
+		return err
+	}
+	if _, err := s.gate(c.Request().Context(), fresh); err != nil {
+		return err
+	}
+	p := s.state.Log().Published()
+	if p == nil {
+		return state.ErrUnpublished
+	}
+	return text(c, p.Note)
+}
+
+// tile answers GET /tile/… with hashes or entries of the published log.
+func (s *Server) tile(c echo.Context) error {
+	r := c.Request()
+	q, err := query(r, wire.ParamEpoch)
+	if err != nil {
+		return err
+	}
+	epoch, err := optionalUint(q, wire.ParamEpoch)
+	if err != nil {
+		return err
+	}
+	t, err := merkle.ParseTile(strings.TrimPrefix(r.URL.Path, "/"))
+	if err != nil {
+		return registry.Errorf(registry.NotFound, "%.200v", err)
+	}
+	var body []byte
+	err = s.certain(r.Context(), func() (err error) { // the client may have its checkpoint from another node
+		body, err = s.state.Log().Tile(t)
+		if present := s.state.Incarnations().Present().Number; epoch != 0 && epoch != present {
+			return registry.Errorf(registry.NotFound, "epoch %d: this registry serves only the log of epoch %d", epoch, present)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := untagged(r); err != nil {
+		return err
+	}
+	h := c.Response().Header()
+	common(h)
+	if h["Cache-Control"] = valueFullTile; t.Width < 256 {
+		h["Cache-Control"] = valuePartialTile
+	}
+	h["Content-Length"] = []string{strconv.Itoa(len(body))}
+	_ = c.Blob(http.StatusOK, wire.TypeTile, body) // an error means that the client has gone
+	return nil
+}
+
+// recordBundle answers GET /v1/records/{did}/bundle. A record that does not exist has a bundle, too.
+func (s *Server) recordBundle(c echo.Context) error {
+	id, err := idParam(c)
+	if err != nil {
+		return err
+	}
+	q, fresh, err := readQuery(c.Request(), wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed)
+	if err != nil {
+		return err
+	}
+	want, err := bundleQuery(q)
+	if err != nil {
+		return err
+	}
+	return s.bundle(c, q, fresh, func(ctx context.Context, p *page) (*proof.Bundle, error) {
+		if err := s.checkHome(id); err != nil {
+			return nil, err
+		}
+		read := 0
+		defer func() { s.limits.charge(p.memory.from, read/wire.ScanCost) }() // also if the client has gone
+		return s.state.Log().Bundle(ctx, id, want, func() error {
+			if read++; read%pageStep != 0 {
+				return nil
+			}
+			return p.stepped(ctx, 0)
+		})
+	})
+}
+
+func bundleQuery(q url.Values) (want proof.Query, err error) {
+	if want.From, err = optionalUint(q, wire.ParamFrom); err != nil {
+		return want, err
+	}
+	if want.PolicyFrom, err = optionalUint(q, wire.ParamPolicyFrom); err == nil && q.Has(wire.ParamVersion) {
+		want.Version, err = registry.ParseOpID(q.Get(wire.ParamVersion))
+	}
+	return want, err
+}
+
+// subjectBundle answers GET /v1/subjects/{subject}/bundle.
+func (s *Server) subjectBundle(c echo.Context) error {
+	text := c.Param("subject")
+	key, err := hex.DecodeString(text)
+	if err != nil || len(key) != len(merkle.Key{}) || hex.EncodeToString(key) != text {
+		return invalid("subject %.80q: expected 64 hexadecimal digits in lower case", text)
+	}
+	q, fresh, err := readQuery(c.Request(), wire.ParamSealed)
+	if err != nil {
+		return err
+	}
+	return s.bundle(c, q, fresh, func(ctx context.Context, _ *page) (*proof.Bundle, error) {
+		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
+	})
+}
+
+// bundle sends what prove returns. A bundle counts as a page for all budgets.
+func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove func(context.Context, *page) (*proof.Bundle, error)) error {
+	sealed, err := parseBool(q, wire.ParamSealed, false)
+	if err != nil {
+		return err
+	}
+	at, err := s.gate(c.Request().Context(), fresh)
+	if err != nil {
+		return err
+	}
+	if sealed && !s.awaitPublished(c.Request().Context(), s.state.NextPosition()) {
+		if s.state.Log().Published() == nil {
+			return state.ErrUnpublished
+		}
+		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again, or ask without sealed")
+	}
+	at.sealed = s.sealedValue()
+	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
+		b, err := prove(ctx, p)
+		if err != nil {
+			return err
+		}
+		p.body = b.JSON()
+		return p.stepped(ctx, 0)
+	})
+}
+
+// awaitPublished waits until the published log has at least this size, and reports whether it has.
+func (s *Server) awaitPublished(ctx context.Context, size uint64) bool {
+	ctx, cancel := context.WithTimeout(ctx, s.config.SealWait)
+	defer cancel()
+	for log := s.state.Log(); ; {
+		next := log.NextPublished()
+		if p := log.Published(); p != nil && uint64(p.Size) >= size {
+			return true
+		}
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return false
+		case <-s.closed:
+			return false
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package api
+
+import (
+	"encoding/hex"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// trust waits until the whole journal is published, and returns a trust in the key that the registry states.
+func (f *fixture) trust() *proof.Trust {
+	f.Helper()
+	eventually(f, "the journal is published", func() bool {
+		p := f.store.Log().Published()
+		return p != nil && uint64(p.Size) == f.store.NextPosition()
+	})
+	var who wire.Registry
+	decode(f, f.get(wire.PathRegistry).want(f, 200).body, &who)
+	text, _ := proof.TrustOnly(who.CheckpointKey)
+	trust, err := proof.ParseTrust(text)
+	if err != nil {
+		f.Fatal(err)
+	}
+	return trust
+}
+
+func (f *fixture) proved(trust *proof.Trust, path string, known proof.Known) *proof.Answer {
+	f.Helper()
+	b, err := proof.ParseBundle(f.get(path).want(f, 200).body)
+	if err != nil {
+		f.Fatal(err)
+	}
+	a, err := proof.Verify(b, trust, known, b.Seal.Time.Time())
+	if err != nil {
+		f.Fatal(err)
+	}
+	return a
+}
+
+func publishing(t testing.TB) *fixture {
+	return newServer(t, setting{signer: newKey(t), api: func(c *Config) { c.SealWait = patience }})
+}
+
+func TestBundles(t *testing.T) {
+	t.Parallel()
+	f := publishing(t)
+	trust := f.trust()
+	holder, provider, strand := f.placed("https://vault.example/")
+	vault := f.proved(trust, wire.BundlePath(provider.id, proof.Query{}, true), nil)
+	first := f.proved(trust, wire.BundlePath(holder.id, proof.Query{}, false), vault.Subject)
+	if len(first.Strands) != 1 || len(first.Strands[0].Endpoints) != 1 {
+		t.Fatalf("%+v: expected a strand with its endpoint", first.Strands)
+	}
+
+	op := holder.sign(nil)
+	a := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).want(t, 201)
+	var result wire.Submitted
+	decode(t, a.body, &result)
+	for _, a := range []answer{a, f.get(wire.RecordPath(holder.id))} {
+		if size, _ := strconv.ParseUint(a.Header.Get(wire.HeaderSealed), 10, 64); size <= result.Position {
+			t.Errorf("Dcann-Sealed is %d after a sealed write at position %d", size, result.Position)
+		}
+	}
+	next := f.proved(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
+	if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
+		t.Error("expected the new head, and the first version")
+	}
+
+	subject := strand.Subject(holder.id)
+	if s := f.proved(trust, wire.PathSubjects+hex.EncodeToString(subject[:])+wire.SuffixBundle, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
+		t.Errorf("the strand: %+v", s.Opening)
+	}
+	nobody := registry.NewID(country, op.Name)
+	if s := f.proved(trust, wire.BundlePath(nobody, proof.Query{}, false), nil).Record(nobody); s.Status() != "" {
+		t.Errorf("a record that does not exist is %s", s.Status())
+	}
+	f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
+	f.get(wire.BundlePath(holder.id, proof.Query{From: 3}, false)).problem(t, registry.Conflict)
+	f.get(wire.PathSubjects+"abc"+wire.SuffixBundle).problem(t, registry.Invalid)
+}
+
+func TestTiles(t *testing.T) {
+	t.Parallel()
+	f := publishing(t)
+	var all sync.WaitGroup
+	for range 32 {
+		all.Go(func() {
+			for range 8 {
+				f.passport()
+			}
+		})
+	}
+	all.Wait()
+	f.trust()
+	for path, want := range map[string]struct {
+		size int
+		kept string
+	}{
+		"0/000": {256 * 32, "immutable"}, "entries/000": {256 * 84, "immutable"}, "1/000.p/1": {32, "max-age=60"},
+		"entries/001.p/2": {2 * 84, "max-age=60"},
+	} {
+		if a := f.get(wire.PathTiles+path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.kept) {
+			t.Errorf("%s: %d bytes, %v", path, len(a.body), a.Header)
+		}
+	}
+	for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
+		f.get(wire.PathTiles+path).problem(t, registry.NotFound)
+	}
+	if a := f.get(wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(string(a.body), "registry.example/zz\n") {
+		t.Errorf("%v\n%s", a.Header, a.body)
+	}
+}
+
+func TestARegistryWithoutAKeyProvesNothing(t *testing.T) {
+	t.Parallel()
+	f := newServer(t, setting{api: func(c *Config) { c.SealWait = time.Millisecond }})
+	holder, _ := f.passport()
+	op := holder.sign(nil)
+	if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "was accepted") {
+		t.Error(p.Detail)
+	}
+	for _, path := range []string{wire.PathCheckpoint, wire.BundlePath(holder.id, proof.Query{}, false), wire.BundlePath(holder.id, proof.Query{}, true)} {
+		if p := f.get(path).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "checkpoint-key") {
+			t.Errorf("%s: %s", path, p.Detail)
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package node
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+const (
+	// CheckpointKeyFile is the name of the checkpoint key that Config.Dev creates under Config.Data.
+	CheckpointKeyFile = "checkpoint-key.pem"
+
+	// TrialLogHost is the Config.LogHost of a registry to try things on.
+	TrialLogHost = "localhost"
+
+	guardFile = "last-signed" // beside the Raft log: see notary.Notary.Guard
+)
+
+// signs reports whether the node has a checkpoint key.
+func (c Config) signs() bool { return c.CheckpointKey != "" || c.CheckpointSigner != nil || c.Dev }
+
+func (c Config) logHost() string {
+	if c.Dev && c.LogHost == "" {
+		return TrialLogHost
+	}
+	return c.LogHost
+}
+
+func (c Config) validateLog() error {
+	if c.signs() {
+		return notary.CheckHost(c.logHost())
+	}
+	if c.LogHost != "" {
+		return invalid("log-host is %q without checkpoint-key: expected the key file that signs the log (dcann key new)", c.LogHost)
+	}
+	return nil
+}
+
+// openNotary reads the checkpoint key of a node that signs. The error's kind is Invalid.
+func openNotary(c Config) (*notary.Notary, error) {
+	n := &notary.Notary{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
+	var err error
+	switch {
+	case n.Key != nil:
+	case c.CheckpointKey != "":
+		n.Key, err = wallet.ReadKey(c.CheckpointKey)
+	default:
+		path := filepath.Join(c.Data, CheckpointKeyFile)
+		if n.Key, err = wallet.ReadKey(path); errors.Is(err, fs.ErrNotExist) {
+			n.Key, err = createKey(path)
+		}
+	}
+	if err == nil {
+		_, err = notary.VerifierKey(n.Host, n.Key.Public())
+	}
+	if err != nil {
+		return nil, invalid("checkpoint-key: %v", err)
+	}
+	return n, nil
+}
+
+// createKey makes an Ed25519 key. After a crash, its file is whole or absent.
+func createKey(path string) (jws.PrivateKey, error) {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return key, err
+	}
+	text, err := key.PEM()
+	if err != nil {
+		return key, err
+	}
+	return key, files.Replace(path, text, 0o600)
+}

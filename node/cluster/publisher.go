@@ -1,0 +1,168 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// publisher turns the newest seal into a published checkpoint (DESIGN 11). It compares the root with a majority,
+// signs, and proposes the signed checkpoint. Writes never wait for it. Only the sealer's goroutine publishes.
+type publisher struct {
+	*core
+	office *office
+	reads  *reads
+
+	reported time.Time // when the operator was last told that nothing is published; zero if that has ended
+}
+
+// publish publishes the newest seal, if that is still to do. It returns false if it should be tried again later.
+func (p *publisher) publish(ctx context.Context, t *leadership) bool {
+	log := p.data.State.Log()
+	if p.cfg.Notary == nil {
+		if log.Published() != nil {
+			p.report(errors.New("this node leads, and has no checkpoint-key: give it the key and the log-host of the other voters"))
+		}
+		return true
+	}
+	c, due := log.Unpublished(p.cfg.Notary.Host)
+	if !due {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.cfg.ProposeTimeout)
+	defer cancel()
+	err := p.signAndPropose(ctx, t, c)
+	if err == nil || p.office.leading() == t && p.ctx.Err() == nil && registry.KindOf(err) == registry.Internal {
+		p.report(err) // other errors come with a change of leader, and pass by themselves
+	}
+	return err == nil
+}
+
+func (p *publisher) signAndPropose(ctx context.Context, t *leadership, c proof.Checkpoint) error {
+	key, err := notary.VerifierKey(c.Origin, p.cfg.Notary.Key.Public())
+	if err != nil {
+		return err
+	}
+	if err := p.checkKey(key); err != nil {
+		return err
+	}
+	if err := p.agree(ctx, c); err != nil {
+		return err
+	}
+	if p.office.leading() != t {
+		return calls.ErrNoLeader
+	}
+	signed, err := p.cfg.Notary.Sign(c, p.data.State.Log())
+	if err != nil {
+		return err
+	}
+	proposal, err := state.CheckpointProposal(key, signed)
+	if err == nil {
+		_, err = p.office.appendOwn(ctx, proposal)
+	}
+	return err
+}
+
+// checkKey refuses a key that clients would not accept. Only a policy can change the key or the host of a log. So
+// a voter with wrong settings does not replace good checkpoints by useless ones.
+func (p *publisher) checkKey(key string) error {
+	allowed := p.data.State.Policy().Checkpoint
+	if last := p.data.State.Log().Published(); len(allowed) == 0 && last != nil {
+		allowed = []string{last.Key}
+	}
+	if len(allowed) > 0 && !slices.Contains(allowed, key) {
+		return fmt.Errorf("this node would sign as %s: expected one of %v: mend checkpoint-key and log-host, "+
+			"or allow the key with dcann policy next --checkpoint", key, allowed)
+	}
+	return nil
+}
+
+// reportEvery is how often the operator is told that nothing is published.
+const reportEvery = time.Minute
+
+// report tells the operator why nothing is published or, for nil, that this has ended.
+func (p *publisher) report(err error) {
+	switch {
+	case err == nil && !p.reported.IsZero():
+		p.reported = time.Time{}
+		p.cfg.OnChange("the log is published again")
+	case err != nil && time.Since(p.reported) > reportEvery:
+		p.reported = time.Now()
+		p.cfg.OnChange("the log is not published: " + err.Error())
+	}
+}
+
+type rootRequest struct {
+	Index uint64 `cbor:"1,keyasint"`
+}
+
+type rootReply struct {
+	Size int64    `cbor:"1,keyasint"`
+	Root [32]byte `cbor:"2,keyasint"`
+}
+
+// onRoot answers the leader's agree.
+func (p *publisher) onRoot(ctx context.Context, q rootRequest) (rootReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, hashWait)
+	defer cancel()
+	if err := p.reads.WaitIndex(ctx, q.Index); err != nil {
+		return rootReply{}, err
+	}
+	size, root := p.data.State.Log().Head()
+	return rootReply{size, root}, nil
+}
+
+// lateRoots is how long the remaining voters may take to answer after agree has returned. To give up a call
+// closes its connection, so that should not be usual.
+const lateRoots = time.Second
+
+// agree returns nil once a majority of the voters has the root of c. If a majority has another, this node ends.
+func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
+	index, _ := p.data.State.Applied()
+	voters := begin.VotersAmong(p.members())
+	replies := make(chan rootReply, len(voters))
+	asking, cancel := p.untilQuit()
+	defer time.AfterFunc(lateRoots, cancel)
+	for _, name := range voters {
+		p.loops.Go(func() {
+			r := rootReply{c.Size, c.Root}
+			if name != p.cfg.Name {
+				r = rootReply{}
+				_ = p.others.Call(asking, name, calls.MethodRoot, rootRequest{index}, &r) // no reply is no vote
+			}
+			replies <- r
+		})
+	}
+	votes := make(map[merkle.Hash]int)
+	for range voters {
+		var r rootReply
+		select {
+		case r = <-replies:
+		case <-ctx.Done():
+		}
+		if r.Size != c.Size {
+			continue
+		}
+		if votes[r.Root]++; votes[r.Root] <= len(voters)/2 {
+			continue
+		}
+		if r.Root != c.Root {
+			p.endUnfit(fmt.Errorf("the log of node %s has the root %s at size %d, but a majority has %s, so nothing was signed: %s",
+				p.cfg.Name, c.Root, c.Size, merkle.Hash(r.Root), state.IfRootDiffers))
+			return errStopped
+		}
+		return nil
+	}
+	return fmt.Errorf("%d of %d voters confirm the root at size %d: expected a majority; "+
+		"dcann cluster check --full shows which nodes are silent or differ", votes[c.Root], len(voters), c.Size)
+}

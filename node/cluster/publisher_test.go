@@ -1,0 +1,157 @@
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// module is a checkpoint key in hardware. It remembers what it signs, and can be switched off.
+type module struct {
+	jws.Signer
+	signed operatorMessages
+	off    atomic.Bool
+}
+
+func (m *module) Sign(text []byte) ([]byte, error) {
+	if m.off.Load() {
+		return nil, errors.New("the module is off")
+	}
+	m.signed.add(string(text))
+	return m.Signer.Sign(text)
+}
+
+// plug lets a node sign with m.
+func (m *module) plug(_ string, c *Config) {
+	c.Notary = &notary.Notary{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
+}
+
+// mustPublish waits until all running nodes have one checkpoint, which covers the whole journal.
+func (f *fleet) mustPublish() (p *state.Publication) {
+	f.t.Helper()
+	eventually(f.t, "all nodes have published the journal", func() bool {
+		st := f.settled().st
+		p = st.Log().Published()
+		return p != nil && uint64(p.Size) == st.NextPosition() && !slices.ContainsFunc(f.servers, func(s *server) bool {
+			n := s.node()
+			return n != nil && (n.st.Log().Published() == nil || n.st.Log().Published().Note != p.Note)
+		})
+	})
+	return p
+}
+
+func TestARestoredRegistrySignsUnderANewOrigin(t *testing.T) {
+	t.Parallel()
+	m := &module{Signer: newKey()}
+	f := startCluster(t, 3, m.plug)
+	old := f.mustPublish()
+	data := f.backup()
+	if h, err := archive.Verify(bytes.NewReader(data)); err != nil || !strings.HasPrefix(h.Published, old.Origin+"\n") {
+		t.Errorf("the archive carries the checkpoint %q: %v", h.Published, err)
+	}
+	f.server(f.leader().cfg.Name).halt() // two of three go on publishing
+	f.fill(f.leader().cfg.Name, 3)
+	if newer := f.mustPublish(); newer.Origin != old.Origin || newer.Size <= old.Size {
+		t.Fatalf("the next leader publishes %s", newer.Note)
+	}
+
+	m = &module{Signer: m.Signer}
+	g := newFleet(t, 3, newNet(), m.plug)
+	for _, s := range g.servers {
+		s.onDisk()
+		if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+			t.Fatal(err)
+		}
+		s.start()
+	}
+	g.fill("n1", 3)
+	if p := g.mustPublish(); !strings.HasPrefix(p.Origin, old.Origin+"/") || m.signed.count(old.Origin+"\n") > 0 {
+		t.Errorf("the restored registry has signed under the old origin; now it publishes %s", p.Note)
+	}
+}
+
+func TestWritesGoOnWhileNothingIsSigned(t *testing.T) {
+	t.Parallel()
+	var said operatorMessages
+	m := &module{Signer: newKey()}
+	m.off.Store(true)
+	n := start(t, t.TempDir(), func(c *Config) { m.plug("", c); c.OnChange = said.add })
+	eventually(t, "the operator is told", func() bool { return said.count("not published", "the module is off") > 0 })
+	_, op := create()
+	position := n.mustSubmit(t, op).Position
+	n.becomesIdle(t)
+	m.off.Store(false)
+	eventually(t, "the operator is told of the end", func() bool { return said.count("published again") > 0 })
+	if p := n.st.Log().Published(); uint64(p.Size) <= position {
+		t.Errorf("published: %s", p.Note)
+	}
+
+	other := &module{Signer: newKey()}
+	n = n.restart(t, func(c *Config) { other.plug("", c); c.OnChange = said.add })
+	_, op = create()
+	n.mustSubmit(t, op)
+	eventually(t, "the operator is told of the wrong key", func() bool { return said.count("would sign as") > 0 })
+	if other.signed.count() > 0 {
+		t.Error("another key has signed, which no policy allows")
+	}
+}
+
+// flipping is a state machine whose memory flips a bit in the seed of each batch with an operation. So its
+// leaves have other commitments than those of the other nodes.
+type flipping struct{ raft.BatchingFSM }
+
+func (m flipping) ApplyBatch(logs []*raft.Log) []any {
+	logs = slices.Clone(logs)
+	for i, l := range logs {
+		b, err := state.DecodeBatch(l.Data)
+		if err == nil && slices.ContainsFunc(b.Commands, func(c state.Command) bool { return c.Type == state.OperationCommand }) {
+			b.Seed[0] ^= 1
+			logs[i] = new(*l)
+			logs[i].Data, _ = b.Encode()
+		}
+	}
+	return m.BatchingFSM.ApplyBatch(logs)
+}
+
+// A node with a wrong root never gets it signed. As a leader, it ends when it asks the others. As a follower, it
+// ends when their checkpoint comes.
+func TestANodeWithAnotherRootEnds(t *testing.T) {
+	t.Parallel()
+	for _, leader := range []string{"n1", "n2"} {
+		t.Run(leader+" leads", func(t *testing.T) {
+			t.Parallel()
+			m := &module{Signer: newKey()}
+			f := startCluster(t, 3, func(name string, c *Config) {
+				m.plug(name, c)
+				if c.CompareEvery = time.Hour; name == "n1" {
+					c.StartRaft = func(rc *raft.Config, fsm raft.FSM, l raft.LogStore, s raft.StableStore, n raft.SnapshotStore, t raft.Transport) (*raft.Raft, error) {
+						return StartRaft(rc, flipping{fsm.(raft.BatchingFSM)}, l, s, n, t)
+					}
+				}
+			})
+			f.makeLeader(leader)
+			f.fill("n3", 1)
+			n1 := f.server("n1")
+			eventually(t, "n1 ends", func() bool { return n1.err() != nil })
+			root := regexp.MustCompile(`has the root (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
+			if root == nil || m.signed.count(root[1]) > 0 {
+				t.Errorf("n1 ended with %q: expected a root that was never signed, and what to do", n1.err())
+			}
+			n1.halt()
+			f.mustPublish()
+		})
+	}
+}

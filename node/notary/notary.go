@@ -1,0 +1,119 @@
+// Package notary signs the checkpoints of a registry's log (DESIGN 11). Two signed checkpoints that contradict
+// each other prove a fork for ever. So a Notary notes each checkpoint on disk before it signs, and signs only
+// what extends the last one.
+//
+// That guard is the last of three. Raft lets only committed seals get here, and the leader first compares the root
+// with a majority (node/cluster). The guard cannot see that the node's whole disk was rolled back.
+package notary
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+
+	"golang.org/x/mod/sumdb/note"
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Notary signs for one node. Only one goroutine at a time may call Sign.
+type Notary struct {
+	Host  string     // the operator's part of the origin: see CheckHost
+	Key   jws.Signer // Ed25519; read from a file, or in a hardware module
+	Guard string     // path of the file that notes the last checkpoint; its directory must exist
+}
+
+// Log is the stored log that a checkpoint is about.
+type Log interface {
+	// Holds returns nil if the first size leaves have this root.
+	Holds(size int64, root merkle.Hash) error
+}
+
+var hostPattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
+
+// CheckHost returns an error of kind Invalid if no origin can begin with host.
+func CheckHost(host string) error {
+	if !hostPattern.MatchString(host) {
+		return registry.Errorf(registry.Invalid, "log-host %.80q: expected the operator's host name in lower case, such as registry.example", host)
+	}
+	return nil
+}
+
+// VerifierKey returns a key as trust files and policies write it for the log with this origin. The error's kind
+// is Invalid.
+func VerifierKey(origin string, key jws.PublicKey) (string, error) {
+	public := key.Ed25519()
+	if public == nil {
+		return "", registry.Errorf(registry.Invalid, "the checkpoint key is for %s: expected Ed25519 (dcann key new)", key.Algorithm())
+	}
+	return note.NewEd25519VerifierKey(origin, public)
+}
+
+// Sign returns origin, size and root of c as a signed note. It refuses a checkpoint that log does not hold, one of
+// an earlier epoch than the last, and one of the same epoch that does not extend the last.
+func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) {
+	key, err := VerifierKey(c.Origin, n.Key.Public())
+	if err != nil {
+		return "", err
+	}
+	verifier, err := note.NewVerifier(key)
+	if err != nil {
+		return "", err
+	}
+	if err := log.Holds(c.Size, c.Root); err != nil {
+		return "", err
+	}
+	if err := n.checkGuard(c, log); err != nil {
+		return "", fmt.Errorf("%s forbids signing: %w: empty this node's data directory, and let it get the state of the others; "+
+			"if it is alone, go on with dcann backup and dcann restore, which begin a new log", n.Guard, err)
+	}
+	if err := files.Replace(n.Guard, fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root), 0o600); err != nil {
+		return "", fmt.Errorf("note the checkpoint before signing: %w", err)
+	}
+	signed, err := note.Sign(&note.Note{Text: c.Text()}, noteSigner{verifier, n.Key})
+	return string(signed), err
+}
+
+// noteSigner is a note.Signer. It has the name and the hash of the key from the verifier.
+type noteSigner struct {
+	note.Verifier
+	jws.Signer
+}
+
+const guardFormat = "epoch %d size %d root %s\n"
+
+func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
+	text, err := os.ReadFile(n.Guard)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	var last proof.Checkpoint
+	var root string
+	if err == nil {
+		_, err = fmt.Sscanf(string(text), guardFormat, &last.Epoch, &last.Size, &root)
+	}
+	if err == nil {
+		last.Root, err = tlog.ParseHash(root)
+	}
+	switch {
+	case err != nil:
+		return fmt.Errorf("it cannot be read: %w", err)
+	case c.Epoch > last.Epoch:
+		return nil
+	case c.Epoch < last.Epoch:
+		return fmt.Errorf("this node has signed for the later epoch %d", last.Epoch)
+	case c.Size < last.Size:
+		return fmt.Errorf("this node has signed %d entries, and the log is shorter now", last.Size)
+	}
+	if err := log.Holds(last.Size, last.Root); err != nil {
+		return fmt.Errorf("this node has signed other entries: %w", err)
+	}
+	return nil
+}
