@@ -21,6 +21,8 @@ type app struct {
 	args      []string       // as typed
 	command   *cobra.Command // the command that runs
 	outboxDir string         // --outbox
+	trustFile string         // --trust
+	proofWait time.Duration  // --proof-wait
 	outbox    *wallet.Outbox // set once a writing command has opened it
 	same      string         // result of sameCommand for command; set before outbox
 }

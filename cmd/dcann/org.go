@@ -24,7 +24,7 @@ it is who it claims to be (dcann org status).`,
 				Use: "deactivate --key FILE DID", Short: "end an organisation's record",
 				Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
 			}, wallet.Deactivate)),
-			newOrgShowCommand(a), newOrgListCommand(a), newHistoryCommand(a, "org"))...)
+			newOrgShowCommand(a), newOrgListCommand(a), newHistoryCommand(a, "org"), newCheckCommand(a, "org"))...)
 }
 
 // orgFlags are the flags that describe an organisation. apply copies the given ones into a record.

@@ -86,7 +86,7 @@ func (p *person) file(name string) string { return filepath.Join(p.dir, name) }
 // types runs a command and returns its exit code and its output.
 func (p *person) types(ctx context.Context, args ...string) (code int, stdout, stderr string) {
 	var out, log bytes.Buffer
-	env := []string{"DCANN_REGISTRY=" + p.line.URL, "DCANN_WALLET=" + p.file("wallet")}
+	env := []string{"DCANN_REGISTRY=" + p.line.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
 	code = run(ctx, args, strings.NewReader(""), &out, &log, env)
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	defaultRegistry = "http://127.0.0.1:7400"
-	defaultTimeout  = 30 * time.Second
+	defaultRegistry  = "http://127.0.0.1:7400"
+	defaultTimeout   = 30 * time.Second
+	defaultProofWait = 10 * time.Second
 )
 
 // newRootCommand builds the command tree for one run. To add a family of commands, write a file with
@@ -55,6 +56,9 @@ Start with "dcann demo": it runs a registry on this machine and tells the whole 
 		newStrandCommand(a),
 		newOrgCommand(a),
 		newResolveCommand(a),
+		newProveCommand(a),
+		newVerifyCommand(a),
+		newTrustCommand(a),
 		newWatchCommand(a),
 		operator.NewPolicyCommand(a.Session),
 		serve.NewUnitCommand(a.Session),
@@ -85,6 +89,8 @@ func (a *app) addSharedFlags(flags *pflag.FlagSet) {
 	flags.DurationVar(&a.Retry, "retry", 0, "how long to try again when the registry cannot answer now (DCANN_RETRY)")
 	flags.StringVar((*string)(&a.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
 	flags.StringVar(&a.outboxDir, "outbox", "", "where what is signed is kept until it is answered (DCANN_OUTBOX; default: beside the key)")
+	flags.StringVar(&a.trustFile, "trust", "", "`file` that says whose signatures a proof needs (DCANN_TRUST; default: trust.txt in your wallet directory)")
+	flags.DurationVar(&a.proofWait, "proof-wait", defaultProofWait, "how long an operation waits for its proof; 0 keeps none (DCANN_PROOF_WAIT)")
 }
 
 // begin completes the shared flags from the environment, and checks them, before command c runs.
@@ -107,6 +113,9 @@ func (a *app) begin(c *cobra.Command) error {
 	if a.Insecure && a.CA != "" {
 		return cli.Usagef("--ca is %q, and --insecure checks no certificate: leave one of them out, "+
 			"or unset DCANN_CA or DCANN_INSECURE", a.CA)
+	}
+	if a.proofWait < 0 {
+		return cli.Usagef("--proof-wait is %v: expected 0 or more", a.proofWait)
 	}
 	if a.Timeout < 0 || a.Retry < 0 {
 		return cli.Usagef("--timeout is %v, --retry is %v: expected neither to be negative", a.Timeout, a.Retry)

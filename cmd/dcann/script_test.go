@@ -70,6 +70,7 @@ func TestScripts(t *testing.T) {
 		Deadline: time.Now().Add(10 * patience), // a command that hangs fails, and shows where
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("HOME", filepath.Join(env.WorkDir, "home"))
+			env.Setenv("DCANN_PROOF_WAIT", "0") // each proof takes up to a second: proof.txtar has them
 			env.Setenv("DCANN_HTTP", "127.0.0.1:0")
 			env.Setenv("DCANN_MIN_FREE", "1048576")
 			env.Setenv("DCANN_REGISTRY", "http://127.0.0.1:1") // nothing listens there: scripts name theirs

@@ -99,6 +99,7 @@ func (a *app) write(ctx context.Context, e errand) (wallet.Letter, client.Result
 		}
 		switch {
 		case err == nil:
+			a.keepProof(ctx, c, l)
 			return l, result, nil
 		case ctx.Err() != nil:
 			interrupted := registry.Errorf(registry.Unavailable, "interrupted before the registry answered")

@@ -28,6 +28,8 @@ func (s *story) play(ctx context.Context) error {
 		{"the provider has moved, and nobody had to be told", s.companyResolvesAgain},
 		{"a key is stolen", s.thiefChangesPassport},
 		{"the person takes the passport back", s.personRecovers},
+		{"the company has the answer proved", s.companyVerifies},
+		{"an altered proof is refused", s.alteredProofIsRefused},
 		{"the person ends the passport", s.personDeactivates},
 		{"the killed node comes back", s.nodeComesBack},
 		{"everything is on record", s.everythingIsOnRecord},

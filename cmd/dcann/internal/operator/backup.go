@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -245,6 +246,10 @@ joined.`,
 		}
 		a.Say("%s, is in %s", describeArchive(h), config.Data)
 		warnOfStale(a, h)
+		if last, err := proof.ParseCheckpoint(h.Published); err == nil {
+			a.Say("the backup has %d published entries of the log %s; that log ends, and the registry signs under a new origin: "+
+				"give its users the output of dcann trust once it runs", last.Size, last.Origin)
+		}
 		a.Say("the registry goes on by this machine's clock, which says %s: set it before the node starts if that is wrong", a.Now().UTC().Format(time.RFC3339))
 		return nil
 	}

@@ -27,6 +27,7 @@ type clusterDir struct {
 	layout
 	policy        []byte // signed, ends with a line feed
 	accreditation []byte // PEM; nil if the policy was signed elsewhere
+	checkpointKey []byte // PEM
 	authority     *peer.Authority
 	trusted       []byte // PEM: the certificates of all authorities that the nodes trust
 }
@@ -86,7 +87,11 @@ func (d clusterDir) filesOf(n plannedNode, now time.Time) (map[string][]byte, er
 	if err != nil {
 		return nil, err
 	}
-	return map[string][]byte{nodeFile: text, nodeCertFile: cert, nodeKeyFile: key, nodeCAFile: d.trusted, nodePolicyFile: d.policy}, nil
+	all := map[string][]byte{nodeFile: text, nodeCertFile: cert, nodeKeyFile: key, nodeCAFile: d.trusted, nodePolicyFile: d.policy}
+	if d.signs(n) {
+		all[node.CheckpointKeyFile] = d.checkpointKey
+	}
+	return all, nil
 }
 
 // checkYAML reads a configuration as dcann serve will, to report its mistakes now.
@@ -173,6 +178,19 @@ func (d *clusterDir) agree(members []member) error {
 	return nil
 }
 
+// takeCheckpointKey reads the checkpoint key and the log's host of the first member that has them.
+func (d *clusterDir) takeCheckpointKey(members []member) (err error) {
+	i := slices.IndexFunc(members, func(m member) bool { return m.config.CheckpointKey != "" })
+	if i < 0 {
+		return nil
+	}
+	d.LogHost = members[i].config.LogHost
+	if d.checkpointKey, err = wallet.ReadSecret(members[i].config.CheckpointKey); err != nil {
+		return cli.Usagef("%s: checkpoint-key: %w", members[i].file, err)
+	}
+	return nil
+}
+
 func peerList(nodes []calls.Peer) string {
 	var list []string
 	for _, p := range nodes {
@@ -188,6 +206,9 @@ func addNodes(a *cli.Session, dir string, more []plannedNode) error {
 		return err
 	}
 	if err := d.agree(members); err != nil {
+		return err
+	}
+	if err := d.takeCheckpointKey(members); err != nil {
 		return err
 	}
 	var plan []plannedNode

@@ -10,7 +10,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -36,6 +38,7 @@ this, only the same node.yaml.`
 // clusterInit holds the flags of dcann cluster init.
 type clusterInit struct {
 	dir, country, policyFile string
+	logHost                  string
 	nodes, replicas          []string
 	add, addReplicas         []string
 	parts                    policyFlags
@@ -91,6 +94,7 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&i.add, "add", nil, "a further node for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringArrayVar(&i.addReplicas, "add-replica", nil, "a further read replica for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new), instead of a new one with a new accreditation key")
+	f.StringVar(&i.logHost, "log-host", node.TrialLogHost, "the operator's host name, with which the name of the log begins; clients pin it")
 	i.parts.add(f)
 }
 
@@ -98,7 +102,7 @@ func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
 
 // check refuses flags that contradict or repeat each other.
 func (i *clusterInit) check(f *pflag.FlagSet) error {
-	for _, name := range append([]string{"node", "replica", "country", "policy"}, i.parts.names()...) {
+	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host"}, i.parts.names()...) {
 		if i.adds() && f.Changed(name) {
 			return cli.Usagef("--%s with --add or --add-replica: expected only one of them, since what one adds to is there already", name)
 		}
@@ -113,7 +117,10 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 
 // foundDir writes the directory of a new registry.
 func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedNode) error {
-	d := clusterDir{layout: layout{Dir: i.dir, Founders: founders(plan)}}
+	d := clusterDir{layout: layout{Dir: i.dir, Founders: founders(plan), LogHost: i.logHost}}
+	if err := notary.CheckHost(d.LogHost); err != nil {
+		return cli.Usage(err)
+	}
 	if n := len(d.Founders); n%2 == 0 {
 		a.Say("%d nodes that vote go on without %d of them, as %d would: an odd number is better", n, n/2-1, n-1)
 	}
@@ -157,7 +164,7 @@ func founders(plan []plannedNode) []calls.Peer {
 	return list
 }
 
-// found creates the authority and the first policy of a new cluster directory. The policy is that of
+// found creates the keys and the first policy of a new cluster directory. The policy is that of
 // policyFile if there is one. Otherwise change applies the flags to the default policy, and a new
 // accreditation key signs it.
 func (d *clusterDir) found(a *cli.Session, country, policyFile string, change func(*registry.Policy) error) (err error) {
@@ -193,6 +200,13 @@ func (d *clusterDir) found(a *cli.Session, country, policyFile string, change fu
 		}
 	}
 	d.policy = append(d.policy, '\n')
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err == nil {
+		d.checkpointKey, err = key.PEM()
+	}
+	if err != nil {
+		return err
+	}
 	if d.authority, err = newAuthority(d.Country, a.Now()); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 func NewPolicyCommand(a *cli.Session) *cobra.Command {
@@ -26,6 +27,7 @@ to the first start of the first node: dcann serve --policy FILE.`,
 // policyFlags are the parts of a policy that flags can set. apply copies the given ones into a policy.
 type policyFlags struct {
 	accreditation, service []string
+	checkpoint             []string
 	window, skew           time.Duration
 	perHour, perDay, ends  int
 }
@@ -33,6 +35,7 @@ type policyFlags struct {
 func (o *policyFlags) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.accreditation, "accreditation", nil, "accreditation keys beside --key: key files or Multikeys")
 	f.StringSliceVar(&o.service, "service", nil, "service keys: key files or Multikeys")
+	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys that may sign the log, as dcann trust prints them; needed to change the key")
 	f.DurationVar(&o.window, "recovery-window", registry.DefaultRecoveryWindow, "how long stronger keys can undo; less than 72h for test countries only")
 	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "how far the clock of who signs may be off")
 	f.IntVar(&o.perHour, "per-hour", registry.DefaultPerHour, "operations of one record in an hour")
@@ -49,6 +52,14 @@ func (o *policyFlags) names() (list []string) {
 }
 
 func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet) error {
+	if f.Changed("checkpoint") {
+		p.Checkpoint = o.checkpoint
+	}
+	for _, key := range o.checkpoint {
+		if _, err := proof.TrustOnly(key); err != nil {
+			return cli.Usagef("--checkpoint %.80q: expected a key as dcann trust prints it after the word log", key)
+		}
+	}
 	if f.Changed("service") {
 		keys, _, err := a.Rotation(o.service)
 		if err != nil {

@@ -99,6 +99,9 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 	for i, k := range p.Service {
 		line(cli.First(i, "service"), "%s", k)
 	}
+	for i, k := range p.Checkpoint {
+		line(cli.First(i, "checkpoint"), "%s", k)
+	}
 	line("signed by", "%s", signer)
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"text/template"
 
+	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 )
@@ -15,10 +16,14 @@ type layout struct {
 	Dir      string // absolute
 	Country  registry.Country
 	Founders []calls.Peer
+	LogHost  string // empty if the nodes have no checkpoint key
 }
 
 // path returns the absolute path of a node's file.
 func (l layout) path(name, file string) string { return filepath.Join(l.Dir, name, file) }
+
+// signs reports whether a node gets the checkpoint key. A replica never leads, so it needs none.
+func (l layout) signs(n plannedNode) bool { return l.LogHost != "" && !n.Replica }
 
 // nodeYAML is the template of a node's configuration. An operator with a certificate authority of their own
 // writes the same by hand. Strings are quoted, because YAML 1.1 reads an unquoted no, Norway's country code,
@@ -42,6 +47,13 @@ http: {{printf "%q" .Node.HTTP}}
 
 # The signed first policy, the same file for all nodes. It is used when the registry is founded.
 policy: {{printf "%q" .Policy}}
+{{- if .Signs}}
+
+# The key that signs the log (mode 0600), and the operator's host name, with which the name of the log begins.
+# Both are the same on all voters. Clients pin them: dcann trust.
+checkpoint-key: {{printf "%q" .CheckpointKey}}
+log-host: {{printf "%q" .LogHost}}
+{{- end}}
 
 # Where this node listens for the other nodes, with mutual TLS. If they reach it by another address than it
 # listens on, such as behind 0.0.0.0, say that in node-address: HOST:PORT.
@@ -75,6 +87,7 @@ func (l layout) yaml(n plannedNode) ([]byte, error) {
 	var text bytes.Buffer
 	err := nodeYAML.Execute(&text, map[string]any{
 		"Node": n, "Country": l.Country, "Founders": l.Founders,
+		"Signs": l.signs(n), "CheckpointKey": node.CheckpointKeyFile, "LogHost": l.LogHost,
 		"Founder": slices.ContainsFunc(l.Founders, func(p calls.Peer) bool { return p.Name == n.Name }),
 		"File":    nodeFile, "Data": nodeDataDir, "Policy": nodePolicyFile, "Cert": nodeCertFile, "Key": nodeKeyFile, "CA": nodeCAFile,
 	})

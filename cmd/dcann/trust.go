@@ -1,0 +1,139 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+func newTrustCommand(a *app) *cobra.Command {
+	var keyArg, origin string
+	c := &cobra.Command{
+		Use:   "trust [--key KEY --origin ORIGIN]",
+		Short: "print a trust file for the log of a registry",
+		Long: `Prints a trust file (C2SP tlog-policy) that names the key of a registry's log, and demands
+no witness. Proofs are checked against such a file: the one of --trust, or trust.txt in
+your wallet directory.
+
+Without flags, the registry is asked for its key. Compare that key with the one that the
+operator has published elsewhere. An operator makes the file from the checkpoint key itself.`,
+		Example: `  dcann trust > trust.txt
+  dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
+		Args: cli.Exactly(),
+	}
+	c.Flags().StringVar(&keyArg, "key", "", "the checkpoint key: a key file or a Multikey")
+	c.Flags().StringVar(&origin, "origin", "", "with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/EPOCH after a restore")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		key, err := a.logKey(c.Context(), keyArg, origin)
+		if err != nil {
+			return err
+		}
+		text, err := proof.TrustOnly(key)
+		if err != nil {
+			return cli.ConfigError(err)
+		}
+		return a.Show(map[string]string{"key": key, "trust": string(text)}, func(w io.Writer) { fmt.Fprint(w, cli.VisibleLines(string(text))) })
+	}
+	return c
+}
+
+// logKey returns the verifier key that the flags describe or, without them, the one that the registry states.
+func (a *app) logKey(ctx context.Context, keyArg, origin string) (string, error) {
+	if (keyArg == "") != (origin == "") {
+		return "", cli.Usagef("dcann trust needs both --key and --origin, or neither")
+	}
+	if keyArg != "" {
+		text, _, err := a.PublicKey(keyArg)
+		if err != nil {
+			return "", err
+		}
+		public, err := jws.ParseMultikey(string(text))
+		if err != nil {
+			return "", err
+		}
+		key, err := notary.VerifierKey(origin, public)
+		return key, cli.ConfigError(err)
+	}
+	c, err := a.Client()
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	key, err := c.CheckpointKey(ctx)
+	if err == nil {
+		a.Say("this key is the registry's own word: compare it with the one that its operator has published")
+	}
+	return key, err
+}
+
+// trusted is a trust file.
+type trusted struct {
+	*proof.Trust
+	text []byte
+	from string // where it is from, for people
+}
+
+var errNoTrust = cli.Usagef("there is no trust file: name one with --trust; dcann trust > trust.txt makes one")
+
+// trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps with the
+// proof of id. id can be empty. The error is errNoTrust if there is none of them.
+func (a *app) trust(id registry.ID) (trusted, error) {
+	if a.trustFile != "" {
+		return readTrust(a.trustFile)
+	}
+	if a.Wallet == "" {
+		return trusted{}, errNoTrust
+	}
+	t, err := readTrust(a.Wallet.TrustFile())
+	if errors.Is(err, fs.ErrNotExist) && id != "" {
+		_, pinned := a.Wallet.ProofFiles(id)
+		t, err = readTrust(pinned)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = errNoTrust
+	}
+	return t, err
+}
+
+func readTrust(path string) (t trusted, err error) {
+	t.from = path
+	if t.text, err = readAtMost(path, proof.MaxTrust); err != nil {
+		return t, err
+	}
+	if t.Trust, err = proof.ParseTrust(t.text); err != nil {
+		return t, cli.Usagef("%s: %w", path, err)
+	}
+	return t, nil
+}
+
+// readAtMost reads a file that the command line names. Its errors are usage errors.
+func readAtMost(path string, limit int) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	defer f.Close()
+	return readLimited(f, path, limit)
+}
+
+func readLimited(r io.Reader, name string, limit int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
+	if err == nil && len(text) > limit {
+		err = fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
+	}
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	return text, nil
+}

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"encoding/hex"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// provedView is what a verified bundle proves, for programs and in words.
+type provedView struct {
+	About  string    `json:"about"` // an identifier, a subject, or else the origin
+	Origin string    `json:"origin"`
+	Size   int64     `json:"size"`
+	AsOf   wire.Time `json:"asOf"`
+	Quorum string    `json:"quorum"`
+
+	Status   string             `json:"status,omitzero"` // of a record; "absent" if the log has no entry of it
+	Standing registry.OrgStatus `json:"standing,omitzero"`
+	Head     registry.OpID      `json:"head,omitzero"`
+	Version  registry.OpID      `json:"version,omitzero"`
+	Record   jsontext.Value     `json:"record,omitzero"` // as signed
+	Strands  []provedStrand     `json:"strands,omitempty"`
+
+	Proved    []string `json:"proved"`
+	NotProved []string `json:"notProved"`
+}
+
+type provedStrand struct {
+	ID        string            `json:"id"`
+	Provider  registry.ID       `json:"provider"`
+	Endpoints []string          `json:"endpoints,omitempty"`
+	Withheld  registry.Withheld `json:"withheld,omitzero"`
+}
+
+func viewOfProof(b *proof.Bundle, a *proof.Answer) provedView {
+	v := provedView{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
+	v.proved("the log %s signed this, as of %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
+	switch {
+	case b.Record != nil:
+		v.addRecord(b.Record.ID, a)
+	case b.Subject != nil:
+		v.addSubject(a.Subject(merkle.Key(b.Subject.Key)))
+	default:
+		v.notProved("anything about a record: the bundle has none")
+	}
+	if a.Quorum == "none" {
+		v.notProved("that others are shown the same log, or that its map is right: the trust file demands no witness")
+	} else {
+		v.proved("the quorum %q of witnesses has seen the same log", a.Quorum)
+	}
+	v.notProved("what has changed since %s", v.AsOf)
+	return v
+}
+
+func (v *provedView) proved(format string, args ...any) {
+	v.Proved = append(v.Proved, fmt.Sprintf(format, args...))
+}
+
+func (v *provedView) notProved(format string, args ...any) {
+	v.NotProved = append(v.NotProved, fmt.Sprintf(format, args...))
+}
+
+func (v *provedView) addSubject(s *proof.Subject) {
+	v.About = "subject " + hex.EncodeToString(s.Key[:])
+	if s.Opening.Count == 0 {
+		v.Status = "absent"
+		v.proved("no entry of the log is about this subject")
+		return
+	}
+	v.proved("the log has %s about this subject, whose standing is %d", counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Standing)
+	switch merkle.Type(s.Opening.Standing) {
+	case merkle.TypeAccepted:
+		v.proved("if the subject is a strand, its provider has accepted it")
+	case merkle.TypeWithdrawn:
+		v.proved("if the subject is a strand, its provider has withdrawn")
+	}
+	v.notProved("who signed these entries")
+}
+
+func (v *provedView) addRecord(id registry.ID, a *proof.Answer) {
+	s := a.Record(id)
+	v.About, v.Status, v.Standing = string(id), string(s.Status()), s.Standing()
+	switch s.Status() {
+	case "":
+		v.Status = "absent"
+		v.proved("there is no such record, and this log never had one")
+		return
+	case registry.Erased:
+		v.proved("the record was erased")
+		v.notProved("who signed the erasure: the operations are gone")
+		return
+	}
+	l, operations := s.History().Lineage(), s.History().Operations()
+	v.Head = l.Head
+	v.proved("the %s is %s, and its head is %s", l.Kind, l.Status, l.Head)
+	v.proved("it has %s, signed as the rules demand, and none is missing", counted(len(operations), "operation", "operations"))
+	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
+		v.notProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
+	}
+	if v.Standing != "" {
+		v.proved("its accreditation as %q is %s", s.History().InForce().Name, v.Standing)
+	}
+	shown, strands := operations[l.RecordSeq].Operation, a.Strands
+	if a.Version != nil {
+		shown, strands, v.Version = a.Version.Operation, a.Version.Strands, a.Version.Operation.Name
+		v.proved("version %s is its operation %d (%s) of %s; strands are those of that version", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
+		if a.Version.Undone {
+			v.proved("that version was undone")
+		}
+	}
+	v.Record = shown.RecordJSON()
+	v.addStrands(strands)
+	if l.Kind == registry.Passport && l.Status == registry.Active {
+		v.notProved("that it has no other strands: a strand that is not shown looks like a decoy")
+	}
+}
+
+func (v *provedView) addStrands(strands []proof.Strand) {
+	for _, s := range strands {
+		id, provider := s.Strand.ID, s.Strand.Provider
+		v.Strands = append(v.Strands, provedStrand{id, provider, s.Endpoints, s.Withheld})
+		switch s.Withheld {
+		case "":
+			v.proved("strand %s leads to %s, and its provider accepts it", id, strings.Join(s.Endpoints, " and "))
+		case proof.ProviderUnproved:
+			v.proved("strand %s names the provider %s", id, provider)
+			v.notProved("where strand %s leads: give dcann verify a bundle of that provider first", id)
+		default:
+			v.proved("strand %s leads nowhere: %s", id, s.Withheld)
+		}
+	}
+}
+
+func (v *provedView) write(w io.Writer) {
+	_ = cli.PrintLine(w, "%s", v.About)
+	for i, text := range v.Proved {
+		_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "proved"), text)
+	}
+	for i, text := range v.NotProved {
+		_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "not proved"), text)
+	}
+}
+
+func counted(n int, one, several string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, several)
+}

@@ -1,0 +1,90 @@
+package client
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// answering returns a client of a server that answers each path with what body returns.
+func answering(t *testing.T, body func(path string) []byte) *Client {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write(body(r.URL.Path)) }))
+	t.Cleanup(s.Close)
+	c, err := New(s.URL, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// logOf returns the checkpoint and the tiles of a log of seals. Logs of one epoch begin alike.
+func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
+	leaves := make([]merkle.Leaf, size)
+	for i := range leaves {
+		leaves[i], _ = merkle.NewSeal(merkle.Hash{}, epoch, int64(i))
+	}
+	log, pieces := merkle.Log{}.Append(leaves...)
+	tiles := make(map[string][]byte)
+	for _, p := range pieces {
+		tiles["/"+merkle.Tile{Level: p.Level, Index: p.Index, Width: len(p.Hashes) / 32}.Path()] = p.Hashes
+	}
+	return proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log.Root()}, tiles
+}
+
+func TestCheckGrowth(t *testing.T) {
+	t.Parallel()
+	newer, tiles := logOf(700, 1)
+	for _, tc := range []struct {
+		size          int64
+		epoch         uint64
+		altered, want string
+	}{
+		{1, 1, "", ""}, {256, 1, "", ""}, {300, 1, "", ""}, {700, 1, "", ""},
+		{701, 1, "", "has shrunk from 701 to 700"},
+		{700, 2, "", "two checkpoints of size 700"},
+		{300, 2, "", "has forked: its first 300 entries"},
+		{300, 1, "/tile/0/001", "tiles of the log"},
+		{300, 1, "/tile/0/002.p/188", "tiles of the log"},
+		{300, 1, "/tile/1/000.p/2", "tiles of the log"},
+	} {
+		older, _ := logOf(tc.size, tc.epoch)
+		err := answering(t, func(path string) []byte {
+			tile := slices.Clone(tiles[path])
+			if path == tc.altered {
+				tile[0] ^= 1
+			}
+			return tile
+		}).CheckGrowth(t.Context(), older, newer)
+		if (err == nil) != (tc.want == "") || err != nil && (!errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tc.want)) {
+			t.Errorf("%+v: %v", tc, err)
+		}
+	}
+}
+
+func TestPagesThatAreRefused(t *testing.T) {
+	t.Parallel()
+	id, other := registry.NewID("xa", registry.OpIDOf([32]byte{1})), registry.NewID("xa", registry.OpIDOf([32]byte{2}))
+	for _, tc := range []struct {
+		page proof.Bundle
+		want string
+	}{
+		{proof.Bundle{}, "something else"},
+		{proof.Bundle{Record: &proof.History{ID: other}}, "something else"},
+		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"},
+		{proof.Bundle{Record: &proof.History{ID: id, Entries: make([]proof.Entry, 1), More: true}}, "repeats"},
+		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
+	} {
+		tc.page.V = 1
+		_, _, err := answering(t, func(string) []byte { return tc.page.JSON() }).Bundle(t.Context(), id, proof.Query{}, false)
+		if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%v: expected %q", err, tc.want)
+		}
+	}
+}
