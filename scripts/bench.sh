@@ -2,9 +2,10 @@
 # Measures a registry of one node, or of three, and prints a table. The table compares each figure with the
 # one that the design wants the registry to reach (DESIGN 15).
 #
-#   scripts/bench.sh [--cluster] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-k DIR | -u DIR]
+#   scripts/bench.sh [--cluster | --log] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-k DIR | -u DIR]
 #
 #   --cluster  measure three nodes on this machine, instead of one
+#   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
 #   -n  passports in the large registry (default 1000000; the design's figures are for 10000000). With
 #       --cluster, a single node is filled with them, and two others then join it; 0 leaves this part out
 #   -s  passports in the small registry. Without --cluster, the large registry is compared with it (default
@@ -27,6 +28,7 @@ usage() { sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 2; }
 
 kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse=''
 [ "${1:-}" != --cluster ] || { kind=three; shift; }
+[ "${1:-}" != --log ] || { kind=log; shift; }
 while getopts 'n:s:d:r:l:k:u:h' option; do
   case $option in
     n) n=$OPTARG ;;
@@ -123,6 +125,14 @@ cost_row() {
   local cost unit
   cost=$(column 1 "${@:3}") unit=$(column 2 "${@:3}")
   row "$1" "$2 Ed25519 verifications" "$(ratio "$cost" "$unit")" "$(whole "$cost") µs of $unit µs, at $(whole "$(column 3 "${@:3}")")/s"
+}
+
+# paired NODES REFERENCES: the median of the rounds' ratios. Both are names of arrays. What slows a round down,
+# slows both of its measurements down.
+paired() {
+  local -n of=$1 to=$2
+  local i
+  for i in "${!of[@]}"; do printf '%s\n' "$(ratio "${of[i]}" "${to[i]}")"; done | median
 }
 
 # column N LINE …: the median of the N-th words

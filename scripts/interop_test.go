@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -42,6 +44,36 @@ func TestInterop(t *testing.T) {
 		ids = append(ids, p.ID)
 	}
 	t.Log(script(t, modules, nil, "node", append([]string{"peers.mjs", url}, ids...)...))
+}
+
+// TestTessera lets the client and the fsck of transparency-dev/tessera check what a real node publishes. The
+// program that drives them is a module of its own, so that the registry does not depend on theirs.
+func TestTessera(t *testing.T) {
+	if os.Getenv("CI") != "true" {
+		t.Skip("SKIPPED: tessera did NOT check the log. CI=true go test ./scripts -run Tessera installs and runs it")
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	tessera, ids := filepath.Join(dir, "tessera"), filepath.Join(dir, "ids")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "interop/tessera", "-o", tessera).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	url, data := startNode(t)
+	dcann := func(args ...string) string {
+		return script(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, binary(t), args...)
+	}
+	key := strings.Fields(dcann("trust"))[1]
+	first := script(t, "", nil, tessera, url, key)
+	dcann("bench", "fill", "-n", "700", "--ids", ids, "--accreditation-key", filepath.Join(data, "accreditation.pem"))
+	made, err := os.ReadFile(ids)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dcann("prove", strings.Fields(string(made))[0]) // waits until all is published
+	last := script(t, "", nil, tessera, url, key, first)
+	if size, _ := strconv.Atoi(strings.Fields(last)[1]); size < 700 {
+		t.Errorf("tessera has checked this checkpoint, which lacks entries:\n%s", last)
+	}
 }
 
 // oldestNode is the first major version that runs the packages of interop/.

@@ -108,6 +108,23 @@ func procedurePolicy(t *testing.T) {
 	d.holds(w.end(), "7401", "7402", "7403")
 }
 
+func procedureCheckpointKey(t *testing.T) {
+	d := found(t)
+	g := d.open("Changing the checkpoint key")
+	for _, step := range []string{"dcann key new", "{ dcann trust", "dcann policy next", "dcann cluster policy", "for n in"} {
+		g.run(step)
+	}
+	g.end()
+	for _, name := range []string{"n1", "n2", "n3"} {
+		d.stop("D/" + name + "/node.yaml")
+		d.start("D/" + name + "/node.yaml")
+	}
+	d.awaitHealthy("D/n1", 3)
+	d.typed("dcann trust --key next-key.pem --origin registry.example/xa > next.txt")
+	const dcann = "dcann --retry 2m --registry http://127.0.0.1:7402 "
+	d.typed(dcann + "prove $(" + dcann + "passport create --rotation next-key.pem) | dcann verify --trust next.txt -")
+}
+
 func procedureRollingRestart(t *testing.T) {
 	d := found(t)
 	w := d.write("7401", "7402", "7403")

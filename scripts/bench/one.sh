@@ -19,14 +19,6 @@ stop_echo() { end echo; }
 
 # --- measurements; each prints or stores medians ---
 
-# paired NODES REFERENCES: the median of the rounds' ratios. Both are names of arrays. What slows a round down,
-# slows both of its measurements down.
-paired() {
-  local -n of=$1 to=$2
-  local i
-  for i in "${!of[@]}"; do printf '%s\n' "$(ratio "${of[i]}" "${to[i]}")"; done | median
-}
-
 # against DIST IDS: the node against its reference by turns; sets node_rate, echo_rate and of_echo
 against() {
   local dist=$1 ids=$2 nodes=() echos=() i

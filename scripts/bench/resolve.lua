@@ -3,7 +3,7 @@
 -- IDS is the file that dcann bench fill wrote, mapped into memory so that any of ten million identifiers
 -- is as near as the first. zipf asks for the first 10,000 by Zipf's law, uniform for all alike. The same
 -- script drives the node and its reference, so that what it costs, it costs both. QUERY is for all of them, such
--- as consistency=linearizable.
+-- as consistency=linearizable. The word bundle in its place asks for proofs.
 local ffi = require("ffi")
 
 ffi.cdef [[
@@ -28,7 +28,9 @@ function init(args)
   count = size / line
   math.randomseed(os.time() * 16 + worker)
   local query = args[3] and "?" .. args[3] or ""
-  head, tail = "GET /1.0/identifiers/", query .. " HTTP/1.1\r\nHost: " .. wrk.headers["Host"] .. "\r\n\r\n"
+  local path = "/1.0/identifiers/"
+  if args[3] == "bundle" then path, query = "/v1/records/", "/bundle" end
+  head, tail = "GET " .. path, query .. " HTTP/1.1\r\nHost: " .. wrk.headers["Host"] .. "\r\n\r\n"
   if args[2] == "zipf" then
     zipf(math.min(hot, count))
   else

@@ -29,7 +29,7 @@ func TestShortRun(t *testing.T) {
 	if code != 0 {
 		t.Fatalf("exit code %d\n%s\n%s", code, &out, &told)
 	}
-	for _, want := range []string{"fault: kill leader", "operations acknowledged", "passports checked", "longest time without a write"} {
+	for _, want := range []string{"fault: kill leader", "operations acknowledged", "passports checked", "checkpoints agree", "longest time without a write"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the summary does not tell of %q:\n%s", want, &out)
 		}

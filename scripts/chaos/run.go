@@ -33,9 +33,10 @@ type trial struct {
 	load    *load.Load
 	nemesis *nemesis.Nemesis
 
-	began   time.Time
-	lasted  time.Duration // how long faults were injected
-	watched watched
+	began       time.Time
+	lasted      time.Duration // how long faults were injected
+	watched     watched
+	checkpoints checkpoints
 }
 
 // chaos does one run, from the build to the summary. Its error says in one line why the run failed.
@@ -168,6 +169,9 @@ func (t *trial) torment(ctx context.Context) error {
 	var loadErr error
 	all.Go(func() { loadErr = t.load.Run(working) })
 	all.Go(func() { t.watch(working) })
+	for _, n := range t.fleet.Nodes() {
+		all.Go(func() { t.checkpoints.collect(working, n.URL()) })
+	}
 	err := t.nemesis.Run(striking)
 	t.lasted = time.Since(t.began)
 	if err == nil {
@@ -201,6 +205,9 @@ func (t *trial) inspect(ctx context.Context) error {
 			return ctx.Err()
 		}
 		t.court.add(check.Violation{Kind: check.NoRecovery, Detail: err.Error()})
+	}
+	if err := t.inspectLog(ctx); err != nil && ctx.Err() == nil {
+		t.court.add(check.Violation{Kind: check.WrongLog, Detail: err.Error()})
 	}
 	t.court.judgeAgain()
 	for _, n := range t.fleet.Nodes() {

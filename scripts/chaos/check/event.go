@@ -124,6 +124,7 @@ const (
 	ForeignData     Fault = "foreign data taken" // a node ran on the data of another node
 	TwoOfOneName    Fault = "two of one name"    // a clone runs on beside its original, or replaces it
 	WrongClock      Fault = "wrong clock"        // a node is ready although its clock is wrong
+	WrongLog        Fault = "wrong log"          // checkpoints disagree, or an acknowledged operation cannot be proved
 	WrongTime       Fault = "wrong time"         // an operation's registry time is not when it was submitted
 )
 

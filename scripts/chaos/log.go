@@ -1,0 +1,152 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/chaos/check"
+)
+
+// checkpoints are all checkpoints that any node has shown during the run.
+type checkpoints struct {
+	mu   sync.Mutex
+	seen map[string]bool
+}
+
+// collect asks one node twice a second until ctx is done, however stale the node is.
+func (c *checkpoints) collect(ctx context.Context, url string) {
+	for ; ctx.Err() == nil; time.Sleep(500 * time.Millisecond) {
+		if text, err := fetch(ctx, url+wire.PathCheckpoint+"?consistency=stale"); err == nil {
+			c.add(string(text))
+		}
+	}
+}
+
+func (c *checkpoints) add(text string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.seen == nil {
+		c.seen = make(map[string]bool)
+	}
+	c.seen[text] = true
+}
+
+// direct is a client that uses no proxy.
+var direct = &http.Client{Transport: new(http.Transport), Timeout: 15 * time.Second}
+
+func fetch(ctx context.Context, url string) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	res, err := direct.Do(r)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
+	if err == nil && res.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", url, body)
+	}
+	return body, err
+}
+
+// inspectLog checks that every acknowledged operation can be proved, that all nodes have one root at one size,
+// and that each checkpoint of the run is a beginning of that log.
+func (t *trial) inspectLog(ctx context.Context) error {
+	var clients []*client.Client
+	for _, n := range t.fleet.Nodes() {
+		c, err := client.New(n.URL(), client.Options{Transport: direct.Transport, Retry: endPatience, Consistency: wire.Linearizable})
+		if err != nil {
+			return err
+		}
+		clients = append(clients, c)
+	}
+	trust, err := trustOf(ctx, clients[0])
+	if err != nil {
+		return err
+	}
+	for i, s := range t.court.subjects {
+		if err := prove(ctx, clients[i%len(clients)], trust, s); err != nil {
+			return err
+		}
+	}
+	last, err := t.oneCheckpoint(ctx)
+	if err != nil {
+		return err
+	}
+	for text := range t.checkpoints.seen {
+		older, err := proof.ParseCheckpoint(text)
+		if err == nil {
+			err = clients[older.Size%int64(len(clients))].CheckGrowth(ctx, older, last)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(t.stdout, "log: all nodes have one root at size %d, %d checkpoints agree with it, and %d passports are proved\n",
+		last.Size, len(t.checkpoints.seen), len(t.court.subjects))
+	return nil
+}
+
+func trustOf(ctx context.Context, c *client.Client) (*proof.Trust, error) {
+	key, err := c.CheckpointKey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	text, err := proof.TrustOnly(key)
+	if err != nil {
+		return nil, err
+	}
+	return proof.ParseTrust(text)
+}
+
+// prove verifies the bundle of a passport, and looks for its acknowledged operations there.
+func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *check.Subject) error {
+	b, _, err := c.Bundle(ctx, s.ID, proof.Query{}, true)
+	if err != nil {
+		return err
+	}
+	a, err := proof.Verify(b, trust, nil, time.Now())
+	if err != nil {
+		return err
+	}
+	missing := s.Acked()
+	if history := a.Record(s.ID).History(); history != nil {
+		for _, o := range history.Operations() {
+			delete(missing, o.Operation.Name)
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("the proof of %s from %s lacks %v", s.ID, c.Base(), slices.Sorted(maps.Keys(missing)))
+	}
+	return nil
+}
+
+// oneCheckpoint waits until all nodes show the same checkpoint.
+func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
+	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		var shown []string
+		var failed error
+		for _, n := range t.fleet.Nodes() {
+			text, err := fetch(ctx, n.URL()+wire.PathCheckpoint+"?consistency=linearizable")
+			shown, failed = append(shown, string(text)), errors.Join(failed, err)
+		}
+		if shown = slices.Compact(shown); len(shown) == 1 && failed == nil {
+			return proof.ParseCheckpoint(shown[0])
+		}
+		if ctx.Err() != nil || time.Since(began) > endPatience {
+			return proof.Checkpoint{}, errors.Join(fmt.Errorf("the nodes show the checkpoints %q", shown), failed)
+		}
+	}
+}
