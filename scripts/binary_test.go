@@ -53,7 +53,7 @@ func TestMain(m *testing.M) {
 		os.Setenv("GOFLAGS", "-ldflags=-w")
 	}
 	// No command of a test writes to the user's own wallet directory. Only the README's wait for their proofs.
-	os.Setenv("XDG_DATA_HOME", dir)
+	os.Setenv("XDG_DATA_HOME", filepath.Join(dir, "share"))
 	os.Setenv("DCANN_PROOF_WAIT", "0")
 	flag.Parse()
 	// The tests wait most of the time. So more of them run at once than there are processors.

@@ -111,7 +111,7 @@ func procedurePolicy(t *testing.T) {
 func procedureCheckpointKey(t *testing.T) {
 	d := found(t)
 	g := d.open("Changing the checkpoint key")
-	for _, step := range []string{"dcann key new", "{ dcann trust", "dcann policy next", "dcann cluster policy", "for n in"} {
+	for _, step := range []string{"dcann key new", "dcann trust", "dcann trust", "dcann policy next", "dcann cluster policy", "install", "install", "install"} {
 		g.run(step)
 	}
 	g.end()
