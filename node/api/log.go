@@ -147,7 +147,7 @@ func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove fun
 		if s.state.Log().Published() == nil {
 			return state.ErrUnpublished
 		}
-		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again, or ask without sealed")
+		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; if this lasts, the leader's log says why")
 	}
 	at.sealed = s.sealedValue()
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {

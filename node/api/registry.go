@@ -76,8 +76,15 @@ func (s *Server) ready(c echo.Context) error {
 	if ahead := s.cluster.TimeAhead(); ahead > 0 {
 		return text(c, fmt.Sprintf("ok, but registry time is %s ahead of this node's clock\n", ahead.Round(time.Second)))
 	}
+	if p := s.state.Log().Published(); p != nil && s.state.LastTime().Time().Sub(p.Time) > publishedLate {
+		return text(c, fmt.Sprintf("ok, but no checkpoint of the log was published since %s\n", p.Time.UTC().Format(time.RFC3339)))
+	}
 	return text(c, "ok\n")
 }
+
+// publishedLate is how far the published seal may be behind the journal before /readyz says so. An idle registry
+// seals once a minute.
+const publishedLate = 90 * time.Second
 
 func notReady(why error) error {
 	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error()}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/node/begin"
@@ -24,6 +25,7 @@ type publisher struct {
 	reads  *reads
 
 	reported time.Time // when the operator was last told that nothing is published; zero if that has ended
+	warned   bool      // warnOfKey has told the operator
 }
 
 // publish publishes the newest seal, if that is still to do. It returns false if it should be tried again later.
@@ -31,7 +33,7 @@ func (p *publisher) publish(ctx context.Context, t *leadership) bool {
 	log := p.data.State.Log()
 	if p.cfg.Notary == nil {
 		if log.Published() != nil {
-			p.report(errors.New("this node leads, and has no checkpoint-key: give it the key and the log-host of the other voters"))
+			p.report(errNoKey)
 		}
 		return true
 	}
@@ -86,6 +88,26 @@ func (p *publisher) checkKey(key string) error {
 	}
 	return nil
 }
+
+// warnOfKey tells the operator once if this node could not sign as a leader. A follower calls it, so that wrong
+// settings show before they stop the log.
+func (p *publisher) warnOfKey() {
+	last := p.data.State.Log().Published()
+	if last == nil || p.cfg.Replica || p.warned {
+		return
+	}
+	err := errNoKey
+	if n := p.cfg.Notary; n != nil {
+		_, log, _ := strings.Cut(last.Origin, "/")
+		key, _ := notary.VerifierKey(n.Host+"/"+log, n.Key.Public())
+		err = p.checkKey(key)
+	}
+	if p.warned = err != nil; p.warned {
+		p.cfg.OnChange("the log will not be published while this node leads: " + err.Error())
+	}
+}
+
+var errNoKey = errors.New("this node has no checkpoint-key: give it the key and the log-host of the other voters")
 
 // reportEvery is how often the operator is told that nothing is published.
 const reportEvery = time.Minute

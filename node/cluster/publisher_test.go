@@ -155,3 +155,21 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 		})
 	}
 }
+
+func TestAFollowerWarnsOfItsKey(t *testing.T) {
+	t.Parallel()
+	var said operatorMessages
+	m := &module{Signer: newKey()}
+	f := startCluster(t, 3, func(name string, c *Config) {
+		if c.OnChange = said.add; name != "n3" {
+			m.plug(name, c)
+		}
+	})
+	eventually(t, "n3 warns", func() bool {
+		f.makeLeader("n1")
+		return said.count("will not be published", "no checkpoint-key") > 0
+	})
+	if said.count("would sign as") > 0 {
+		t.Error("a node with the right key warns")
+	}
+}

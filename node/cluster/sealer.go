@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -18,7 +20,8 @@ type sealer struct {
 	standing  *standing
 	publisher *publisher
 
-	behind bool // follow had something to do the last time
+	behind bool  // follow had something to do the last time
+	tried  error // of the last TrySeal
 }
 
 // sealerPause is how long the sealer waits if it has nothing to do. A new leader begins to seal that much
@@ -56,7 +59,10 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 		return s.follow(), s.data.State.NextPosition() == 0
 	}
 	t := s.office.leading()
-	if t == nil || s.writes.checkWritable(t) != nil || s.data.State.Damage() != nil {
+	if t == nil {
+		s.publisher.warnOfKey()
+	}
+	if s.writes.checkWritable(t) != nil || s.data.State.Damage() != nil {
 		return sealerPause, false
 	}
 	// One seal is under way at a time. If it cannot be published, the next one takes its place.
@@ -67,8 +73,11 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 	// The only voter goes on with a damaged file. It would end if it had to apply a seal that needs this
 	// file, and could not start again.
 	if s.standing.soleVoter.Load() {
-		if err := s.data.State.TrySeal(); err != nil {
-			s.publisher.report(fmt.Errorf("%w: restore a backup", err))
+		if !errors.Is(s.tried, merkle.Damaged) { // damage stays, and each try would read more entries
+			s.tried = s.data.State.TrySeal()
+		}
+		if s.tried != nil {
+			s.publisher.report(fmt.Errorf("%w: restore a backup", s.tried))
 			return sealerPause, false
 		}
 	}

@@ -33,7 +33,7 @@ func TestTheFirstIncarnationBeginsWithLevel2(t *testing.T) {
 	// The clock stands still, and the number rises all the same.
 	r := w.ok(w.submit(IncarnationProposal(1, 2), nil, nil))
 	second := w.s.Incarnations().Present()
-	if r.Seq != second.Number || second.Number != first.Number+1 || second.Name == first.Name || second.Position != 1 || second.Index != 2 || second.Began != w.index {
+	if r.Seq != second.Number || second.Number <= first.Number || second.Name == first.Name || second.Position != 1 || second.Index != 2 || second.Began != w.index {
 		t.Errorf("%+v after %+v", second, first)
 	}
 	if again, _ := w.s.Registry(); again != name {

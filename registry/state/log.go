@@ -103,7 +103,10 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 // FollowLog puts the next entries of the journal into the log and the map while the level is too low for
 // seals. If more is true, call it again: there may be more entries. A million entries take half a minute.
 func (s *Store) FollowLog() (more bool, err error) {
-	p := s.shown.Load()
+	return s.followFrom(s.shown.Load())
+}
+
+func (s *Store) followFrom(p *shown) (more bool, err error) {
 	if p.counters.Level >= LogLevel || uint64(p.trees.Log.Size()) == p.counters.NextPosition {
 		return false, nil
 	}
@@ -112,7 +115,7 @@ func (s *Store) FollowLog() (more bool, err error) {
 	if err == nil {
 		err = s.showTrees(p.trees, next, batch)
 	}
-	if err := errors.Join(err, batch.Close()); err != nil {
+	if err := errors.Join(err, batch.Close()); err != nil && !s.outdated(p) {
 		return false, fmt.Errorf("follow the journal: %w", err)
 	}
 	return true, nil
@@ -128,7 +131,17 @@ func (s *Store) TrySeal() error {
 	}
 	batch := s.db.NewBatch()
 	_, err = p.trees.Append(s.db, batch, leaves)
-	return errors.Join(err, batch.Close())
+	if err = errors.Join(err, batch.Close()); errors.Is(err, merkle.Damaged) && s.outdated(p) {
+		return s.TrySeal()
+	}
+	return err
+}
+
+// outdated reports whether Apply has changed the trees since p. Their rows then look damaged to a reader of p.
+func (s *Store) outdated(p *shown) bool {
+	s.applying.Lock() // Apply writes the rows before it shows the new trees
+	defer s.applying.Unlock()
+	return s.shown.Load().trees != p.trees
 }
 
 // follow returns the trees with up to s.chunk more entries of the journal, which ends at end.

@@ -409,3 +409,33 @@ func TestPoliciesInTheJournal(t *testing.T) {
 		must(t, s.Close())
 	}
 }
+
+// A seal that overtakes FollowLog changes the rows under it. That is no damage.
+func TestASealOvertakesFollowLog(t *testing.T) {
+	t.Parallel()
+	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), newKey(t, jws.Ed25519))
+	defer w.s.Close()
+	alice := w.create()
+	must(t, followAll(w.s))
+	w.do(alice, w.op(alice, registry.Update, 0, "", alice.record()))
+	before := w.s.shown.Load()
+	w.raise()
+	w.seal()
+	_, err := w.s.followFrom(before)
+	must(t, err)
+	w.verify()
+}
+
+// Registry time stands still while it is ahead of the clock. Two restores of one backup must differ all the same.
+func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	var epochs [2]uint64
+	for i := range epochs {
+		w := newWorld(t)
+		w.now, w.index = w.now-window+registry.Millis(i), w.index+uint64(i) // the index decides the seed
+		epochs[i] = w.ok(w.submit(IncarnationProposal(0, 1), nil, nil)).Seq
+	}
+	if epochs[0] == epochs[1] {
+		t.Errorf("both have the epoch %d", epochs[0])
+	}
+}

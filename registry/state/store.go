@@ -14,7 +14,7 @@ import (
 )
 
 // Store is the state of one node. Only one goroutine at a time may call ApplyBatch. All other methods except
-// Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration and FollowLog wait for
+// Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal wait for
 // ApplyBatch.
 type Store struct {
 	db       *pebble.DB

@@ -10,7 +10,7 @@ build_reference() {
   mkdir -p "$bin/on" "$bin/off"
   ln -f "$bin/dcann" "$bin/on/dcann"
   sed 's/^\(\tMaxLevel *= \)[0-9]*/\1LogLevel - 1/' "$state/level.go" >"$bin/off/level.go"
-  sed '/^func (s \*Store) FollowLog/a return' "$state/log.go" >"$bin/off/log.go"
+  sed '/^func (s \*Store) FollowLog/a return false, nil' "$state/log.go" >"$bin/off/log.go"
   if cmp -s "$state/level.go" "$bin/off/level.go" || cmp -s "$state/log.go" "$bin/off/log.go"; then
     die 'registry/state has changed: log.sh cannot take the log out'
   fi
