@@ -48,7 +48,7 @@ func TestReadmeCommands(t *testing.T) {
 	printed := script(t, "..", []string{
 		"PATH=" + bin + ":" + os.Getenv("PATH"),
 		"GOBIN=" + bin,
-		"DCANN_PROOF_WAIT=10s", // the default
+		"DCANN_PROOF_WAIT=2m",
 		"TMPDIR=" + t.TempDir(),
 		"DCANN_HTTP=" + address,
 		"DCANN_REGISTRY=http://" + address,

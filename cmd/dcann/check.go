@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -29,7 +28,7 @@ wallet, and a registry that has lost or rewritten what it proved. Run it at leas
 other day: what a thief did can be undone for 72 hours only.
 
 Without a trust file (see dcann trust), the wallet takes the registry's word for its key
-the first time, and demands the same key from then on.
+at the first proof of each record, and demands the same key for that record from then on.
 
 The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 		Example: fmt.Sprintf("  dcann %s check did:dcann:xz:b…\n  dcann %[1]s check --accept did:dcann:xz:b…", of),
@@ -62,77 +61,100 @@ func (a *app) checkRecord(ctx context.Context, id registry.ID, accept bool) erro
 	if t.answer.Record(id).Status() == "" {
 		return registry.Errorf(registry.NotFound, "the log %s proves that %s does not exist", t.answer.Origin, id)
 	}
-	v, news := viewOfProof(t.bundle, t.answer), t.news("")
-	switch {
-	case t.kept == nil:
+	v := viewOfProof(t.bundle, t.answer)
+	switch changed := a.sayNews(id, t.news); {
+	case t.kept.Proof == nil:
 		v.notProved("that you made all its operations: this wallet had no proof to compare with, so read its history once")
-	case len(news) == 0:
-		v.proved("it has the operations that this wallet knew, and no other")
+	case !changed:
+		v.proved("no operation stands that this wallet does not know")
+	case !accept && t.news.Erasure:
+		return registry.Errorf(registry.Gone, "the record was erased without this wallet. With --accept, the wallet gives up its proof of the earlier operations")
 	case !accept:
-		a.sayNews(id, news)
-		return registry.Errorf(registry.Conflict, "%s was changed without this wallet. If that was you, type this command again with --accept. "+
-			"If not, undo it with a stronger key: see dcann passport recover --help", id)
+		return changedElsewhere(id)
 	}
-	a.sayNews(id, news)
-	if err := a.Wallet.KeepProof(id, t.pages, t.trust.text); err != nil {
+	if err := a.Wallet.KeepProof(id, t.kept, t.pages, t.trust.text); err != nil {
 		return cli.ConfigError(err)
 	}
 	return a.Show(v, v.write)
 }
 
+func changedElsewhere(id registry.ID) error {
+	return registry.Errorf(registry.Conflict, "the record was changed without this wallet. If that was not you, undo it with a stronger key: "+
+		"see dcann passport recover --help. If it was, type: dcann passport check --accept %s", id)
+}
+
 // keepProof waits until an accepted operation is published, and keeps its proof in the wallet directory. The
 // operation holds whatever happens here. So a failure is only reported.
 func (a *app) keepProof(ctx context.Context, c *client.Client, l wallet.Letter) {
-	if a.proofWait == 0 || a.Wallet == "" || l.IsStatement() {
+	if a.Wallet == "" || l.IsStatement() {
+		return
+	}
+	op, err := registry.ParseOperation([]byte(l.Object))
+	if err == nil {
+		err = a.Wallet.NoteMade(op)
+	}
+	if err == nil && a.proofWait == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.proofWait)
 	defer cancel()
-	err := a.proveWrite(ctx, c, l)
+	if err == nil {
+		err = a.proveWrite(ctx, c, op)
+	}
 	switch file, _ := a.Wallet.ProofFiles(l.ID); {
 	case err == nil:
 		a.Say("%s: the registry has published it; the proof is in %s", l.ID, file)
-	case errors.Is(err, registry.Unverifiable):
-		a.Say("WARNING: %s: accepted, but the registry's proof is refused: %v", l.ID, err)
-	case ctx.Err() != nil:
-		a.Say("%s: accepted, but no proof came in time: dcann passport check --accept %[1]s fetches it later", l.ID)
+	case errors.Is(err, registry.Unverifiable) || errors.Is(err, registry.Conflict):
+		a.Say("WARNING: %s: accepted, but %v", l.ID, err)
+	case ctx.Err() != nil && a.proofWait > 0:
+		a.Say("%s: accepted, but no proof came in time: dcann passport check %[1]s fetches it later", l.ID)
 	default:
 		a.Say("%s: accepted, but no proof is kept: %v", l.ID, err)
 	}
 }
 
-func (a *app) proveWrite(ctx context.Context, c *client.Client, l wallet.Letter) error {
+func (a *app) proveWrite(ctx context.Context, c *client.Client, op *registry.Operation) error {
 	if who, err := c.Registry(ctx); err != nil || who.CheckpointKey == "" { // then it is no use to wait
 		return cmp.Or(err, client.ErrNoLog)
 	}
-	t, err := a.proveToday(ctx, c, l.ID)
+	t, err := a.proveToday(ctx, c, op.ID)
 	if err != nil {
 		return err
 	}
-	s := t.answer.Record(l.ID)
-	if s.Status() != registry.Erased {
-		isOwn := func(o registry.Accepted) bool { return o.Operation.Name == l.Op }
-		if s.History() == nil || !slices.ContainsFunc(s.History().Operations(), isOwn) {
-			return registry.Errorf(registry.Unverifiable, "the published log lacks operation %s", l.Op)
-		}
-		a.sayNews(l.ID, t.news(l.Op))
+	s := t.answer.Record(op.ID)
+	shown := op.Act == registry.Erase && s.Status() == registry.Erased
+	if s.History() != nil {
+		shown = slices.ContainsFunc(s.History().Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name })
 	}
-	return a.Wallet.KeepProof(l.ID, t.pages, t.trust.text)
+	switch {
+	case !shown:
+		return registry.Errorf(registry.Unverifiable, "the published log lacks operation %s", op.Name)
+	case a.sayNews(op.ID, t.news): // the old proof stays, so that each check tells of them again
+		return changedElsewhere(op.ID)
+	}
+	return a.Wallet.KeepProof(op.ID, t.kept, t.pages, t.trust.text)
 }
 
-func (a *app) sayNews(id registry.ID, news []string) {
-	for _, text := range news {
-		a.Say("%s: new to this wallet: %s", id, text)
+// sayNews lists the news, and reports whether there are any.
+func (a *app) sayNews(id registry.ID, news wallet.News) bool {
+	for _, o := range news.Operations {
+		op := o.Operation
+		a.Say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", id, op.Seq, op.Act, op.Name, wire.Time(o.Time), op.Signer)
 	}
+	if news.Erasure {
+		a.Say("%s: new to this wallet: its erasure, which cannot be undone", id)
+	}
+	return news.Erasure || len(news.Operations) > 0
 }
 
-// today is a verified proof of a record that agrees with the kept one.
+// today is a verified proof of a record that extends the kept one.
 type today struct {
 	bundle *proof.Bundle
 	pages  []byte
 	trust  trusted
 	answer *proof.Answer
-	kept   *proof.Bundle // nil if the wallet had none
+	kept   wallet.Kept
+	news   wallet.News
 }
 
 // proveToday fetches and verifies the proof of a record, and compares it with the one that the wallet keeps.
@@ -143,8 +165,7 @@ func (a *app) proveToday(ctx context.Context, c *client.Client, id registry.ID) 
 	if err != nil {
 		return t, err
 	}
-	// Read before the bundle is fetched: another process may keep a newer proof meanwhile.
-	if t.kept, err = a.Wallet.Proof(id); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if t.kept, err = a.Wallet.Kept(id); err != nil {
 		return t, err
 	}
 	if t.bundle, t.pages, err = c.Bundle(ctx, id, proof.Query{}, true); err != nil {
@@ -153,14 +174,36 @@ func (a *app) proveToday(ctx context.Context, c *client.Client, id registry.ID) 
 	if t.answer, err = proof.Verify(t.bundle, t.trust.Trust, nil, a.Now()); err != nil {
 		return t, fmt.Errorf("%w (checked against %s; if the operator has announced a restore or a new key, name the new trust file with --trust)", err, t.trust.from)
 	}
-	if t.kept == nil {
-		return t, nil
+	if t.news, err = t.kept.Review(t.bundle, t.answer.Record(id)); err == nil && t.kept.Proof != nil {
+		err = t.checkGrowth(ctx, c)
 	}
-	if err = t.compare(ctx, c); errors.Is(err, registry.Unverifiable) {
-		file, _ := a.Wallet.ProofFiles(id)
-		err = fmt.Errorf("%w. The evidence is %s and the output of dcann prove %s. To go on with what the registry has now, move that file away", err, file, id)
+	for _, o := range t.news.Operations {
+		_ = a.Wallet.NoteSeen(o.Operation) // a full disk must not keep the news from the user
 	}
-	return t, err
+	return t, a.withEvidence(id, err)
+}
+
+// withEvidence adds to an error of kind Unverifiable where the kept proof is, and how to go on.
+func (a *app) withEvidence(id registry.ID, err error) error {
+	if !errors.Is(err, registry.Unverifiable) {
+		return err
+	}
+	file, _ := a.Wallet.ProofFiles(id)
+	return fmt.Errorf("%w. Keep %s and the output of dcann prove %s as evidence. To go on with what the registry has now, move that file away", err, file, id)
+}
+
+// replay fetches and verifies the history of a record, on which an operation is to be signed. The history must have
+// what the wallet has seen proved.
+func (a *app) replay(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
+	var kept wallet.Kept
+	if a.Wallet != "" {
+		kept, _ = a.Wallet.Kept(id) // a damaged proof must not stand in the way of a recovery; keepProof reports it
+	}
+	history, _, err := c.Replay(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return history, a.withEvidence(id, kept.CheckHistory(history))
 }
 
 // firstTrust takes the registry's word for its key.
@@ -176,36 +219,12 @@ func firstTrust(ctx context.Context, c *client.Client) (trusted, error) {
 	return t, err
 }
 
-// compare checks that the record and the log have only grown since the kept proof. After a restore there is
-// another log, and only the record is compared.
-func (t today) compare(ctx context.Context, c *client.Client) error {
-	if err := wallet.Compare(t.kept, t.bundle); err != nil {
-		return err
-	}
-	older, err := t.kept.Checkpoint()
+// checkGrowth checks that the log has only grown since the kept proof. After a restore there is another log, which
+// cannot be compared.
+func (t today) checkGrowth(ctx context.Context, c *client.Client) error {
+	older, err := t.kept.Proof.Checkpoint()
 	if err != nil || older.Origin != t.answer.Origin {
 		return err
 	}
 	return c.CheckGrowth(ctx, older, t.answer.Checkpoint)
-}
-
-// news describes the operations that the kept proof lacks, except own.
-func (t today) news(own registry.OpID) (list []string) {
-	if t.kept == nil || len(t.kept.Record.Entries) == 0 {
-		return nil
-	}
-	history := t.answer.Record(t.bundle.Record.ID).History()
-	if history == nil {
-		return []string{"its erasure"}
-	}
-	known := make(map[string]bool)
-	for _, e := range t.kept.Record.Entries {
-		known[e.JWS] = true
-	}
-	for _, o := range history.Operations() {
-		if op := o.Operation; op.Name != own && !known[op.Message().Compact()] {
-			list = append(list, fmt.Sprintf("operation %d (%s) %s of %s, signed by %s", op.Seq, op.Act, op.Name, wire.Time(o.Time), op.Signer))
-		}
-	}
-	return list
 }

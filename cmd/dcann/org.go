@@ -153,7 +153,10 @@ func newOrgUpdateCommand(a *app) *cobra.Command {
 		Short: "change an organisation's record",
 		Long: `Changes what is named and keeps the rest. A new endpoint moves every strand that was placed
 with the provider, at once. A change of name, LEI, jurisdiction, roles or domain makes the
-organisation pending until it is accredited again.`,
+organisation pending until it is accredited again.
+
+To replace a key that has accepted strands, --retire it. After --remove, its acceptances can
+no longer be proved, and each of these strands must be accepted again.`,
 		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…`,
 		Args:    cli.Exactly("DID"),
 	}
@@ -175,6 +178,9 @@ organisation pending until it is accredited again.`,
 		return a.change(c.Context(), args[0], keyFile, registry.Organisation, func(r *registry.Record) error {
 			if keys != nil {
 				r.Rotation = keys
+			}
+			if len(remove) > 0 && slices.Contains(r.Roles, registry.RoleProvider) {
+				a.Say("what a removed key has accepted can no longer be proved: accept these strands again with another key")
 			}
 			if err := a.editKeys(r, keyEdit{remove: remove, retire: retire, at: a.Clock()}); err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -81,14 +82,14 @@ The exit code is 0 if all bundles are good, and 1 if one is refused.`,
 		case at != "now" && at != "seal":
 			return cli.Usagef("--at %q: expected now or seal", at)
 		}
-		var earlier []*proof.Answer
+		var earlier []verified
 		var all []provedView
 		for _, file := range files {
-			b, answer, err := a.verifyFile(file, earlier, at == "seal")
+			v, err := a.verifyFile(file, earlier, at == "seal")
 			if err != nil {
 				return fmt.Errorf("%s: %w", file, err)
 			}
-			earlier, all = append(earlier, answer), append(all, viewOfProof(b, answer))
+			earlier, all = append(earlier, v), append(all, viewOfProof(v.bundle, v.Answer))
 		}
 		return a.Show(all, func(w io.Writer) {
 			for _, v := range all {
@@ -100,10 +101,10 @@ The exit code is 0 if all bundles are good, and 1 if one is refused.`,
 }
 
 // verifyFile checks one bundle. It builds on what earlier bundles of the same command have proved.
-func (a *app) verifyFile(file string, earlier []*proof.Answer, atSeal bool) (*proof.Bundle, *proof.Answer, error) {
+func (a *app) verifyFile(file string, earlier []verified, atSeal bool) (verified, error) {
 	b, err := a.readBundle(file)
 	if err != nil {
-		return nil, nil, err
+		return verified{}, err
 	}
 	var id registry.ID
 	if b.Record != nil {
@@ -111,7 +112,7 @@ func (a *app) verifyFile(file string, earlier []*proof.Answer, atSeal bool) (*pr
 	}
 	trust, err := a.trust(id)
 	if err != nil {
-		return nil, nil, err
+		return verified{}, err
 	}
 	sealed := b.Seal.Time.Time()
 	now := a.Now()
@@ -120,18 +121,47 @@ func (a *app) verifyFile(file string, earlier []*proof.Answer, atSeal bool) (*pr
 	}
 	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
 	if err != nil { // a bundle hides nothing if it only lacks what came after its seal
-		older := slices.DeleteFunc(slices.Clone(earlier), func(e *proof.Answer) bool { return e.Time.After(sealed) })
+		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
 	if err != nil && now.Sub(sealed) > proof.MaxAge {
 		err = fmt.Errorf("%w (--at seal checks an old bundle as of its own time)", err)
 	}
+	v := verified{answer, b}
 	for _, e := range earlier {
-		if err == nil && e.Origin == answer.Origin && e.Size == answer.Size {
-			err = answer.Extends(e.Checkpoint, nil)
+		if err == nil {
+			err = checkAgreement(e, v)
 		}
 	}
-	return b, answer, err
+	return v, err
+}
+
+// verified is a bundle with what it proves.
+type verified struct {
+	*proof.Answer
+	bundle *proof.Bundle
+}
+
+// whole returns the record of which the bundle has the whole history, or "" if there is none.
+func (v verified) whole() registry.ID {
+	if r := v.bundle.Record; r != nil && r.From == 0 && (len(r.Entries) > 0 || v.Record(r.ID).History() == nil) {
+		return r.ID
+	}
+	return ""
+}
+
+// checkAgreement refuses two bundles that contradict each other, in whichever order they come.
+func checkAgreement(a, b verified) error {
+	if a.bundle.Seal.Time > b.bundle.Seal.Time {
+		a, b = b, a
+	}
+	if a.Origin == b.Origin && a.Size >= b.Size { // whether a longer log extends a shorter one, only tiles show
+		return b.Extends(a.Checkpoint, nil)
+	}
+	if id := a.whole(); id != "" && id == b.whole() {
+		return wallet.Compare(a.bundle, b.bundle)
+	}
+	return nil
 }
 
 func (a *app) readBundle(file string) (_ *proof.Bundle, err error) {
@@ -147,7 +177,7 @@ func (a *app) readBundle(file string) (_ *proof.Bundle, err error) {
 	return proof.ParsePages(pages)
 }
 
-func knownFrom(answers []*proof.Answer) proof.Known {
+func knownFrom(answers []verified) proof.Known {
 	return func(k merkle.Key) *proof.Subject {
 		for _, a := range slices.Backward(answers) {
 			if s := a.Subject(k); s != nil {

@@ -101,18 +101,21 @@ func (v *provedView) addRecord(id registry.ID, a *proof.Answer) {
 	}
 	l, operations := s.History().Lineage(), s.History().Operations()
 	v.Head = l.Head
-	v.proved("the %s is %s, and its head is %s", l.Kind, l.Status, l.Head)
+	if l.Kind == registry.Organisation {
+		v.proved("the organisation %q has the accreditation status %s", s.History().InForce().Name, v.Standing)
+		v.proved("its own record is %s, and its head is %s", l.Status, l.Head)
+	} else {
+		v.proved("the passport is %s, and its head is %s", l.Status, l.Head)
+	}
 	v.proved("it has %s, signed as the rules demand, and none is missing", counted(len(operations), "operation", "operations"))
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
 		v.notProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}
-	if v.Standing != "" {
-		v.proved("its accreditation as %q is %s", s.History().InForce().Name, v.Standing)
-	}
 	shown, strands := operations[l.RecordSeq].Operation, a.Strands
 	if a.Version != nil {
 		shown, strands, v.Version = a.Version.Operation, a.Version.Strands, a.Version.Operation.Name
-		v.proved("version %s is its operation %d (%s) of %s; strands are those of that version", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
+		v.proved("version %s is its operation %d (%s) of %s", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
+		v.notProved("what its removed strands were: the strands above are those of that version which the registry still holds")
 		if a.Version.Undone {
 			v.proved("that version was undone")
 		}
@@ -128,12 +131,14 @@ func (v *provedView) addStrands(strands []proof.Strand) {
 	for _, s := range strands {
 		id, provider := s.Strand.ID, s.Strand.Provider
 		v.Strands = append(v.Strands, provedStrand{id, provider, s.Endpoints, s.Withheld})
-		switch s.Withheld {
-		case "":
+		switch {
+		case s.Withheld == "":
 			v.proved("strand %s leads to %s, and its provider accepts it", id, strings.Join(s.Endpoints, " and "))
-		case proof.ProviderUnproved:
+		case s.Withheld == proof.ProviderUnproved:
 			v.proved("strand %s names the provider %s", id, provider)
-			v.notProved("where strand %s leads: give dcann verify a bundle of that provider first", id)
+			v.notProved("where strand %s leads: give dcann verify a bundle of that provider first, made at the same time", id)
+		case s.Lapsed:
+			v.proved("strand %s leads nowhere: its provider has given up the key that accepted it, and must accept it again", id)
 		default:
 			v.proved("strand %s leads nowhere: %s", id, s.Withheld)
 		}

@@ -58,6 +58,11 @@ type desk struct {
 //
 // The outbox stays open. run closes it after the command has shown its result.
 func (a *app) write(ctx context.Context, e errand) (wallet.Letter, client.Result, error) {
+	if a.trustFile != "" { // a wrong one should show before anything is sent
+		if _, err := readTrust(a.trustFile); err != nil {
+			return wallet.Letter{}, client.Result{}, err
+		}
+	}
 	// The new object must build on the newest record, even if an earlier command wrote to another node.
 	c, err := a.ClientThatReads(wire.Linearizable)
 	if err != nil {
@@ -202,7 +207,7 @@ func (a *app) operate(ctx context.Context, arg, keyFile string, next makeNext) (
 		return wallet.Letter{}, client.Result{}, err
 	}
 	sign := func(ctx context.Context, at desk) (wallet.Letter, error) {
-		history, _, err := at.Replay(ctx, id)
+		history, err := a.replay(ctx, at.Client, id)
 		if err != nil {
 			return wallet.Letter{}, err
 		}

@@ -22,7 +22,7 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 			return nil, nil, err
 		}
 		page, err := proof.ParseBundle(body)
-		if err == nil && (page.Record == nil || page.Record.ID != id || page.Version != "" && page.Version != q.Version) {
+		if err == nil && (page.Record == nil || page.Record.ID != id || !showsVersion(page, q.Version)) {
 			err = registry.Errorf(registry.Unverifiable, "asked for the proof of %s: the registry answered about something else", id)
 		}
 		if err == nil && joined != nil {
@@ -44,6 +44,12 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		}
 	}
 	return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: expected at most %d pages and %d bytes", id, proof.MaxPages, proof.MaxPagesBytes)
+}
+
+// showsVersion reports whether a page names the version that was asked for. Only the last page names one, and a
+// record that is absent or erased has none.
+func showsVersion(page *proof.Bundle, version registry.OpID) bool {
+	return page.Version == version || page.Version == "" && (page.Record.More || len(page.Record.Entries)+len(page.Strands) == 0)
 }
 
 // ErrNoLog says that a registry has published no checkpoint. Its kind is Unavailable.

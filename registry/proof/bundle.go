@@ -168,7 +168,7 @@ func ParsePages(raw []byte) (joined *Bundle, err error) {
 			return joined, nil
 		}
 		if _, more := joined.Next(); !more {
-			return nil, wrong("the bundle ends with page %d: expected nothing after it", n+1)
+			return nil, wrong("the bundle ends with page %d: expected nothing after it, since each bundle needs a file of its own", n+1)
 		}
 	}
 	return nil, wrong("the bundle has more than %d pages", MaxPages)

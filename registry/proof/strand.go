@@ -17,6 +17,7 @@ type Strand struct {
 	Accepted  *registry.AcceptanceState // last statement of the provider; nil if none is known to stand
 	Endpoints []string                  // where the data are; empty if Withheld says why
 	Withheld  registry.Withheld
+	Lapsed    bool // the provider accepted, with a key that it has removed, or retired as of that time
 }
 
 func (v *verifier) strands(b *Bundle) error {
@@ -126,6 +127,7 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 		return nil
 	}
 	stands, err := signed(a, p.Last.Time, provider)
+	s.Lapsed = a.Accepted && !stands
 	if stands {
 		s.Accepted = &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: p.Last.Time, Count: count}
 	}

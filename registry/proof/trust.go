@@ -56,7 +56,7 @@ func ParseTrust(text []byte) (*Trust, error) {
 	}
 	p := trustParser{
 		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}},
-		used:  map[string]bool{}, keys: map[string]bool{},
+		used:  map[string]bool{}, keys: map[string]string{},
 	}
 	for i, line := range strings.Split(string(text), "\n") {
 		if err := p.line(line); err != nil {
@@ -94,8 +94,8 @@ func TrustOnly(key string) ([]byte, error) {
 
 type trustParser struct {
 	Trust
-	used map[string]bool // names that are in a group
-	keys map[string]bool // public keys; a key has one line, whatever its name is
+	used map[string]bool   // names that are in a group
+	keys map[string]string // public keys, and the registry that each signs for; "" for a witness
 }
 
 func (p *trustParser) line(line string) error {
@@ -144,7 +144,7 @@ func (p *trustParser) log(key string) error {
 	if err != nil {
 		return err
 	}
-	if err := p.first(key); err != nil {
+	if err := p.first(key, Origin(operator(v.Name()), country, 0)); err != nil {
 		return err
 	}
 	o := p.logs[v.Name()]
@@ -179,7 +179,7 @@ func (p *trustParser) witness(name, key string) error {
 	if err != nil {
 		return bad("witness %s, key %.80q: %v", name, key, err)
 	}
-	if err := p.first(key); err != nil {
+	if err := p.first(key, ""); err != nil {
 		return err
 	}
 	if err := p.define(name); err != nil {
@@ -190,18 +190,21 @@ func (p *trustParser) witness(name, key string) error {
 }
 
 // first refuses a public key that has a line already, even under another name. Otherwise one witness could
-// count twice, or a log could be its own witness. The caller has checked the form of key.
-func (p *trustParser) first(key string) error {
+// count twice, or a log could be its own witness. Only a registry may keep its key over a restore:
+// log is its origin without the epoch, and empty for a witness. The caller has checked the form of key.
+func (p *trustParser) first(key, log string) error {
 	name, rest, _ := strings.Cut(key, "+")
 	hash, encoded, _ := strings.Cut(rest, "+")
 	public, _ := base64.StdEncoding.DecodeString(encoded)
 	if sum := sha256.Sum256([]byte(name + "\n" + string(public))); hex.EncodeToString(sum[:4]) != hash {
 		return bad("key %.80q: its hash is %x: the key is not complete, or has a typing error", key, sum[:4])
 	}
-	if public = public[1:]; p.keys[string(public)] { // without the type
+	public = public[1:] // without the type
+	again := p.logs[name] != nil && slices.Contains(p.logs[name].keys, key)
+	if owner, known := p.keys[string(public)]; known && (log == "" || log != owner || again) {
 		return bad("the public key of %.80q stands in a line above, maybe under another name", key)
 	}
-	p.keys[string(public)] = true
+	p.keys[string(public)] = log
 	return nil
 }
 

@@ -23,6 +23,7 @@ import (
 //	keys/NAME.pem              private keys by name
 //	strands/SUFFIX/ID.*.json   disclosures of granted strands, by the end of the passport's identifier
 //	proofs/SUFFIX.json         the last proof of a record; SUFFIX.trust.txt is what it was verified by
+//	proofs/SUFFIX.since/OP     operations that are not in that proof yet
 //	trust.txt                  whose signatures proofs need, if the owner has put the file there
 //	outbox/…                   signed objects that are not confirmed yet
 //

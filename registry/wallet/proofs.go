@@ -2,9 +2,12 @@ package wallet
 
 import (
 	"errors"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -21,9 +24,74 @@ func (d Dir) ProofFiles(id registry.ID) (bundle, trust string) {
 	return base + ".json", base + ".trust.txt"
 }
 
-// KeepProof keeps the pages of a verified bundle in the place of the last one, and the trust file that it was
-// verified by. Call Compare first: if the two bundles disagree, the last one is evidence.
-func (d Dir) KeepProof(id registry.ID, pages, trust []byte) error {
+// Kept is what a wallet knows of a record.
+type Kept struct {
+	Proof *proof.Bundle // the last one, with the whole history; nil if there is none
+
+	// Since has later operations that the registry has acknowledged or proved: the wallet's own with their act, and
+	// those of others with "". Without Proof, it is only left over, and says nothing.
+	Since map[registry.OpID]registry.Act
+}
+
+func (d Dir) since(id registry.ID) string {
+	return filepath.Join(string(d), "proofs", string(id.Create())+".since")
+}
+
+// NoteMade notes an operation of this wallet that the registry has acknowledged. It does nothing if the wallet keeps
+// no proof of the record.
+func (d Dir) NoteMade(op *registry.Operation) error { return d.note(op, op.Act) }
+
+// NoteSeen notes a proved operation that somebody else has made. It stays news, and no later bundle may lack it.
+func (d Dir) NoteSeen(op *registry.Operation) error { return d.note(op, "") }
+
+func (d Dir) note(op *registry.Operation, own registry.Act) error {
+	path, _ := d.ProofFiles(op.ID)
+	if _, err := os.Stat(path); err != nil {
+		return nil
+	}
+	if err := makeDir(d.since(op.ID)); err != nil {
+		return err
+	}
+	if path = filepath.Join(d.since(op.ID), string(op.Name)); own != "" {
+		return replace(path, []byte(own))
+	}
+	if err := create(path, nil); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
+}
+
+// Kept returns what the wallet knows of a record. Call it before a bundle is fetched for Compare: another process
+// may write meanwhile. The error's kind is Invalid for a damaged proof.
+func (d Dir) Kept(id registry.ID) (Kept, error) {
+	k := Kept{Since: make(map[registry.OpID]registry.Act)}
+	notes, _ := os.ReadDir(d.since(id)) // mostly there is no such directory
+	for _, note := range notes {
+		op, wrong := registry.ParseOpID(note.Name())
+		if act, err := os.ReadFile(filepath.Join(d.since(id), note.Name())); wrong == nil && err == nil {
+			k.Since[op] = registry.Act(act)
+		}
+	}
+	path, _ := d.ProofFiles(id)
+	pages, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return k, nil
+	}
+	if err != nil {
+		return k, err
+	}
+	if k.Proof, err = proof.ParsePages(pages); err == nil && (k.Proof.Record == nil || k.Proof.Record.ID != id) {
+		err = errors.New("it is about another record")
+	}
+	if err != nil {
+		return Kept{}, registry.Errorf(registry.Invalid, "the kept proof %s is damaged: %v: put back a copy, or delete it", path, err)
+	}
+	return k, nil
+}
+
+// KeepProof keeps the pages of a verified bundle in the place of what the wallet knew before, and the trust file that
+// the bundle was verified by. Call Kept.Review first: if the two disagree, the old proof is evidence.
+func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := makeDir(filepath.Dir(bundleFile)); err != nil {
 		return err
@@ -31,27 +99,71 @@ func (d Dir) KeepProof(id registry.ID, pages, trust []byte) error {
 	if err := replace(trustFile, trust); err != nil {
 		return err
 	}
-	return replace(bundleFile, pages)
+	err := replace(bundleFile, pages)
+	for op := range before.Since {
+		if err == nil {
+			err = os.RemoveAll(filepath.Join(d.since(id), string(op)))
+		}
+	}
+	return err
 }
 
-// Proof returns the kept proof of a record. The error is fs.ErrNotExist if there is none.
-func (d Dir) Proof(id registry.ID) (*proof.Bundle, error) {
-	path, _ := d.ProofFiles(id)
-	pages, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
+// CheckHistory refuses a history that lacks the last operation of the kept proof. Whoever signs on top of such a
+// history has signed two branches. The error's kind is Unverifiable.
+func (k Kept) CheckHistory(history *registry.Replay) error {
+	if k.Proof == nil {
+		return nil
 	}
-	b, err := proof.ParsePages(pages)
-	if err == nil && (b.Record == nil || b.Record.ID != id) {
-		err = errors.New("it is about another record")
+	for _, e := range slices.Backward(k.Proof.Record.Entries) {
+		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
+		if err != nil {
+			continue // a status
+		}
+		if all := history.Operations(); op.Seq >= uint64(len(all)) || all[op.Seq].Operation.Name != op.Name {
+			return registry.Errorf(registry.Unverifiable, "the history of %s lacks operation %s, which the registry has proved before", op.ID, op.Name)
+		}
+		break
 	}
-	if err != nil {
-		return nil, registry.Errorf(registry.Invalid, "the kept proof %s is damaged: %v: put back a copy, or delete it", path, err)
-	}
-	return b, nil
+	return nil
 }
 
-// Compare compares the kept proof of a record with one that was verified today. Both have the whole history. The
+// News are the changes of a record that a wallet has neither made nor seen.
+type News struct {
+	Operations []registry.Accepted // that still stand
+	Erasure    bool
+}
+
+// Review compares what the wallet knows with today's bundle, and with what Verify has proved of its record. Without
+// a kept proof there are no news. The error's kind is Unverifiable if the registry has lost or rewritten anything that
+// it proved or acknowledged.
+func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err error) {
+	if k.Proof == nil {
+		return news, nil
+	}
+	if err := Compare(k.Proof, today); err != nil {
+		return news, err
+	}
+	if record.History() == nil {
+		news.Erasure = len(k.Proof.Record.Entries) > 0 && !slices.Contains(slices.Collect(maps.Values(k.Since)), registry.Erase)
+		return news, nil
+	}
+	known, missing := make(map[string]bool), maps.Clone(k.Since)
+	for _, e := range k.Proof.Record.Entries {
+		known[e.JWS] = true
+	}
+	for _, o := range record.History().Operations() {
+		delete(missing, o.Operation.Name)
+		if !o.Undone && k.Since[o.Operation.Name] == "" && !known[o.Operation.Message().Compact()] {
+			news.Operations = append(news.Operations, o)
+		}
+	}
+	if len(missing) > 0 {
+		return news, registry.Errorf(registry.Unverifiable, "the registry has acknowledged or proved %v before, and this proof lacks it", slices.Sorted(maps.Keys(missing)))
+	}
+	return news, nil
+}
+
+// Compare compares a verified proof of a record with a later one. Both have the whole history. The
 // error's kind is Unverifiable if the registry has lost or rewritten an entry.
 func Compare(kept, today *proof.Bundle) error {
 	id := today.Record.ID

@@ -94,7 +94,7 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&i.add, "add", nil, "a further node for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringArrayVar(&i.addReplicas, "add-replica", nil, "a further read replica for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new), instead of a new one with a new accreditation key")
-	f.StringVar(&i.logHost, "log-host", node.TrialLogHost, "the operator's host name, with which the name of the log begins; clients pin it")
+	f.StringVar(&i.logHost, "log-host", node.TrialLogHost, "the operator's host name, with which the name of the log begins; the default is for test countries only")
 	i.parts.add(f)
 }
 
@@ -134,6 +134,9 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 	})
 	if err != nil {
 		return err
+	}
+	if !d.Country.UserAssigned() && !f.Changed("log-host") {
+		return cli.Usagef("a registry of country %s needs --log-host: your host name, such as registry.example, which its clients will pin", d.Country)
 	}
 	if err := d.write(plan, a.Now()); err != nil {
 		return err

@@ -19,20 +19,21 @@ func newClusterRecoverCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover --config FILE",
 		Short: "go on with what one node has, when the majority is lost for good",
-		Long: `The last resort, when the majority of those that vote will never come back: makes the data of
-one node that does not run the registry's, with this node as its only member. What the lost
-nodes had acknowledged and this one never got is lost: take the node that is furthest.
-A majority that comes back later must not be started again with its old data.
+		Long: `Makes a stopped node's data the registry's data, with this node as its only member. It is the
+last resort, when a majority of the voters will never come back. What the lost nodes had
+acknowledged and this one never got is lost: take the node that is furthest. A majority that
+comes back later must not be started again with its old data.
 
   1. Ask each node that is left how far it is: the column last of dcann cluster status. The
      highest term is furthest, and among equal terms the highest entry. Then stop them all.
   2. Recover on the one that is furthest, and start it: it leads alone.
   3. Give each other node an empty data directory, start it, and dcann cluster join it.
+  4. The log has a new origin now: give your users the output of dcann trust.
 
 Do it on one node only: two that are recovered are two registries. So the command first asks
 the other nodes that this one knows, for a few seconds. It changes nothing when a majority of
-those that vote, with this node, is there, or when one says that somebody leads: then this node is
-to be started, not recovered. --force does not ask.`,
+the voters, this node included, is there, or when one says that somebody leads. Then start
+this node instead. --force does not ask.`,
 		Example: `  dcann cluster recover --config D/n2/node.yaml
   dcann serve --config D/n2/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
@@ -57,6 +58,7 @@ to be started, not recovered. --force does not ask.`,
 			without = "without " + strings.Join(done.Without, ", ")
 		}
 		a.Say("%s goes on alone, %s, from index %d: start it, then join others to it with empty data directories", config.Name, without, done.Last)
+		a.Say("the registry will sign its log under a new origin: give its users the output of dcann trust once it runs")
 		return nil
 	}
 	cli.Required(c, "config")
