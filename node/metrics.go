@@ -84,7 +84,7 @@ var healthMetrics = []metric{
 		return l.Staleness.Seconds()
 	}),
 	counter("dcann_forwards_total", "Writes that this node sent to the leader.", func(l values) float64 { return float64(l.Forwarded) }),
-	counter("dcann_forward_errors_total", "Those that failed, or of which no answer came. Page when more than 1 in 100 for 5 minutes.", func(l values) float64 { return float64(l.ForwardErrors) }),
+	counter("dcann_forward_errors_total", "Forwarded writes that failed, or got no answer. Page when more than 1 in 100 for 5 minutes.", func(l values) float64 { return float64(l.ForwardErrors) }),
 	counter("dcann_pauses_total", "Times that the process stood still while it led, longer than half a lease. Look when more than 3 an hour.", func(l values) float64 { return float64(l.Pauses) }),
 	metricOf("dcann_clock_offset_seconds", "How far this clock is ahead of the voters' median, as the leader finds. Page when beyond 2 either way: beyond 5 it stops leading.", prometheus.GaugeValue,
 		func(l values, emit func(float64, ...string)) {
@@ -146,10 +146,10 @@ var connectionMetrics = []metric{
 var raftMetrics = []metric{
 	gauge("dcann_raft_leader", "1 if this node leads. Their sum is 1.", func(l values) float64 { return is(l.Role == "leader") }),
 	gauge("dcann_raft_leader_known", "1 if this node knows who leads. Page when 0 for 30 seconds: nothing can be written here.", func(l values) float64 { return is(l.Leader != "") }),
-	counter("dcann_raft_leader_changes_total", "Changes of who leads, or of its term. Look when more than 3 an hour.", func(l values) float64 { return float64(l.LeaderChanges) }),
+	counter("dcann_raft_leader_changes_total", "Changes of the leader, or of its term. Look when more than 3 an hour.", func(l values) float64 { return float64(l.LeaderChanges) }),
 	gauge("dcann_raft_term", "Raft term.", func(l values) float64 { return float64(l.Term) }),
 	gauge("dcann_raft_voters", "Members that vote. Look when not what it was set up to be: a dead one is removed after 10 minutes.", func(l values) float64 { return members(l, true) }),
-	gauge("dcann_raft_nonvoters", "Members that do not vote: read replicas, and who has not caught up.", func(l values) float64 { return members(l, false) }),
+	gauge("dcann_raft_nonvoters", "Members that do not vote: read replicas, and new nodes that have not caught up.", func(l values) float64 { return members(l, false) }),
 	gauge("dcann_raft_commit_index", "Index that a majority has, as far as this node knows.", func(l values) float64 { return float64(l.Commit) }),
 	gauge("dcann_raft_applied_index", "Index that the state shows.", func(l values) float64 { return float64(l.Applied) }),
 	gauge("dcann_raft_durable_index", "Index that the state on disk holds.", func(l values) float64 { return float64(l.Durable) }),
@@ -181,7 +181,7 @@ func behind(index, of uint64) float64 { return float64(of - min(index, of)) }
 
 var diskMetrics = []metric{
 	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is. Page when below 4 times min-free (1 GiB unless set).", func(l values) float64 { return float64(l.Free) }),
-	gauge("dcann_disk_low", "1 if writes are refused for want of free disk. Page at once.", func(l values) float64 { return is(l.Free < l.node.config.MinFree) }),
+	gauge("dcann_disk_low", "1 if writes are refused because the disk is too full. Page at once.", func(l values) float64 { return is(l.Free < l.node.config.MinFree) }),
 	gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", func(l values) float64 { return float64(l.session.store.Metrics().DiskBytes) }),
 	gauge("dcann_state_level", "Level of the state (dcann cluster upgrade).", func(l values) float64 { return float64(l.session.store.Level()) }),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(l values) float64 { return float64(l.session.store.NextPosition()) }),

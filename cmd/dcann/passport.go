@@ -67,7 +67,7 @@ given with it (--id, --provider, …: see dcann strand add).`,
 		if err != nil {
 			return err
 		}
-		a.Say("the passport exists; who holds its keys owns it")
+		a.Say("the passport exists; whoever holds its keys owns it")
 		return a.done(result, string(result.ID))
 	}
 	cli.Required(c, "rotation")

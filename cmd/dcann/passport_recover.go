@@ -35,7 +35,7 @@ If a key was stolen, name new ones with --rotation: else the thief's key is back
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&keyFile, "key", "", keyHelp+", stronger than those that are undone")
+	f.StringVar(&keyFile, "key", "", keyHelp+", stronger than the signers of what is undone")
 	f.StringVar(&undo, "undo", "", "the first operation to take off (see dcann passport history)")
 	f.StringSliceVar(&rotate, "rotation", nil, "new "+rotationHelp+" (default: as before)")
 	cli.Required(c, "key")

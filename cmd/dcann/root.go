@@ -27,7 +27,7 @@ const (
 // result to a.Stdout with a.Show, and everything else to a.Stderr with a.Say.
 func newRootCommand(a *app) *cobra.Command {
 	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
-		`dcann runs a registry of data passports, and is the tool of those who use one.
+		`dcann runs a registry of data passports, and is also the tool of its users.
 
 A data passport is an identifier that a person owns. It says in which vaults the
 person's data lives and which keys sign the person's permissions.

@@ -35,7 +35,7 @@ func (s *strandFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
 	f.StringVar(&s.provider, "provider", "", "identifier of the vault provider")
 	f.StringVar(&s.path, "path", "", "where in the vault, such as s/8f3c")
-	f.StringVar(&s.visibility, "visibility", string(registry.Granted), "public (needs --class), or granted: shown only to whom you permit")
+	f.StringVar(&s.visibility, "visibility", string(registry.Granted), "public (needs --class), or granted: shown only with your permission")
 	f.StringSliceVar(&s.class, "class", nil, "kinds of data, terms of "+dpv.PersonalDataPrefix+" (which may be left out)")
 	f.StringSliceVar(&s.tags, "tag", nil, "words of your own, such as frequent-flyer")
 }
@@ -84,7 +84,7 @@ func newStrandAddCommand(a *app) *cobra.Command {
 		Short: "add a strand to a passport; prints its digest",
 		Long: `Adds a strand and prints its digest, by which the provider accepts it. In the record it
 stands among decoys, so that nobody sees how many strands there are; a granted one is
-told to nobody but the registry and whom you permit. No registry gives it back, so your
+told to nobody but the registry and the parties you permit. No registry gives it back, so your
 wallet directory keeps it. A public one needs --class, and none of the special categories
 of data.`,
 		Example: `  dcann strand add --key alice.pem --id purchases --provider did:dcann:xz:b… \

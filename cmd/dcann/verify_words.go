@@ -115,7 +115,7 @@ func (v *provedView) addRecord(id registry.ID, a *proof.Answer) {
 	if a.Version != nil {
 		shown, strands, v.Version = a.Version.Operation, a.Version.Strands, a.Version.Operation.Name
 		v.proved("version %s is its operation %d (%s) of %s", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
-		v.notProved("what its removed strands were: the strands above are those of that version which the registry still holds")
+		v.notProved("what its removed strands were: the registry shows only strands that it still holds")
 		if a.Version.Undone {
 			v.proved("that version was undone")
 		}

@@ -16,7 +16,7 @@ func newWatchCommand(a *app) *cobra.Command {
 		Use:   "watch [DID…]",
 		Short: "follow what changes in a registry",
 		Long: `Prints every change as it happens, in order, and takes up the stream again when it
-breaks. Passports appear by a key that only who knows the identifier can compute: with
+breaks. Passports appear by a key that takes the identifier to compute: with
 identifiers, only their changes are shown, by name.
 
 To go on later, give --after the last cursor that was printed, the first column.

@@ -60,7 +60,7 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 	for {
 		what, found, err := b.findCluster(ctx)
 		if found && !empty {
-			what, found = "a node that has data: those here are an older copy, and the others have none", false
+			what, found = "a node that has data: this node has an older copy, and the others have none", false
 		}
 		if lasted := quiet.observe(found, time.Now()); found && lasted < b.cfg.FoundingWait {
 			what, found = "other nodes, which may belong to this registry already: if none says so, this one founds it in a moment", false

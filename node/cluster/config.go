@@ -257,7 +257,7 @@ func (c Config) validateNodes() error {
 // CheckNodes refuses a list of founding members (Config.Nodes) that cannot be right for the node called name.
 func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 	if len(nodes) == 0 {
-		return errors.New("node is empty: expected the founding members, NAME=HOST:PORT, or whom to ask")
+		return errors.New("node is empty: expected the founding members, NAME=HOST:PORT, or members to ask")
 	}
 	names, addresses := map[string]bool{}, map[string]string{}
 	for _, p := range nodes {

@@ -63,7 +63,7 @@ func (n *core) explainNoLeader(err error) error {
 	if !errors.Is(err, calls.ErrNoLeader) || n.leader() != "" {
 		return err
 	}
-	return calls.Unavailable("nobody leads, as node %s knows: expected a majority of those that vote to be in touch; nothing was written, try again", n.cfg.Name)
+	return calls.Unavailable("nobody leads, as node %s knows: expected a majority of the voters to be in touch; nothing was written, try again", n.cfg.Name)
 }
 
 // leaderPoll is how often retryUntilLeader tries again, and how often Join looks whether the node votes.

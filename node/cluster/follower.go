@@ -36,9 +36,9 @@ func (f *follower) Bounded() error {
 	if known && age <= MaxContactAge {
 		return nil
 	}
-	detail := fmt.Sprintf("this node has not heard from a leader yet: bounded reads want to be at most %s old", MaxContactAge)
+	detail := fmt.Sprintf("this node has not heard from a leader yet: bounded reads need data at most %s old", MaxContactAge)
 	if known {
-		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads want it to be at most %s old", age.Round(100*time.Millisecond), MaxContactAge)
+		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads need data at most %s old", age.Round(100*time.Millisecond), MaxContactAge)
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: calls.RetryAfter}
 }

@@ -134,7 +134,7 @@ func (g *Guarded) refuseOverruling(from uint64) error {
 	if from > applied {
 		return nil
 	}
-	err := fmt.Errorf("a leader overrules entry %d, and this node has applied those up to %d: that leader is of another history of this registry, and one of the two has forgotten what it acknowledged. On the node that is wrong, %s", from, applied, boltlog.Wipe)
+	err := fmt.Errorf("a leader overrules entry %d, and this node has applied the entries up to %d: that leader is of another history of this registry, and one of the two has forgotten what it acknowledged. On the node that is wrong, %s", from, applied, boltlog.Wipe)
 	g.end(err, err)
 	return err
 }

@@ -68,7 +68,7 @@ func newGapCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "gap --node URL,URL,… --read URL,… --ids FILE",
 		Short: "measure for how long a cluster acknowledges no write, and which reads fail",
-		Long: `Writes to the nodes of --node: who gets no answer, or one that is no success, sends the
+		Long: `Writes to the nodes of --node: a writer that gets no answer, or a refusal, sends the
 same operation to the next node, as a client would. Reads without a retry, bounded,
 from the nodes of --read. What happens to the cluster meanwhile is somebody else's to do:
 kill its leader, which --read should not name, and the report says how long the longest

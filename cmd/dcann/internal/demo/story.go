@@ -221,7 +221,7 @@ func (s *story) personDeactivates(ctx context.Context) error {
 }
 
 func (s *story) everythingIsOnRecord(ctx context.Context) error {
-	s.tell("Every operation is kept, signed by who made it, and anyone can verify the history. It is\nthe node that was dead for a while which answers here.")
+	s.tell("Every operation is kept, signed by its author, and anyone can verify the history. It is\nthe node that was dead for a while which answers here.")
 	var h wire.History
 	if err := s.get(ctx, wire.HistoryPath(s.passport, nil, 0), wire.TypeJSON, http.StatusOK, &h, "operations.op", "operations.seq", "operations.time", "operations.undone"); err != nil {
 		return err

@@ -49,7 +49,7 @@ func (d clusterDir) secrets() string {
 func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 	switch held, err := os.ReadDir(d.Dir); {
 	case err == nil && len(held) > 0:
-		return cli.Usagef("%s holds %s: expected a new or empty directory, or --add to add a node to those that are there", d.Dir, held[0].Name())
+		return cli.Usagef("%s holds %s: expected a new or empty directory, or --add to add a node to this registry", d.Dir, held[0].Name())
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return cli.Usage(err)
 	}

@@ -37,7 +37,7 @@ func (o *policyFlags) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.service, "service", nil, "service keys: key files or Multikeys")
 	f.StringSliceVar(&o.checkpoint, "checkpoint", nil, "all keys that may sign the log, as dcann trust prints them; needed to change the key")
 	f.DurationVar(&o.window, "recovery-window", registry.DefaultRecoveryWindow, "how long stronger keys can undo; less than 72h for test countries only")
-	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "how far the clock of who signs may be off")
+	f.DurationVar(&o.skew, "clock-skew", registry.DefaultClockSkew, "how far a signer's clock may be off")
 	f.IntVar(&o.perHour, "per-hour", registry.DefaultPerHour, "operations of one record in an hour")
 	f.IntVar(&o.perDay, "per-day", registry.DefaultPerDay, "operations of one record in a day")
 	f.IntVar(&o.ends, "deactivations-per-day", registry.DefaultDeactivations, "deactivations of one record in a day")
@@ -111,7 +111,7 @@ func newPolicyNewCommand(a *cli.Session) *cobra.Command {
 		Use:   "new --country CC --key FILE --out FILE",
 		Short: "make and sign the first policy of a registry",
 		Long: `Makes the first policy of a country's registry, signed by its accreditation key. Keep that
-key away from the nodes: who holds it says which organisations can be trusted.`,
+key away from the nodes: its holder decides which organisations can be trusted.`,
 		Example: `  dcann key new --out accreditation.pem
   dcann policy new --country fr --key accreditation.pem --out fr.jwt
   dcann serve --data /var/lib/dcann --policy fr.jwt`,
@@ -150,7 +150,7 @@ func newPolicyNextCommand(a *cli.Session) *cobra.Command {
 		Short: "make and sign the policy that follows the one in force",
 		Long: `Fetches the policy in force from the registry, changes what is named, and signs the next
 with an accreditation key of the one in force. With --accreditation, those keys take the
-place of all accreditation keys: name those that stay, too.`,
+place of all accreditation keys: name the keys that stay, too.`,
 		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
 		Args: cli.Exactly(),

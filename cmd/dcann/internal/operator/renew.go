@@ -17,7 +17,7 @@ import (
 const maxCertificateDays = int(peer.AuthorityValidity / (24 * time.Hour))
 
 const clusterRenewLong = `Makes new certificates, with new keys, for the nodes that dcann cluster init wrote to DIR, or
-for those that are named. Take DIR/NAME/cert.pem and DIR/NAME/key.pem to the node's machine: a
+for the nodes that are named. Take DIR/NAME/cert.pem and DIR/NAME/key.pem to the node's machine: a
 running node takes them up within 2 seconds, without a restart. dcann cluster status and the
 metric dcann_certificate_expiry_timestamp_seconds say what is in use.
 

@@ -59,7 +59,7 @@ func writeOverview(w io.Writer, o wire.Overview) {
 	if o.Removed {
 		_ = cli.PrintLine(w, "%s; ask a member how the registry is", cluster.Removal(o.Node))
 	} else if o.Leader == "" {
-		_ = cli.PrintLine(w, "nobody leads, as node %s knows: no majority of those that vote is in touch", o.Node)
+		_ = cli.PrintLine(w, "nobody leads, as node %s knows: no majority of the voters is in touch", o.Node)
 	} else {
 		_ = cli.PrintLine(w, "%s leads; %d entries are committed; the state has level %d", o.Leader, o.Commit, o.Level)
 	}

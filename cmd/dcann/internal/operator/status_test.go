@@ -16,7 +16,7 @@ func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
 		{Name: "n2", Address: "a:2", Voter: true, Heard: &now, Applied: 9, Last: 12, LastTerm: 6, Lag: 1, MaxLevel: 1, Version: "v1"},
 		{Name: "r1", Address: "a:3"},
 	}})
-	want := `nobody leads, as node n2 knows: no majority of those that vote is in touch
+	want := `nobody leads, as node n2 knows: no majority of the voters is in touch
 NAME  ADDRESS  ROLE      LAST  APPLIED  LAG  HEARD  LEVEL  VERSION  HEALTHY
 n1    a:1      voter     -     -        -    -      -      -        unknown
 n2    a:2      voter     6/12  9        1    -      1      v1       unknown

@@ -59,7 +59,7 @@ log-host: {{printf "%q" .LogHost}}
 # listens on, such as behind 0.0.0.0, say that in node-address: HOST:PORT.
 node-listen: {{printf "%q" .Node.Address}}
 
-# The nodes that found the registry: the same list on each of them, at every start. Who comes or goes
+# The nodes that found the registry: the same list on each of them, at every start. A node that comes or goes
 # later is told to the running cluster, by dcann cluster join and dcann cluster remove.
 node:
 {{- range .Founders}}

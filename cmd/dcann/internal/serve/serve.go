@@ -84,7 +84,7 @@ the environment over the file. Relative paths in the file are from the file's di
 
 SIGTERM and SIGINT stop the node in good order; the same signal again ends it at once. SIGHUP
 reloads: the node looks at once whether the files of its certificates, keys and authorities
-have changed (by itself it looks every 2 s). Other settings want a restart. SIGHUP never ends
+have changed (by itself it looks every 2 s). Other settings need a restart. SIGHUP never ends
 the node. The log goes to stderr. A node never waits for the reader of its log: lines that
 nobody reads in time are dropped, and the log says how many.
 
