@@ -85,9 +85,9 @@ type Config struct {
 	// set. Later starts do not, but if it is given, it must agree with the policy in force.
 	Policy string
 
-	// CheckpointKey is a file with the Ed25519 key that signs the checkpoints of the log (dcann key new), mode
-	// 0600. All voters need the same key, and replicas none. While a node without it leads, nothing new can be
-	// proved. With Dev, the default is a key that the node creates under Data.
+	// CheckpointKey is a file with the Ed25519 key that signs the checkpoints of the log (dcann key new),
+	// mode 0600. All voters need the same key, and replicas none. While a node without it leads, nothing new
+	// can be proved. With Dev, the default is a key that the node creates under Data.
 	CheckpointKey string
 
 	// LogHost is the host name of the registry's operator, such as registry.example. The log's origin is this

@@ -52,7 +52,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv("GOFLAGS") == "" {
 		os.Setenv("GOFLAGS", "-ldflags=-w")
 	}
-	// No command of a test writes to the user's own wallet directory. Only the README's wait for their proofs.
+	// No command of a test writes to the user's own wallet directory. Only the README's wait for their
+	// proofs.
 	os.Setenv("XDG_DATA_HOME", filepath.Join(dir, "share"))
 	os.Setenv("DCANN_PROOF_WAIT", "0")
 	flag.Parse()

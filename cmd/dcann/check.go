@@ -192,8 +192,8 @@ func (a *app) withEvidence(id registry.ID, err error) error {
 	return fmt.Errorf("%w. Keep %s and the output of dcann prove %s as evidence. To go on with what the registry has now, move that file away", err, file, id)
 }
 
-// replay fetches and verifies the history of a record, on which an operation is to be signed. The history must have
-// what the wallet has seen proved.
+// replay fetches and verifies the history of a record, on which an operation is to be signed. The history
+// must have what the wallet has seen proved.
 func (a *app) replay(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	var kept wallet.Kept
 	if a.Wallet != "" {
@@ -219,8 +219,8 @@ func firstTrust(ctx context.Context, c *client.Client) (trusted, error) {
 	return t, err
 }
 
-// checkGrowth checks that the log has only grown since the kept proof. After a restore there is another log, which
-// cannot be compared.
+// checkGrowth checks that the log has only grown since the kept proof. After a restore there is another log,
+// which cannot be compared.
 func (t today) checkGrowth(ctx context.Context, c *client.Client) error {
 	older, err := t.kept.Proof.Checkpoint()
 	if err != nil || older.Origin != t.answer.Origin {

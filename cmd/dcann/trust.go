@@ -86,8 +86,8 @@ type trusted struct {
 
 var errNoTrust = cli.Usagef("there is no trust file: name one with --trust; dcann trust > trust.txt makes one")
 
-// trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps with the
-// proof of id. id can be empty. The error is errNoTrust if there is none of them.
+// trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
+// with the proof of id. id can be empty. The error is errNoTrust if there is none of them.
 func (a *app) trust(id registry.ID) (trusted, error) {
 	if a.trustFile != "" {
 		return readTrust(a.trustFile)

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A tile never changes within one log. A partial one is soon replaced by a longer one, so it is not worth keeping.
+// A tile never changes within one log. A partial one is soon replaced by a longer one, so it is not worth
+// keeping.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}

@@ -82,8 +82,8 @@ func (s *Server) ready(c echo.Context) error {
 	return text(c, "ok\n")
 }
 
-// publishedLate is how far the published seal may be behind the journal before /readyz says so. An idle registry
-// seals once a minute.
+// publishedLate is how far the published seal may be behind the journal before /readyz says so. An idle
+// registry seals once a minute.
 const publishedLate = 90 * time.Second
 
 func notReady(why error) error {

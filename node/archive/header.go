@@ -53,8 +53,8 @@ type Header struct {
 	// time means that the age is not known.
 	AsOf *time.Time `json:"asOf,omitzero"`
 
-	// Published is the last signed checkpoint of the log, with its origin, size and root. It is empty if there
-	// is none.
+	// Published is the last signed checkpoint of the log, with its origin, size and root. It is empty if
+	// there is none.
 	Published string `json:"published,omitzero"`
 
 	Files []File `json:"files"` // in the order of their names; set by New

@@ -69,8 +69,8 @@ func (n *core) explainNoLeader(err error) error {
 // leaderPoll is how often retryUntilLeader tries again, and how often Join looks whether the node votes.
 const leaderPoll = 20 * time.Millisecond
 
-// maxStaleLeadership is how long ago a majority may last have confirmed a leader that still tells the others how far
-// it has committed.
+// maxStaleLeadership is how long ago a majority may last have confirmed a leader that still tells the others
+// how far it has committed.
 func (n *core) maxStaleLeadership() time.Duration { return 2 * n.cfg.LeaseTimeout }
 
 // endIfDamaged ends this node if a file of its state is damaged, and reports whether it did. Other nodes

@@ -73,9 +73,9 @@ func (f *follower) Staleness() (age time.Duration, known bool) {
 	return f.clocks.instant().since(*asOf), true
 }
 
-// follow keeps freshness up to date. A leader asks the other voters whether it still leads, and any other node asks
-// its leader. follow also notices pauses of this process, changes of leader, a state that stopped arriving, and
-// whether this node is the only voter or no member any more.
+// follow keeps freshness up to date. A leader asks the other voters whether it still leads, and any other
+// node asks its leader. follow also notices pauses of this process, changes of leader, a state that stopped
+// arriving, and whether this node is the only voter or no member any more.
 func (f *follower) follow() {
 	ctx, cancel := f.untilQuit()
 	defer cancel()
@@ -127,12 +127,13 @@ func (f *follower) follow() {
 	}
 }
 
-// confirmFresh keeps the freshness of a leader. A leader has applied everything that it acknowledged. If a majority
-// confirms after the moment asked that it still leads, no other node had acknowledged anything by then.
+// confirmFresh keeps the freshness of a leader. A leader has applied everything that it acknowledged. If a
+// majority confirms after the moment asked that it still leads, no other node had acknowledged anything by
+// then.
 //
-// Raft's own view would not do. While a write to the log hangs, Raft does not look whether the others still answer,
-// so it takes itself for the leader although another was elected. It also does after this process stood still
-// (DESIGN 9).
+// Raft's own view would not do. While a write to the log hangs, Raft does not look whether the others still
+// answer, so it takes itself for the leader although another was elected. It also does after this process
+// stood still (DESIGN 9).
 func (f *follower) confirmFresh(ctx context.Context, t *leadership, asked instant) {
 	if f.reads.confirmLeadership(ctx, t) == nil {
 		f.fresh.noteFresh(asked)

@@ -17,8 +17,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// publisher turns the newest seal into a published checkpoint (DESIGN 11). It compares the root with a majority,
-// signs, and proposes the signed checkpoint. Writes never wait for it. Only the sealer's goroutine publishes.
+// publisher turns the newest seal into a published checkpoint (DESIGN 11). It compares the root with a
+// majority, signs, and proposes the signed checkpoint. Writes never wait for it. Only the sealer's goroutine
+// publishes.
 type publisher struct {
 	*core
 	office *office
@@ -28,7 +29,8 @@ type publisher struct {
 	warned   bool      // warnOfKey has told the operator
 }
 
-// publish publishes the newest seal, if that is still to do. It returns false if it should be tried again later.
+// publish publishes the newest seal, if that is still to do. It returns false if it should be tried again
+// later.
 func (p *publisher) publish(ctx context.Context, t *leadership) bool {
 	log := p.data.State.Log()
 	if p.cfg.Notary == nil {
@@ -75,8 +77,8 @@ func (p *publisher) signAndPropose(ctx context.Context, t *leadership, c proof.C
 	return err
 }
 
-// checkKey refuses a key that clients would not accept. Only a policy can change the key or the host of a log. So
-// a voter with wrong settings does not replace good checkpoints by useless ones.
+// checkKey refuses a key that clients would not accept. Only a policy can change the key or the host of a
+// log. So a voter with wrong settings does not replace good checkpoints by useless ones.
 func (p *publisher) checkKey(key string) error {
 	allowed := p.data.State.Policy().Checkpoint
 	if last := p.data.State.Log().Published(); len(allowed) == 0 && last != nil {
@@ -89,8 +91,8 @@ func (p *publisher) checkKey(key string) error {
 	return nil
 }
 
-// warnOfKey tells the operator once if this node could not sign as a leader. A follower calls it, so that wrong
-// settings show before they stop the log.
+// warnOfKey tells the operator once if this node could not sign as a leader. A follower calls it, so that
+// wrong settings show before they stop the log.
 func (p *publisher) warnOfKey() {
 	last := p.data.State.Log().Published()
 	if last == nil || p.cfg.Replica || p.warned {
@@ -148,7 +150,8 @@ func (p *publisher) onRoot(ctx context.Context, q rootRequest) (rootReply, error
 // closes its connection, so that should not be usual.
 const lateRoots = time.Second
 
-// agree returns nil once a majority of the voters has the root of c. If a majority has another, this node ends.
+// agree returns nil once a majority of the voters has the root of c. If a majority has another, this node
+// ends.
 func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
 	index, _ := p.data.State.Applied()
 	voters := begin.VotersAmong(p.members())

@@ -126,8 +126,8 @@ func (m flipping) ApplyBatch(logs []*raft.Log) []any {
 	return m.BatchingFSM.ApplyBatch(logs)
 }
 
-// A node with a wrong root never gets it signed. As a leader, it ends when it asks the others. As a follower, it
-// ends when their checkpoint comes.
+// A node with a wrong root never gets it signed. As a leader, it ends when it asks the others. As a follower,
+// it ends when their checkpoint comes.
 func TestANodeWithAnotherRootEnds(t *testing.T) {
 	t.Parallel()
 	for _, leader := range []string{"n1", "n2"} {

@@ -43,8 +43,8 @@ const (
 	pointerWords = 3
 )
 
-// ownName matches all names that a Dir makes. Nothing else may be removed: an operator can keep a key or a backup in
-// the same directory, under a name that begins alike.
+// ownName matches all names that a Dir makes. Nothing else may be removed: an operator can keep a key or a
+// backup in the same directory, under a name that begins alike.
 var ownName = regexp.MustCompile(`^(state|state\.current(\.tmp)?|state(-[0-9]+){3}(\.partial)?|checkpoint(-[0-9]+){2})$`)
 
 // OpenDir reads which state in dir is in force, and removes what a crash left of others. Only one

@@ -54,8 +54,8 @@ func TestWhatIsNotInForceIsRemovedAtTheNextStart(t *testing.T) {
 	}
 }
 
-// Former bug: a start removed everything whose name began with state- or checkpoint-, and the second try of a restore
-// everything that began with state.
+// Former bug: a start removed everything whose name began with state- or checkpoint-, and the second try of a
+// restore everything that began with state.
 func TestAnOperatorsFilesStay(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

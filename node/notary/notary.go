@@ -1,9 +1,9 @@
-// Package notary signs the checkpoints of a registry's log (DESIGN 11). Two signed checkpoints that contradict
-// each other prove a fork for ever. So a Notary notes each checkpoint on disk before it signs, and signs only
-// what extends the last one.
+// Package notary signs the checkpoints of a registry's log (DESIGN 11). Two signed checkpoints that
+// contradict each other prove a fork for ever. So a Notary notes each checkpoint on disk before it signs, and
+// signs only what extends the last one.
 //
-// That guard is the last of three. Raft lets only committed seals get here, and the leader first compares the root
-// with a majority (node/cluster). The guard cannot see that the node's whole disk was rolled back.
+// That guard is the last of three. Raft lets only committed seals get here, and the leader first compares the
+// root with a majority (node/cluster). The guard cannot see that the node's whole disk was rolled back.
 package notary
 
 import (
@@ -46,8 +46,8 @@ func CheckHost(host string) error {
 	return nil
 }
 
-// VerifierKey returns a key as trust files and policies write it for the log with this origin. The error's kind
-// is Invalid.
+// VerifierKey returns a key as trust files and policies write it for the log with this origin. The error's
+// kind is Invalid.
 func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 	public := key.Ed25519()
 	if public == nil {
@@ -56,8 +56,8 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 	return note.NewEd25519VerifierKey(origin, public)
 }
 
-// Sign returns origin, size and root of c as a signed note. It refuses a checkpoint that log does not hold, one of
-// an earlier epoch than the last, and one of the same epoch that does not extend the last.
+// Sign returns origin, size and root of c as a signed note. It refuses a checkpoint that log does not hold,
+// one of an earlier epoch than the last, and one of the same epoch that does not extend the last.
 func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) {
 	key, err := VerifierKey(c.Origin, n.Key.Public())
 	if err != nil {

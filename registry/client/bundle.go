@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Bundle fetches all pages of the proof of a record, or of its absence, and joins them. With sealed, the node first
-// waits until all that it shows is published, this client's writes included. text has the pages, one a line, for
-// proof.ParsePages. Nothing is proved before proof.Verify accepts the bundle.
+// Bundle fetches all pages of the proof of a record, or of its absence, and joins them. With sealed, the node
+// first waits until all that it shows is published, this client's writes included. text has the pages, one a
+// line, for proof.ParsePages. Nothing is proved before proof.Verify accepts the bundle.
 //
 // The error's kind is Misdirected, NotFound for an unknown version, or one that every read can have.
 func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, sealed bool) (joined *proof.Bundle, text []byte, err error) {
@@ -46,8 +46,8 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 	return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: expected at most %d pages and %d bytes", id, proof.MaxPages, proof.MaxPagesBytes)
 }
 
-// showsVersion reports whether a page names the version that was asked for. Only the last page names one, and a
-// record that is absent or erased has none.
+// showsVersion reports whether a page names the version that was asked for. Only the last page names one, and
+// a record that is absent or erased has none.
 func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 	return page.Version == version || page.Version == "" && (page.Record.More || len(page.Record.Entries)+len(page.Strands) == 0)
 }
@@ -55,8 +55,8 @@ func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 // ErrNoLog says that a registry has published no checkpoint. Its kind is Unavailable.
 var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publishes no log, or not yet, so it can prove nothing")
 
-// CheckpointKey returns the note verifier key of the log, as the registry itself states it. The error is ErrNoLog,
-// or one that every read can have.
+// CheckpointKey returns the note verifier key of the log, as the registry itself states it. The error is
+// ErrNoLog, or one that every read can have.
 func (c *Client) CheckpointKey(ctx context.Context) (string, error) {
 	var who wire.Registry
 	err := c.retry(ctx, func() error {
@@ -84,9 +84,9 @@ func (c *Client) fetch(ctx context.Context, r call, limit int64) (body []byte, e
 	return body, err
 }
 
-// CheckGrowth checks that the log of a verified checkpoint begins with all entries of an older one. It fetches the
-// few tiles that this takes. The error's kind is Unverifiable if the log has shrunk or forked, or if a tile is
-// wrong. Otherwise it is NotFound, or one that every read can have.
+// CheckGrowth checks that the log of a verified checkpoint begins with all entries of an older one. It
+// fetches the few tiles that this takes. The error's kind is Unverifiable if the log has shrunk or forked, or
+// if a tile is wrong. Otherwise it is NotFound, or one that every read can have.
 func (c *Client) CheckGrowth(ctx context.Context, older, newer proof.Checkpoint) error {
 	fetched := make(map[merkle.Tile][]byte)
 	return newer.Extends(older, tiles(func(t merkle.Tile) (_ []byte, err error) {

@@ -141,15 +141,15 @@ func Join(first, second *Bundle) (*Bundle, error) {
 	return &joined, nil
 }
 
-// An asker takes at most so many pages of one history, and so many bytes. That is enough for a usual passport that
-// has used up the default quota on each day of ten years.
+// An asker takes at most so many pages of one history, and so many bytes. That is enough for a usual passport
+// that has used up the default quota on each day of ten years.
 const (
 	MaxPages      = 1024
 	MaxPagesBytes = 256 << 20
 )
 
-// ParsePages reads the pages of one bundle, which stand one after the other, and joins them. The error's kind is
-// Unverifiable.
+// ParsePages reads the pages of one bundle, which stand one after the other, and joins them. The error's kind
+// is Unverifiable.
 func ParsePages(raw []byte) (joined *Bundle, err error) {
 	for n := 0; n < MaxPages; n++ {
 		d := jsontext.NewDecoder(bytes.NewBuffer(raw[:min(len(raw), MaxBundle)]))

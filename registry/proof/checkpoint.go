@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Origin returns the name of a country's log (DESIGN 11): <host>/<country>, or <host>/<country>/<epoch> unless
-// epoch is 0.
+// Origin returns the name of a country's log (DESIGN 11): <host>/<country>, or <host>/<country>/<epoch>
+// unless epoch is 0.
 func Origin(host string, country registry.Country, epoch uint64) string {
 	if epoch == 0 {
 		return host + "/" + string(country)
@@ -58,8 +58,8 @@ func (b *Bundle) Checkpoint() (Checkpoint, error) {
 	return ParseCheckpoint(signed)
 }
 
-// Extends checks that the log of c begins with all leaves of an older checkpoint of the same origin. tiles are
-// those of c, and need not be trusted. The error's kind is Unverifiable, or the error is that of tiles.
+// Extends checks that the log of c begins with all leaves of an older checkpoint of the same origin. tiles
+// are those of c, and need not be trusted. The error's kind is Unverifiable, or the error is that of tiles.
 func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 	switch {
 	case c.Origin != older.Origin:

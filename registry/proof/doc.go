@@ -77,11 +77,11 @@
 //
 // # What the asker remembers
 //
-// A verifier that keeps each [Subject] asks for less and notices more. It gives them to Verify as [Known], and
-// asks for what comes after [Subject.From]. An unchanged record then needs no entries, and a changed one only
-// the new ones. A registry that takes back what it proved before is found out. Endpoints are only shown if the
-// provider's history is known. So if a strand is withheld as [ProviderUnproved], verify the bundle of the
-// provider first.
+// A verifier that keeps each [Subject] asks for less and notices more. It gives them to Verify as [Known],
+// and asks for what comes after [Subject.From]. An unchanged record then needs no entries, and a changed one
+// only the new ones. A registry that takes back what it proved before is found out. Endpoints are only shown
+// if the provider's history is known. So if a strand is withheld as [ProviderUnproved], verify the bundle of
+// the provider first.
 //
 // # Trust file
 //

@@ -16,7 +16,8 @@ type Answer struct {
 	subjects map[merkle.Key]*Subject
 }
 
-// Version is a record as one operation left it. Acceptances and endpoints of its strands are those of the seal.
+// Version is a record as one operation left it. Acceptances and endpoints of its strands are those of the
+// seal.
 type Version struct {
 	registry.Accepted
 	Strands []Strand

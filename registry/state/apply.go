@@ -227,8 +227,8 @@ func (a *applier) commit() error {
 	for _, r := range a.w.touched {
 		a.versions.bump(slotOf(r))
 	}
-	// Bump before showing the state: a reader that waited for this index must not take an answer under the old
-	// policy for current.
+	// Bump before showing the state: a reader that waited for this index must not take an answer under the
+	// old policy for current.
 	if policies {
 		a.versions.bump(everything)
 	}
@@ -245,8 +245,8 @@ func (a *applier) commit() error {
 	p := a.shown
 	p.applied, p.counters, p.firstDue = a.w.applied, a.counters, a.w.firstDue
 	a.Store.shown.Store(&p)
-	// Bump after showing the state too: a stamp taken in between has the new version, but its answer may be under
-	// the old policy.
+	// Bump after showing the state too: a stamp taken in between has the new version, but its answer may be
+	// under the old policy.
 	if policies {
 		a.versions.bump(everything)
 	}

@@ -201,8 +201,8 @@ func BenchmarkDisk(b *testing.B) {
 	}
 }
 
-// BenchmarkPublished measures a state with a published log: how long it takes to open, with the top of the map and
-// the way back over one seal to the published map, and what the bundle of a random passport costs.
+// BenchmarkPublished measures a state with a published log: how long it takes to open, with the top of the
+// map and the way back over one seal to the published map, and what the bundle of a random passport costs.
 func BenchmarkPublished(b *testing.B) {
 	dir := filepath.Join(b.TempDir(), "state")
 	s, err := Open(dir, Options{})

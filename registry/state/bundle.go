@@ -13,12 +13,13 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
-// ErrUnpublished says that there is no checkpoint under which anything can be proved. Its kind is Unavailable.
+// ErrUnpublished says that there is no checkpoint under which anything can be proved. Its kind is
+// Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this lasts, its operator must set checkpoint-key on all voters and run dcann cluster upgrade")
 
-// Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13). It
-// shows public strands only. step is called for each entry that is read, and its error ends the work.
+// Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13).
+// It shows public strands only. step is called for each entry that is read, and its error ends the work.
 //
 // The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is
 // NotFound for a version that the record did not have then, and Conflict if q claims to know entries that the
@@ -31,7 +32,8 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 }
 
 // SubjectBundle returns the proof of what the published map says of any subject. It has no signed object:
-// everybody can read subjects in the log, and an acceptance names its passport. The error's kind is Unavailable.
+// everybody can read subjects in the log, and an acceptance names its passport. The error's kind is
+// Unavailable.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		_, proved, err := p.lookUp(subject)
@@ -40,8 +42,8 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 	})
 }
 
-// prover makes one bundle. Its rows may be newer than the seal. So it takes from them only as many entries as the
-// sealed map counts. No older rows are held for it, since they would hold up erasure.
+// prover makes one bundle. Its rows may be newer than the seal. So it takes from them only as many entries as
+// the sealed map counts. No older rows are held for it, since they would hold up erasure.
 type prover struct {
 	committed
 	under  *Publication
@@ -211,7 +213,8 @@ func (p *prover) policies(country registry.Country, from uint64) error {
 	return nil
 }
 
-// pageBytes is the size of signed objects at which a page ends. It leaves room for the strands and their proofs.
+// pageBytes is the size of signed objects at which a page ends. It leaves room for the strands and their
+// proofs.
 const pageBytes = proof.MaxBundle / 4
 
 // history adds a page of the entries of a record that has count leaves, without the first from leaves.

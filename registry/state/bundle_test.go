@@ -84,8 +84,8 @@ func (w *world) proved(id registry.ID, m memory, version registry.OpID) *proof.A
 	return a
 }
 
-// publishAndProve checks that all records can still be proved under the last checkpoint, whatever has happened
-// since. Then it publishes another one. Under that, the proofs must say what the state's views say.
+// publishAndProve checks that all records can still be proved under the last checkpoint, whatever has
+// happened since. Then it publishes another one. Under that, the proofs must say what the state's views say.
 func (a *actor) publishAndProve() {
 	var ids []registry.ID
 	for _, o := range a.orgs { // providers first

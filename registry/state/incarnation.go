@@ -90,8 +90,8 @@ func (a *applier) begin(position, index uint64) (Result, error) {
 		Number: max(a.shown.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
-	// If the clock is behind, the number would follow from the backup alone, and two restores of it would sign
-	// different logs under one origin.
+	// If the clock is behind, the number would follow from the backup alone, and two restores of it would
+	// sign different logs under one origin.
 	if a.counters.Level >= LogLevel && len(a.shown.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}

@@ -137,7 +137,8 @@ func (s *Store) TrySeal() error {
 	return err
 }
 
-// outdated reports whether Apply has changed the trees since p. Their rows then look damaged to a reader of p.
+// outdated reports whether Apply has changed the trees since p. Their rows then look damaged to a reader of
+// p.
 func (s *Store) outdated(p *shown) bool {
 	s.applying.Lock() // Apply writes the rows before it shows the new trees
 	defer s.applying.Unlock()

@@ -426,7 +426,8 @@ func TestASealOvertakesFollowLog(t *testing.T) {
 	w.verify()
 }
 
-// Registry time stands still while it is ahead of the clock. Two restores of one backup must differ all the same.
+// Registry time stands still while it is ahead of the clock. Two restores of one backup must differ all the
+// same.
 func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 	t.Parallel()
 	var epochs [2]uint64

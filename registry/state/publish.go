@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
-// Publication is the newest signed checkpoint of the log in one incarnation of the journal (DESIGN 11). It must
-// not be modified.
+// Publication is the newest signed checkpoint of the log in one incarnation of the journal (DESIGN 11). It
+// must not be modified.
 type Publication struct {
 	proof.Checkpoint        // without Quorum
 	Key              string // note verifier key of the log's signature
@@ -66,8 +66,9 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, c.unreadable(err)
 	}
-	// A seal may commit parts of the log before its entry. If it shared the entry with a checkpoint, a node that
-	// applies the entry again after a crash would find the log ahead, and would refuse what the others took.
+	// A seal may commit parts of the log before its entry. If it shared the entry with a checkpoint, a node
+	// that applies the entry again after a crash would find the log ahead, and would refuse what the others
+	// took.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "a checkpoint must be alone in its entry")
 	}
@@ -175,12 +176,13 @@ func (l Log) NextPublished() <-chan struct{} {
 	return l.s.growth.published
 }
 
-// Former returns the last signed checkpoint that the registry still has of each earlier incarnation, oldest first.
-// The caller must not modify the list.
+// Former returns the last signed checkpoint that the registry still has of each earlier incarnation, oldest
+// first. The caller must not modify the list.
 func (l Log) Former() []string { return l.s.shown.Load().former }
 
-// Unpublished returns origin, size, root and epoch of the checkpoint that is to be signed. host is the operator's
-// part of the origin. ok is false if the newest seal is published, or is of an earlier incarnation.
+// Unpublished returns origin, size, root and epoch of the checkpoint that is to be signed. host is the
+// operator's part of the origin. ok is false if the newest seal is published, or is of an earlier
+// incarnation.
 func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	p := l.s.shown.Load()
 	log, present := p.trees.Log, p.incarnations.Present()
@@ -220,8 +222,8 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 	return seal, hashes, nil
 }
 
-// Tile returns a tile of hashes or of entries as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind is
-// NotFound if the published log does not have the whole tile.
+// Tile returns a tile of hashes or of entries as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind
+// is NotFound if the published log does not have the whole tile.
 func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 	if p := l.Published(); p == nil || !t.In(p.Size) {
 		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint says how long that is", t.Path())

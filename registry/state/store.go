@@ -14,8 +14,8 @@ import (
 )
 
 // Store is the state of one node. Only one goroutine at a time may call ApplyBatch. All other methods except
-// Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal wait for
-// ApplyBatch.
+// Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal
+// wait for ApplyBatch.
 type Store struct {
 	db       *pebble.DB
 	disk     *disk

@@ -17,8 +17,8 @@ import (
 // TrustFile returns the path of the trust file that the owner may put into the wallet. d must not be empty.
 func (d Dir) TrustFile() string { return filepath.Join(string(d), "trust.txt") }
 
-// ProofFiles returns the paths of the kept proof of a record, and of the trust file that it was verified by. d
-// must not be empty.
+// ProofFiles returns the paths of the kept proof of a record, and of the trust file that it was verified by.
+// d must not be empty.
 func (d Dir) ProofFiles(id registry.ID) (bundle, trust string) {
 	base := filepath.Join(string(d), "proofs", string(id.Create()))
 	return base + ".json", base + ".trust.txt"
@@ -28,8 +28,8 @@ func (d Dir) ProofFiles(id registry.ID) (bundle, trust string) {
 type Kept struct {
 	Proof *proof.Bundle // the last one, with the whole history; nil if there is none
 
-	// Since has later operations that the registry has acknowledged or proved: the wallet's own with their act, and
-	// those of others with "". Without Proof, it is only left over, and says nothing.
+	// Since has later operations that the registry has acknowledged or proved: the wallet's own with their
+	// act, and those of others with "". Without Proof, it is only left over, and says nothing.
 	Since map[registry.OpID]registry.Act
 }
 
@@ -37,11 +37,12 @@ func (d Dir) since(id registry.ID) string {
 	return filepath.Join(string(d), "proofs", string(id.Create())+".since")
 }
 
-// NoteMade notes an operation of this wallet that the registry has acknowledged. It does nothing if the wallet keeps
-// no proof of the record.
+// NoteMade notes an operation of this wallet that the registry has acknowledged. It does nothing if the
+// wallet keeps no proof of the record.
 func (d Dir) NoteMade(op *registry.Operation) error { return d.note(op, op.Act) }
 
-// NoteSeen notes a proved operation that somebody else has made. It stays news, and no later bundle may lack it.
+// NoteSeen notes a proved operation that somebody else has made. It stays news, and no later bundle may lack
+// it.
 func (d Dir) NoteSeen(op *registry.Operation) error { return d.note(op, "") }
 
 func (d Dir) note(op *registry.Operation, own registry.Act) error {
@@ -61,8 +62,8 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	return nil
 }
 
-// Kept returns what the wallet knows of a record. Call it before a bundle is fetched for Compare: another process
-// may write meanwhile. The error's kind is Invalid for a damaged proof.
+// Kept returns what the wallet knows of a record. Call it before a bundle is fetched for Compare: another
+// process may write meanwhile. The error's kind is Invalid for a damaged proof.
 func (d Dir) Kept(id registry.ID) (Kept, error) {
 	k := Kept{Since: make(map[registry.OpID]registry.Act)}
 	notes, _ := os.ReadDir(d.since(id)) // mostly there is no such directory
@@ -89,8 +90,9 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 	return k, nil
 }
 
-// KeepProof keeps the pages of a verified bundle in the place of what the wallet knew before, and the trust file that
-// the bundle was verified by. Call Kept.Review first: if the two disagree, the old proof is evidence.
+// KeepProof keeps the pages of a verified bundle in the place of what the wallet knew before, and the trust
+// file that the bundle was verified by. Call Kept.Review first: if the two disagree, the old proof is
+// evidence.
 func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := makeDir(filepath.Dir(bundleFile)); err != nil {
@@ -108,8 +110,8 @@ func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	return err
 }
 
-// CheckHistory refuses a history that lacks the last operation of the kept proof. Whoever signs on top of such a
-// history has signed two branches. The error's kind is Unverifiable.
+// CheckHistory refuses a history that lacks the last operation of the kept proof. Whoever signs on top of
+// such a history has signed two branches. The error's kind is Unverifiable.
 func (k Kept) CheckHistory(history *registry.Replay) error {
 	if k.Proof == nil {
 		return nil
@@ -133,9 +135,9 @@ type News struct {
 	Erasure    bool
 }
 
-// Review compares what the wallet knows with today's bundle, and with what Verify has proved of its record. Without
-// a kept proof there are no news. The error's kind is Unverifiable if the registry has lost or rewritten anything that
-// it proved or acknowledged.
+// Review compares what the wallet knows with today's bundle, and with what Verify has proved of its record.
+// Without a kept proof there are no news. The error's kind is Unverifiable if the registry has lost or
+// rewritten anything that it proved or acknowledged.
 func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err error) {
 	if k.Proof == nil {
 		return news, nil

@@ -122,8 +122,8 @@ func HistoryPath(id registry.ID, after *uint64, limit int) string {
 	return withQuery(RecordPath(id)+SuffixOperations, q)
 }
 
-// BundlePath returns the path of one page of the proof of id. With sealed, the node first waits until all that it
-// shows is published.
+// BundlePath returns the path of one page of the proof of id. With sealed, the node first waits until all
+// that it shows is published.
 func BundlePath(id registry.ID, q proof.Query, sealed bool) string {
 	v := url.Values{}
 	if q.From > 0 {

@@ -61,8 +61,8 @@ func fetch(ctx context.Context, url string) ([]byte, error) {
 	return body, err
 }
 
-// inspectLog checks that every acknowledged operation can be proved, that all nodes have one root at one size,
-// and that each checkpoint of the run is a beginning of that log.
+// inspectLog checks that every acknowledged operation can be proved, that all nodes have one root at one
+// size, and that each checkpoint of the run is a beginning of that log.
 func (t *trial) inspectLog(ctx context.Context) error {
 	var clients []*client.Client
 	for _, n := range t.fleet.Nodes() {

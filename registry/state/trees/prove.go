@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Prove returns what m says of a subject, and the proof of that. m is the newest map that r shows, or the kept
-// one.
+// Prove returns what m says of a subject, and the proof of that. m is the newest map that r shows, or the
+// kept one.
 func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
 	rows, err := openRows(r)
 	if err != nil {
@@ -47,8 +47,8 @@ func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err 
 }
 
 // A link is a leaf of a strand with the chain before it. A bundle needs that chain to prove the strand's last
-// statement. Without links, each bundle would read all earlier statements, and no quota limits their number. The
-// first leaf has no link, because the chain before it is zero.
+// statement. Without links, each bundle would read all earlier statements, and no quota limits their number.
+// The first leaf has no link, because the chain before it is zero.
 const linkSize = 32 + merkle.LeafSize
 
 func linkKey(subject merkle.Key, before uint64) []byte {
