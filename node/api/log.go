@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -93,18 +94,11 @@ func (s *Server) recordBundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.bundle(c, q, fresh, func(ctx context.Context, p *page) (*proof.Bundle, error) {
+	return s.bundle(c, q, fresh, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if err := s.checkHome(id); err != nil {
 			return nil, err
 		}
-		read := 0
-		defer func() { s.limits.charge(p.memory.from, read/wire.ScanCost) }() // also if the client has gone
-		return s.state.Log().Bundle(ctx, id, want, func() error {
-			if read++; read%pageStep != 0 {
-				return nil
-			}
-			return p.stepped(ctx, 0)
-		})
+		return s.state.Log().Bundle(ctx, id, want, step)
 	})
 }
 
@@ -129,13 +123,17 @@ func (s *Server) subjectBundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.bundle(c, q, fresh, func(ctx context.Context, _ *page) (*proof.Bundle, error) {
+	return s.bundle(c, q, fresh, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
 	})
 }
 
-// bundle sends what prove returns. A bundle counts as a page for all budgets.
-func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove func(context.Context, *page) (*proof.Bundle, error)) error {
+// prover makes a bundle. It calls step for each entry that it reads, and gives up with the error of step.
+type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
+
+// bundle sends what prove returns. Most bundles are short, and are made at once. A long one is begun again as
+// a page, which waits for its turn and rests on a busy machine.
+func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove prover) error {
 	sealed, err := parseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err
@@ -151,14 +149,50 @@ func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove fun
 		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; if this lasts, the leader's log says why")
 	}
 	at.sealed = s.sealedValue()
+	switch body, err := s.shortBundle(c.Request().Context(), prove); {
+	case err == nil && len(body) <= requestBytes:
+		return (&page{body: body}).send(c, s, at)
+	case err != nil && !errors.Is(err, errLongBundle):
+		return at.failed(c, err)
+	}
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
-		b, err := prove(ctx, p)
+		read := 0
+		defer func() { s.limits.charge(p.memory.from, read/wire.ScanCost) }() // also if the client has gone
+		b, err := prove(ctx, func() error {
+			if read++; read%pageStep != 0 {
+				return nil
+			}
+			return p.stepped(ctx, 0)
+		})
 		if err != nil {
 			return err
 		}
 		p.body = b.JSON()
 		return p.stepped(ctx, 0)
 	})
+}
+
+var errLongBundle = errors.New("the bundle is too long to be made at once")
+
+// shortBundle makes a bundle that takes one step of a page at most. For any other, it returns errLongBundle.
+func (s *Server) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
+	select {
+	case s.workers <- struct{}{}:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	defer func() { <-s.workers }()
+	read := 0
+	b, err := prove(ctx, func() error {
+		if read++; read > pageStep {
+			return errLongBundle
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return b.JSON(), nil
 }
 
 // awaitPublished waits until the published log has at least this size, and reports whether it has.

@@ -86,6 +86,27 @@ func TestBundles(t *testing.T) {
 	f.get(wire.PathSubjects+"abc"+wire.SuffixBundle).problem(t, registry.Invalid)
 }
 
+// Long pages cannot keep a short bundle waiting. A long bundle is a page itself.
+func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
+	t.Parallel()
+	f := publishing(t)
+	short, _ := f.passport()
+	long, _ := f.passport()
+	for range pageStep {
+		long.update(func(*registry.Record) {})
+	}
+	trust := f.trust()
+	for range cap(f.paging) {
+		f.paging <- struct{}{}
+	}
+	f.proved(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
+	var asked sync.WaitGroup
+	asked.Go(func() { f.proved(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
+	eventually(t, "the long bundle waits", func() bool { return f.limits.pages.used.Load() == 1 })
+	<-f.paging
+	asked.Wait()
+}
+
 func TestTiles(t *testing.T) {
 	t.Parallel()
 	f := publishing(t)

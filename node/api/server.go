@@ -35,7 +35,7 @@ type Server struct {
 	// Tokens for work that keeps a processor busy for long. Work that waits for a token leaves the processors
 	// to the node's other work. If a leader's own work had to queue behind that of a thousand clients, it
 	// would lose its leadership.
-	workers chan struct{} // one token for each chunk of identifiers being rendered; it may wait for the disk
+	workers chan struct{} // one token for each chunk of identifiers or short bundle; it may wait for the disk
 	parsing chan struct{} // one token for each signature being checked
 	paging  chan struct{} // one token for each page being rendered
 	strain  strain        // makes work that can wait pause while the machine is busy

@@ -87,6 +87,7 @@ func (w *world) fill(n, step int, seed byte) (ids []registry.ID) {
 			done++
 		}
 		w.now += 25
+		g.iat = w.now.Unix()
 		w.log = nil
 		for _, r := range w.propose(commands...) {
 			must(w.t, r.Err)

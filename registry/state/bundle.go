@@ -19,7 +19,7 @@ var ErrUnpublished = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this lasts, its operator must set checkpoint-key on all voters and run dcann cluster upgrade")
 
 // Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13).
-// It shows public strands only. step is called for each entry that is read, and its error ends the work.
+// It shows public strands only. step is called for each entry and strand, and its error ends the work.
 //
 // The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is
 // NotFound for a version that the record did not have then, and Conflict if q claims to know entries that the
@@ -303,6 +303,9 @@ func (p *prover) strands(rec *record, seq uint64) error {
 }
 
 func (p *prover) strand(rec *record, d registry.Disclosure) error {
+	if err := p.step(); err != nil {
+		return err
+	}
 	subject := merkle.StrandKey(string(rec.id), d.Text)
 	opening, proved, err := p.lookUp(subject)
 	if err != nil {
@@ -334,5 +337,5 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	}
 	_, proved, err = p.lookUp(merkle.RecordKey(string(provider)))
 	b.Providers = append(b.Providers, proof.History{ID: provider, Map: proved})
-	return errors.Join(err, p.step())
+	return err
 }

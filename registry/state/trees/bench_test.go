@@ -1,0 +1,43 @@
+package trees
+
+import (
+	"errors"
+	"flag"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+var subjects = flag.Int("subjects", 1_000_000, "size of the map in BenchmarkLoad")
+
+// BenchmarkLoad measures what log and map add to the start of a node. The block cache holds little of them.
+func BenchmarkLoad(b *testing.B) {
+	db, err := pebble.Open(b.TempDir(), &pebble.Options{DisableWAL: true, MemTableSize: 64 << 20})
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer db.Close()
+	var t Trees
+	random := rand.NewChaCha8([32]byte{})
+	for left := *subjects; left > 0; left = *subjects - int(t.Log.Size()) {
+		leaves := make([]merkle.Leaf, min(left, 1_000_000))
+		for i := range leaves {
+			var subject merkle.Key
+			_, _ = random.Read(subject[:])
+			leaves[i], _ = merkle.NewLeaf(merkle.TypeCreate, subject, 0, 1, subject)
+		}
+		batch := db.NewBatch()
+		t, err = t.Append(db, batch, leaves)
+		if err := errors.Join(err, batch.Commit(pebble.NoSync), batch.Close(), db.Flush()); err != nil {
+			b.Fatal(err)
+		}
+	}
+	for b.Loop() {
+		if _, err := Load(db); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
