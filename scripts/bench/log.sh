@@ -43,7 +43,11 @@ cost() {
 writes() {
   local with=() without=() i
   for i in $(seq "$rounds"); do
-    with+=("$(cost on)") without+=("$(cost off)")
+    if ((i % 2)); then # neither is always the first
+      with+=("$(cost on)") without+=("$(cost off)")
+    else
+      without+=("$(cost off)") with+=("$(cost on)")
+    fi
     say "  round $i: ${with[-1]} µs with the log, ${without[-1]} µs without"
   done
   row "processor time of a create on $1, log on against off" '≤ 1.15 ×' "$(paired with without) ×" \

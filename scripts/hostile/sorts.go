@@ -33,6 +33,7 @@ var sorts = []sort{
 	{"reads nothing: organisations", unread(wire.OrganisationQuery{Limit: wire.MaxPage}.Path())},
 	{"reads nothing: events", unread(wire.EventsPath(wire.Cursor{}, 0, true))},
 	{"reads nothing: identifiers", resolveUnread},
+	{"reads nothing: proofs", bundleUnread},
 	{"waits for events", listen},
 	{"asks for much and hangs up", hangUp},
 	{"forged operations", forge},
@@ -121,6 +122,10 @@ func unread(path string) func(context.Context, *hostile) error {
 	return func(ctx context.Context, h *hostile) error {
 		return h.ignore(ctx, "GET "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
 	}
+}
+
+func bundleUnread(ctx context.Context, h *hostile) error {
+	return unread(wire.PathRecords+string(h.load.IDs[0])+wire.SuffixBundle+"?sealed=true")(ctx, h)
 }
 
 func resolveUnread(ctx context.Context, h *hostile) error {
