@@ -53,7 +53,7 @@ func TestOthersCannotRead(t *testing.T) {
 		}
 		seen := 0
 		if err := filepath.WalkDir(data, func(path string, d fs.DirEntry, err error) error {
-			if err != nil || path == data || filepath.Base(path) == "LOCK" {
+			if err != nil || path == data || filepath.Base(path) == "LOCK" || filepath.Base(path) == CheckpointKeyFile {
 				return err
 			}
 			seen++

@@ -64,6 +64,9 @@ func fetch(ctx context.Context, url string) ([]byte, error) {
 // inspectLog checks that every acknowledged operation can be proved, that all nodes have one root at one
 // size, and that each checkpoint of the run is a beginning of that log.
 func (t *trial) inspectLog(ctx context.Context) error {
+	if found, _, _ := t.court.found(); len(found) > 0 { // the run has failed, and nodes may not answer
+		return nil
+	}
 	var clients []*client.Client
 	for _, n := range t.fleet.Nodes() {
 		c, err := client.New(n.URL(), client.Options{Transport: direct.Transport, Retry: endPatience, Consistency: wire.Linearizable})
