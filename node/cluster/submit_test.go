@@ -236,16 +236,14 @@ func TestCloseLetsNobodyHang(t *testing.T) {
 func TestWhatMovedIsCheckedAgain(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), nil)
-	n.becomesIdle(t) // or the sealer would take the outcome
-	real := n.writes.proposer
-	n.writes.proposer = newProposer(n.office) // does not run: the test sets the outcome of the command
+	w := newWrites(n.office, n.reads) // its proposer does not run: the test sets the outcome of the command
 	go func() {
-		pr := <-n.writes.proposer.queue
+		pr := <-w.proposer.queue
 		moved := &registry.Error{Kind: registry.Conflict}
 		pr.outcome <- outcome{result: state.Result{Moved: true, Err: moved}, err: moved}
 	}()
 	calls := 0
-	_, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
+	_, err := w.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
 		if calls++; calls == 1 {
 			return state.TickProposal(), nil, nil
 		}
@@ -254,5 +252,4 @@ func TestWhatMovedIsCheckedAgain(t *testing.T) {
 	if err != nil || calls != 2 {
 		t.Errorf("%v after %d checks: expected the second to count", err, calls)
 	}
-	n.writes.proposer = real
 }
