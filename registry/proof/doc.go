@@ -42,7 +42,7 @@
 //	seal       what the last leaf of the log says: root of the map, epoch of the log, time
 //	policy     the history of the registry's policy; there if a record has entries to judge
 //	record     the history of the record that was asked for
-//	version    an operation of the record, if the asker named one; the strands are then those that it had
+//	version    an operation of the record, if the asker named one; the bundle then shows its strands
 //	providers  the histories of the providers of the strands; mostly without entries
 //	strands    the strands of the record that the asker may see
 //	subject    {"key","map"}: what the map says of any subject, for someone who can compute its key
