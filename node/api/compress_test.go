@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -60,6 +61,9 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 	}
 	known := bytes.Repeat(fmt.Appendf(nil, "%q\n", holder.sign(nil).Bytes()), 20)
 	f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // now they are known
+
+	// A seal between two requests raises the applied index.
+	index := regexp.MustCompile(`"index":\d+`)
 	for _, c := range []struct {
 		method, path, mediaType string
 		body                    []byte
@@ -80,7 +84,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 			if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") || len(a.body) >= len(whole.body)*3/4 {
 				t.Errorf("%s: %d bytes of %d, %v: expected %s", c.path, len(a.body), len(whole.body), a.Header, coding)
 			}
-			if !bytes.Equal(a.plain(t), whole.body) {
+			if !bytes.Equal(index.ReplaceAll(a.plain(t), nil), index.ReplaceAll(whole.body, nil)) {
 				t.Errorf("%s: %s holds another text", c.path, coding)
 			}
 			if a.Header.Get("Content-Type") != whole.Header.Get("Content-Type") {
