@@ -126,9 +126,10 @@ func TestSnapshotsKeepTheRule(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), nil)
 	for range 10 {
+		var written uint64
 		for range 10 {
 			_, op := create()
-			n.mustSubmit(t, op)
+			written = n.mustSubmit(t, op).Index
 		}
 		// A barrier is an entry that the state never sees. So the snapshot's index lies past the durable
 		// index.
@@ -142,9 +143,9 @@ func TestSnapshotsKeepTheRule(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.mustKeepTheRule(t)
-		// Raft keeps the last entry. It is durable if a seal came after the barriers.
-		if s := n.Status(); s.LogFirst != min(s.Durable+1, s.LogLast) {
-			t.Errorf("the log begins at %d: expected it to be cut up to %d, and not past it", s.LogFirst, s.Durable)
+		// A seal can come at any time, so the durable index may be past the last write.
+		if s := n.Status(); s.LogFirst <= written || s.LogFirst > s.Durable+1 {
+			t.Errorf("the log begins at %d: expected it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
 		}
 	}
 	n.restart(t, nil)
