@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"net/http"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -52,6 +53,17 @@ func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 	return page.Version == version || page.Version == "" && (page.Record.More || len(page.Record.Entries)+len(page.Strands) == 0)
 }
 
+// SubjectBundle fetches the proof of what the map says of any subject. That of the policy has its history.
+// sealed and the errors are as for Bundle.
+func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed bool) (*proof.Bundle, error) {
+	path := fmt.Sprintf("%s%x%s?%s=%t", wire.PathSubjects, subject, wire.SuffixBundle, wire.ParamSealed, sealed)
+	body, err := c.fetch(ctx, c.read(path), proof.MaxBundle)
+	if err != nil {
+		return nil, err
+	}
+	return proof.ParseBundle(body)
+}
+
 // ErrNoLog says that a registry has published no checkpoint. Its kind is Unavailable.
 var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publishes no log, or not yet, so it can prove nothing")
 
@@ -78,29 +90,11 @@ func (c *Client) CheckpointKey(ctx context.Context) (string, error) {
 func (c *Client) fetch(ctx context.Context, r call, limit int64) (body []byte, err error) {
 	err = c.retry(ctx, func() (err error) {
 		r.base = c.Base()
-		body, _, err = c.once(ctx, r, limit)
+		var res *http.Response
+		if body, res, err = c.once(ctx, r, limit); err == nil && !wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
+			return registry.Errorf(registry.Unverifiable, "%s", notARegistry(r, res, nil))
+		}
 		return err
 	})
 	return body, err
 }
-
-// CheckGrowth checks that the log of a verified checkpoint begins with all entries of an older one. It
-// fetches the few tiles that this takes. The error's kind is Unverifiable if the log has shrunk or forked, or
-// if a tile is wrong. Otherwise it is NotFound, or one that every read can have.
-func (c *Client) CheckGrowth(ctx context.Context, older, newer proof.Checkpoint) error {
-	fetched := make(map[merkle.Tile][]byte)
-	return newer.Extends(older, tiles(func(t merkle.Tile) (_ []byte, err error) {
-		t.Width = int(min(256, newer.Size>>(8*t.Level)-256*t.Index)) // as wide as it is under this checkpoint
-		if fetched[t] == nil {
-			r := get(fmt.Sprintf("/%s?%s=%d", t.Path(), wire.ParamEpoch, newer.Epoch))
-			r.accept = wire.TypeTile
-			fetched[t], err = c.fetch(ctx, r, int64(t.Width*len(merkle.Hash{})))
-		}
-		return fetched[t], err
-	}))
-}
-
-// tiles makes a merkle.Tiles of a function.
-type tiles func(merkle.Tile) ([]byte, error)
-
-func (f tiles) Tile(t merkle.Tile) ([]byte, error) { return f(t) }

@@ -2,7 +2,7 @@
 // records and follows the journal. A refusal by the registry comes back as an equal *registry.Error, so
 // errors.Is(err, registry.Conflict) works across the network.
 //
-// The client does not verify answers: registries do not prove them yet (DESIGN 13). A Client is safe for
+// The client does not verify answers: package resolver does, with what this one fetches. A Client is safe for
 // concurrent use.
 //
 // Start at New in client.go. The calls are in write.go, read.go and events.go. bases.go chooses the node to

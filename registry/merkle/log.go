@@ -161,6 +161,23 @@ func CheckGrowth(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Has
 	return nil
 }
 
+// GrownFrom returns the root that a proof of growth claims for the first oldSize leaves. Check the proof with
+// that root. If oldSize is a power of two, the proof does not contain the root, and the result is of no use.
+func GrownFrom(proof []Hash, size, oldSize int64) Hash {
+	last := len(proof) - 1
+	switch {
+	case last < 0 || oldSize < 1 || oldSize > size:
+		return Hash{}
+	case oldSize == size:
+		return proof[0]
+	}
+	left := int64(1) << (bits.Len64(uint64(size-1)) - 1)
+	if oldSize <= left {
+		return GrownFrom(proof[:last], left, oldSize)
+	}
+	return tlog.NodeHash(proof[last], GrownFrom(proof[:last], size-left, oldSize-left))
+}
+
 // reader finds the hashes that tlog asks for in tiles. tlog numbers all hashes of a log in one row.
 type reader struct{ tiles Tiles }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"github.com/transparency-dev/formats/log"
@@ -20,6 +21,14 @@ func Origin(host string, country registry.Country, epoch uint64) string {
 		return host + "/" + string(country)
 	}
 	return fmt.Sprintf("%s/%s/%d", host, country, epoch)
+}
+
+// SplitOrigin returns the country and the epoch that Origin was given. It does not check the origin.
+func SplitOrigin(origin string) (registry.Country, uint64) {
+	_, rest, _ := strings.Cut(origin, "/")
+	country, suffix, _ := strings.Cut(rest, "/")
+	epoch, _ := strconv.ParseUint(suffix, 10, 64)
+	return registry.Country(country), epoch
 }
 
 // Text returns what a log signs: origin, size and root, as C2SP tlog-checkpoint specifies.
@@ -71,18 +80,42 @@ func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 	case c.Size == older.Size:
 		return nil
 	}
-	whole, err := merkle.OpenLog(c.Size, tiles)
-	var hashes []merkle.Hash
-	if err == nil {
-		hashes, err = whole.ProveGrowth(older.Size, tiles)
-	}
-	switch {
-	case errors.Is(err, merkle.Damaged) || err == nil && whole.Root() != c.Root:
-		return wrong("the tiles of the log %s do not fit its checkpoint of size %d", c.Origin, c.Size)
-	case err != nil:
-		return err
-	case merkle.CheckGrowth(hashes, c.Size, c.Root, older.Size, older.Root) != nil:
+	p, err := c.Prefix(older.Size, tiles)
+	if err == nil && p.Root != older.Root {
 		return wrong("the log %s has forked: its first %d entries are not those of the earlier checkpoint", c.Origin, older.Size)
 	}
-	return nil
+	return err
+}
+
+// Prefix is the beginning of a log.
+type Prefix struct {
+	Size   int64         `json:"size"`
+	Root   merkle.Hash   `json:"root"`
+	Growth []merkle.Hash `json:"growth"` // consistency proof from there to the whole log (RFC 6962)
+}
+
+// Prefix proves the root of the first size leaves of the log, 1 to all of them. tiles are those of c, and
+// need not be trusted. The error's kind is Unverifiable, or the error is that of tiles.
+func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
+	p := Prefix{Size: size, Root: c.Root}
+	if size == c.Size {
+		return p, nil
+	}
+	var part merkle.Log
+	whole, err := merkle.OpenLog(c.Size, tiles)
+	if err == nil {
+		p.Growth, err = whole.ProveGrowth(size, tiles)
+	}
+	if err == nil {
+		part, err = merkle.OpenLog(size, tiles)
+	}
+	if p.Root = part.Root(); errors.Is(err, merkle.Damaged) || err == nil && !c.BeginsWith(p) {
+		return p, wrong("the tiles of the log %s do not fit its checkpoint of size %d", c.Origin, c.Size)
+	}
+	return p, err
+}
+
+// BeginsWith reports whether p is proved to be the beginning of the log of c.
+func (c Checkpoint) BeginsWith(p Prefix) bool {
+	return merkle.CheckGrowth(p.Growth, c.Size, c.Root, p.Size, p.Root) == nil
 }

@@ -25,7 +25,7 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	}
 	before := v.known(s.Key)
 	switch {
-	case s.Status() == "" && s.Opening.Count > 0:
+	case s.Status() == "" && s.Opening.Count > 0 && s.Opening.Standing != merkle.Moved:
 		return nil, wrong("%s has standing %d in the map, which this version does not know", h.ID, s.Opening.Standing)
 	case s.Status() == registry.Erased:
 		return s, checkErased(h, s, before)

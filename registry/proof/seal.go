@@ -43,8 +43,26 @@ type opened struct {
 	sigs []note.Signature // all that are good: of the log, and of witnesses
 }
 
-// checkSeal checks everything that does not depend on a subject.
-func (b *Bundle) checkSeal(trust *Trust, now time.Time) (*opened, error) {
+// Sealed is a seal with the proof that it is the last leaf of a signed log. Every bundle begins with one.
+type Sealed struct {
+	Log  string `json:"log"` // C2SP tlog-proof, with the checkpoint
+	Seal Seal   `json:"seal"`
+}
+
+// Sealed returns the part of the bundle that does not depend on a subject.
+func (b *Bundle) Sealed() Sealed { return Sealed{b.Log, b.Seal} }
+
+// Open checks that a log of the trust file has signed the seal, and returns its checkpoint with the epoch and
+// the time of the seal. It checks neither quorum nor age. The error's kind is Unverifiable.
+func (b Sealed) Open(trust *Trust) (Checkpoint, error) {
+	c, err := b.open(trust)
+	if err != nil {
+		return Checkpoint{}, err
+	}
+	return c.Checkpoint, nil
+}
+
+func (b Sealed) open(trust *Trust) (*opened, error) {
 	var p tlogproof.TLogProof
 	if err := p.Unmarshal([]byte(b.Log)); err != nil || string(p.Marshal()) != b.Log || p.ExtraData != nil {
 		return nil, wrong("log: expected a C2SP tlog-proof without extra data")
@@ -67,8 +85,8 @@ func (b *Bundle) checkSeal(trust *Trust, now time.Time) (*opened, error) {
 	if err := merkle.CheckLeaf(hashes, c.Size, c.Root, c.Size-1, leaf); err != nil {
 		return nil, wrong("the seal is not the last leaf of the log: %v", err)
 	}
-	c.Epoch = b.Seal.Epoch
-	return c, c.checkTime(b.Seal.Time.Time(), trust, now)
+	c.Epoch, c.Time = b.Seal.Epoch, b.Seal.Time.Time()
+	return c, nil
 }
 
 // openCheckpoint checks the signature of the log.
@@ -121,7 +139,7 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 		c.Time = complete
 	}
 	if age := now.Sub(c.Time); age > MaxAge {
-		return wrong("the answer is %s old: expected a seal of the last %s", age.Round(time.Second), MaxAge)
+		return because{wrong("the answer is %s old: expected a seal of the last %s", age.Round(time.Second), MaxAge), ErrStale}
 	}
 	return nil
 }
@@ -145,10 +163,10 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 		}
 		at, err := formats.CoSigV1Timestamp(*sig)
 		if off := at.Sub(seal).Round(time.Second); err != nil || off.Abs() > MaxSkew {
-			others += fmt.Sprintf("; that of %s does not count, because it was made %s after the seal", w.name, off)
+			others += fmt.Sprintf("; that of %s does not count, because it was made %s after the seal", w.Name, off)
 			continue
 		}
-		counted = append(counted, cosignature{w.name, at})
+		counted = append(counted, cosignature{w.Name, at})
 	}
 	slices.SortStableFunc(counted, func(a, b cosignature) int { return a.time.Compare(b.time) })
 	signed := make(map[string]bool, len(counted))
@@ -163,3 +181,16 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 func wrong(format string, args ...any) error {
 	return registry.Errorf(registry.Unverifiable, format, args...)
 }
+
+// Some errors of kind Unverifiable also wrap one of these reasons.
+var (
+	ErrStale = errors.New("the seal is too old")           // signed and cosigned, but more than MaxAge ago
+	ErrFewer = errors.New("a subject has too few entries") // fewer than were proved before
+	ErrMoved = errors.New("the passport has moved")        // as the map says; this release cannot follow it
+)
+
+// because adds a reason to an error, and leaves its text as it is.
+type because struct{ refusal, reason error }
+
+func (b because) Error() string   { return b.refusal.Error() }
+func (b because) Unwrap() []error { return []error{b.refusal, b.reason} }

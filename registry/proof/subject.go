@@ -22,6 +22,16 @@ type Subject struct {
 	older *Subject // the last one with a history, if this one has none
 }
 
+// Remembered returns a Subject for a verifier that has kept only the opening of what it proved. origin is
+// that of the log that proved it, or empty if that log has ended. held is what the verifier still has in full
+// of the same subject in the same log; it can be older, or nil.
+func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *Subject {
+	if held != nil && (held.Opening == o || held.Opening.Count > o.Count) {
+		return held
+	}
+	return &Subject{Key: k, Opening: o, origin: origin, older: held.full()}
+}
+
 // From returns how many entries the asker already has: the parameter from of the next request. s can be nil.
 func (s *Subject) From() uint64 {
 	if s = s.full(); s != nil {

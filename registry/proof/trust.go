@@ -21,9 +21,11 @@ const MaxTrust = 64 << 10
 // immutable and safe for concurrent use.
 type Trust struct {
 	logs      map[string]*origin // by name, which is the log's origin
-	witnesses []witness
+	origins   []string           // the names of logs, in the order of the file
+	witnesses []Witness
 	groups    map[string]group
-	quorum    string // name of a witness or group; "none" if no cosignature is needed
+	quorum    string            // name of a witness or group; "none" if no cosignature is needed
+	sum       [sha256.Size]byte // of the file
 }
 
 // origin is a log. After a change of its key, the log has several keys.
@@ -31,12 +33,8 @@ type origin struct {
 	country registry.Country
 	keys    []string // note verifier keys, as the file and the registry's policy write them
 	logs    []note.Verifier
+	urls    []string
 	known   note.Verifiers // logs, and the witnesses that count for them
-}
-
-type witness struct {
-	name     string // in the trust file; the verifier has the name in the key
-	verifier note.Verifier
 }
 
 // group counts as a witness if at least need of its members do.
@@ -50,13 +48,19 @@ const none = "none"
 
 // ParseTrust reads a trust file in the form of a C2SP tlog-policy. The package comment has an example. The
 // error's kind is Invalid. If a line is wrong, the message names it.
-func ParseTrust(text []byte) (*Trust, error) {
+func ParseTrust(text []byte) (*Trust, error) { return parseTrust(text, false) }
+
+// ParseLogs is ParseTrust for a witness, which also cosigns logs that are no registries. It takes any origin,
+// and needs no line with a quorum. Verify refuses all bundles under a file without one.
+func ParseLogs(text []byte) (*Trust, error) { return parseTrust(text, true) }
+
+func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 	if len(text) > MaxTrust {
 		return nil, registry.Errorf(registry.Invalid, "trust file of %d bytes: expected at most %d", len(text), MaxTrust)
 	}
 	p := trustParser{
-		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}},
-		used:  map[string]bool{}, keys: map[string]string{},
+		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}, sum: sha256.Sum256(text)},
+		used:  map[string]bool{}, keys: map[string]string{}, anyLog: anyLog,
 	}
 	for i, line := range strings.Split(string(text), "\n") {
 		if err := p.line(line); err != nil {
@@ -64,17 +68,15 @@ func ParseTrust(text []byte) (*Trust, error) {
 		}
 	}
 	switch {
-	case p.quorum == "":
+	case p.quorum == "" && !anyLog:
 		return nil, registry.Errorf(registry.Invalid, "trust file: expected a line such as: quorum %s", none)
 	case len(p.logs) == 0:
 		return nil, registry.Errorf(registry.Invalid, "trust file: expected at least one line: log <key>")
 	}
 	for name, o := range p.logs {
 		known := slices.Clone(o.logs)
-		for _, w := range p.witnesses {
-			if operator(w.verifier.Name()) != operator(name) {
-				known = append(known, w.verifier)
-			}
+		for _, w := range p.Witnesses(name) {
+			known = append(known, w.verifier)
 		}
 		o.known = note.VerifierList(known...)
 	}
@@ -94,8 +96,9 @@ func TrustOnly(key string) ([]byte, error) {
 
 type trustParser struct {
 	Trust
-	used map[string]bool   // names that are in a group
-	keys map[string]string // public keys, and the registry that each signs for; "" for a witness
+	anyLog bool
+	used   map[string]bool   // names that are in a group
+	keys   map[string]string // public keys, and the registry that each signs for; "" for a witness
 }
 
 func (p *trustParser) line(line string) error {
@@ -109,12 +112,12 @@ func (p *trustParser) line(line string) error {
 	switch n := len(words) - 1; words[0] {
 	case "log":
 		if n == 1 || n == 2 {
-			return p.log(words[1])
+			return p.log(words[1], words[2:])
 		}
 		return bad("expected: log <key> [<url>]")
 	case "witness":
 		if n == 2 || n == 3 {
-			return p.witness(words[1], words[2])
+			return p.witness(words[1], words[2], strings.Join(words[3:], ""))
 		}
 		return bad("expected: witness <name> <key> [<url>]")
 	case "group":
@@ -135,13 +138,13 @@ func (p *trustParser) line(line string) error {
 	return bad("%.40q: expected log, witness, group or quorum", words[0])
 }
 
-func (p *trustParser) log(key string) error {
+func (p *trustParser) log(key string, urls []string) error {
 	v, err := note.NewVerifier(key)
 	if err != nil {
 		return bad("log %.80q: %v", key, err)
 	}
 	country, err := countryOf(v.Name())
-	if err != nil {
+	if err != nil && !p.anyLog {
 		return err
 	}
 	if err := p.first(key, Origin(operator(v.Name()), country, 0)); err != nil {
@@ -150,9 +153,9 @@ func (p *trustParser) log(key string) error {
 	o := p.logs[v.Name()]
 	if o == nil {
 		o = &origin{country: country}
-		p.logs[v.Name()] = o
+		p.logs[v.Name()], p.origins = o, append(p.origins, v.Name())
 	}
-	o.keys, o.logs = append(o.keys, key), append(o.logs, v)
+	o.keys, o.logs, o.urls = append(o.keys, key), append(o.logs, v), append(o.urls, urls...)
 	return nil
 }
 
@@ -174,7 +177,7 @@ func operator(name string) string {
 	return host
 }
 
-func (p *trustParser) witness(name, key string) error {
+func (p *trustParser) witness(name, key, url string) error {
 	v, err := formats.NewVerifierForCosignatureV1(key)
 	if err != nil {
 		return bad("witness %s, key %.80q: %v", name, key, err)
@@ -185,7 +188,7 @@ func (p *trustParser) witness(name, key string) error {
 	if err := p.define(name); err != nil {
 		return err
 	}
-	p.witnesses = append(p.witnesses, witness{name, v})
+	p.witnesses = append(p.witnesses, Witness{name, key, strings.TrimSuffix(url, "/"), v})
 	return nil
 }
 
@@ -235,7 +238,7 @@ func (p *trustParser) group(name, need string, members []string) error {
 }
 
 func (p *trustParser) defined(name string) bool {
-	return p.groups[name].need > 0 || slices.ContainsFunc(p.witnesses, func(w witness) bool { return w.name == name })
+	return p.groups[name].need > 0 || slices.ContainsFunc(p.witnesses, func(w Witness) bool { return w.Name == name })
 }
 
 func (p *trustParser) define(name string) error {

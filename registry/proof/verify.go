@@ -1,6 +1,8 @@
 package proof
 
 import (
+	"iter"
+	"maps"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -29,6 +31,9 @@ type Known func(merkle.Key) *Subject
 // Subject returns what the bundle proves of a subject, or nil if it proves nothing of it.
 func (a *Answer) Subject(k merkle.Key) *Subject { return a.subjects[k] }
 
+// Subjects yields all subjects that the bundle proves, in no particular order.
+func (a *Answer) Subjects() iter.Seq[*Subject] { return maps.Values(a.subjects) }
+
 // Record returns what the bundle proves of a record, or nil if it proves nothing of it. A record that never
 // was has an empty Status.
 func (a *Answer) Record(id registry.ID) *Subject { return a.subjects[merkle.RecordKey(string(id))] }
@@ -42,7 +47,10 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 	if known == nil {
 		known = func(merkle.Key) *Subject { return nil }
 	}
-	c, err := b.checkSeal(trust, now)
+	c, err := b.Sealed().open(trust)
+	if err == nil {
+		err = c.checkTime(c.Time, trust, now)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -81,6 +89,9 @@ func (v *verifier) all(b *Bundle) error {
 		if err != nil {
 			return err
 		}
+		if s.Opening.Standing == merkle.Moved {
+			return because{wrong("the log says that %s has moved to another country, and this release cannot follow it", b.Record.ID), ErrMoved}
+		}
 		if s.history == nil && s.Status() != "" && s.Status() != registry.Erased {
 			return missing(b.Record, s)
 		}
@@ -108,7 +119,11 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	}
 	before := v.known(k)
 	if before != nil && opening.Count < before.Opening.Count {
-		return nil, wrong("%s has %d entries in the map, and %d were proved before: the registry hides a change", what, opening.Count, before.Opening.Count)
+		hidden := wrong("%s has %d entries in the map, and %d were proved before: the registry hides a change", what, opening.Count, before.Opening.Count)
+		return nil, because{hidden, ErrFewer}
+	}
+	if before != nil && before.origin == v.answer.Origin && opening.Count == before.Opening.Count && opening != before.Opening {
+		return nil, rewritten(what, opening.Count)
 	}
 	s := before
 	if before == nil || before.Opening != opening {
@@ -152,7 +167,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 		}
 		s.last = e.Time
 		if before != nil && before.origin == s.origin && before.Opening.Count == s.Opening.Count && before.Opening != s.Opening {
-			return nil, wrong("%s: the first %d entries are not those that were proved before: the registry has rewritten them", h.name(), s.Opening.Count)
+			return nil, rewritten(h.name(), s.Opening.Count)
 		}
 	}
 	if err := compare(h, s.Opening, proved.Opening); err != nil {
@@ -160,6 +175,10 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 	}
 	v.answer.subjects[k] = s
 	return s, nil
+}
+
+func rewritten(what string, count uint64) error {
+	return wrong("%s: the first %d entries are not those that were proved before: the registry has rewritten them", what, count)
 }
 
 // compare compares what the entries come to with what the map says.

@@ -32,10 +32,14 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 }
 
 // SubjectBundle returns the proof of what the published map says of any subject. It has no signed object:
-// everybody can read subjects in the log, and an acceptance names its passport. The error's kind is
-// Unavailable.
+// everybody can read subjects in the log, and an acceptance names its passport. Only the policy comes with
+// its history, since that is public. The error's kind is Unavailable.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
+		if country := l.s.Policy().Country; subject == merkle.PolicyKey(string(country)) {
+			p.step = ctx.Err
+			return p.policies(country, 0)
+		}
 		_, proved, err := p.lookUp(subject)
 		p.bundle.Subject = &proof.Lookup{Key: proof.Bytes32(subject), Map: proved}
 		return err

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -47,6 +49,9 @@ func (w *world) publish() {
 	w.t.Helper()
 	w.seal()
 	must(w.t, w.propose(w.signed(w.unpublished()))[0].Err)
+	if _, measures := w.t.(*testing.B); !measures {
+		must(w.t, audited(w.s))
+	}
 }
 
 func (w *world) bundle(id registry.ID, q proof.Query) (*proof.Bundle, error) {
@@ -103,6 +108,7 @@ func (a *actor) publishAndProve() {
 	at := a.m.tick(a.now)
 	must(a.rt, a.propose(a.signed(a.unpublished()))[0].Err)
 	a.m.sweep(at)
+	must(a.rt, audited(a.s))
 	for _, id := range ids {
 		answer, v := a.proved(id, a.remembered, ""), a.record(id)
 		s := answer.Record(id)
@@ -117,6 +123,22 @@ func (a *actor) publishAndProve() {
 			a.rt.Fatalf("proved strands %+v: the state shows %+v", answer.Strands, v.Strands)
 		}
 	}
+}
+
+// audited replays the published log as an auditor does. What the state accepts, an auditor must accept.
+func audited(s *Store) error {
+	p := s.Log().Published()
+	b, err := s.Log().SubjectBundle(context.Background(), merkle.PolicyKey(string(s.Policy().Country)))
+	if err != nil {
+		return err
+	}
+	r := audit.NewReplay(p.Origin)
+	r.Learn(b.Policy.Entries)
+	leaves, err := readLeaves(s.db, 0, uint64(p.Size))
+	for _, l := range leaves {
+		err = cmp.Or(err, r.Add(l))
+	}
+	return cmp.Or(err, r.End())
 }
 
 // Nothing that happens after a checkpoint changes its bundles: not later seals, and not a restart.
@@ -150,6 +172,9 @@ func TestBundlesAreOfThePublishedSeal(t *testing.T) {
 	}
 	if _, err := w.s.Log().Tile(merkle.Tile{Width: 256}); !errors.Is(err, registry.NotFound) {
 		t.Errorf("a tile that is sealed and not published: %v", err)
+	}
+	if _, err := w.s.Log().PendingTile(merkle.Tile{Width: 256}); err != nil {
+		t.Errorf("the same tile for an auditor: %v", err)
 	}
 	w.publish()
 	m := memory{}

@@ -180,7 +180,7 @@ func (l Log) NextPublished() <-chan struct{} {
 // first. The caller must not modify the list.
 func (l Log) Former() []string { return l.s.shown.Load().former }
 
-// Unpublished returns origin, size, root and epoch of the checkpoint that is to be signed. host is the
+// Unpublished returns the checkpoint that is to be signed, with the time of its seal. host is the
 // operator's part of the origin. ok is false if the newest seal is published, or is of an earlier
 // incarnation.
 func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
@@ -195,13 +195,22 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	if len(p.incarnations) == 1 && present.Position == 0 {
 		suffix = 0
 	}
-	return proof.Checkpoint{Origin: proof.Origin(host, p.policy.Country, suffix), Size: log.Size(), Root: log.Root(), Epoch: present.Number}, true
+	return proof.Checkpoint{
+		Origin: proof.Origin(host, p.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
+		Epoch: present.Number, Time: registry.Millis(p.lastLeaf.Time()).Time(),
+	}, true
 }
 
 // Holds returns nil if the stored tiles make this root at this size, and the last of these leaves is a seal.
 func (l Log) Holds(size int64, root merkle.Hash) error {
 	_, _, err := l.proveSeal(size, root)
 	return err
+}
+
+// Growth returns the proof that the log of c begins with its first size leaves, which are at least one.
+func (l Log) Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
+	p, err := c.Prefix(size, trees.Tiles{Reader: l.s.db})
+	return p.Growth, err
 }
 
 func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes []merkle.Hash, err error) {
@@ -227,6 +236,15 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 	if p := l.Published(); p == nil || !t.In(p.Size) {
 		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint says how long that is", t.Path())
+	}
+	return l.PendingTile(t)
+}
+
+// PendingTile is Tile for the log up to its newest seal, published or not. An auditor needs these leaves
+// before it cosigns them.
+func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
+	if p := l.s.shown.Load(); !p.sealed() || !t.In(p.trees.Log.Size()) {
+		return nil, registry.Errorf(registry.NotFound, "%s is beyond the newest seal of the log", t.Path())
 	}
 	if t.Level == merkle.Entries {
 		from := uint64(t.Index) * 256

@@ -39,6 +39,7 @@ const (
 	TypeOperation    = "application/sd-jwt" // RFC 9901
 	TypeStatement    = "application/jwt"    // RFC 7519
 	TypeTile         = "application/octet-stream"
+	TypeCheckpoint   = "text/plain"
 	TypeYAML         = "application/yaml"
 	TypeResolution   = "application/did-resolution"
 	TypeDID          = "application/did"
@@ -89,6 +90,7 @@ const (
 	ParamPolicyFrom  = "policy_from" // for bundles: proof.Query.PolicyFrom
 	ParamVersion     = "versionId"   // for bundles: proof.Query.Version
 	ParamEpoch       = "epoch"       // for tiles: keeps caches from mixing the logs before and after a restore
+	ParamPending     = "pending"     // for tiles: true also serves what is sealed and not yet published
 	ParamRole        = "role"
 	ParamName        = "name"
 	ParamDomain      = "domain"

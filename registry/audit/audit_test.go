@@ -1,0 +1,162 @@
+package audit
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func trustIn(r *rogue.Registry) *proof.Trust {
+	return rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
+}
+
+// accusation is a file that claims that the view breaks a rule.
+func accusation(v rogue.View, policies ...proof.Entry) []byte {
+	file := Evidence{Claim: Rule, Checkpoints: []string{v.Note}, Prefix: proof.Prefix{Size: v.Size, Root: v.Root}, Policies: policies}.Line()
+	for _, l := range v.Leaves {
+		file = append(file, l.Bytes()...)
+	}
+	return file
+}
+
+// expect checks a file. want is a part of the lie that it must prove, or empty if it must prove none.
+func expect(t *testing.T, r *rogue.Registry, file []byte, want string) {
+	t.Helper()
+	lie, err := Check(bytes.NewReader(file), trustIn(r))
+	if want == "" && !errors.Is(err, registry.Unverifiable) || want != "" && (err != nil || !strings.Contains(lie.Detail, want)) {
+		t.Errorf("proved: %v, error: %v: expected to prove %q", lie, err, want)
+	}
+}
+
+func TestEachRule(t *testing.T) {
+	t.Parallel()
+	type R = *rogue.Registry
+	of := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
+	erase := func(r R, after time.Duration) { r.Deactivate(); r.Skew += after; r.Erase() }
+	for name, c := range map[string]struct {
+		write func(R)
+		want  string
+	}{
+		"an honest life":         {func(r R) { r.Update(); r.Accept(false); r.MoveVault("https://a.example/"); erase(r, 73*time.Hour) }, ""},
+		"a recovery":             {func(r R) { r.Deactivate(); r.Append(merkle.TypeRecover, of(r.Alice), 2, "") }, ""},
+		"a restore":              {func(r R) { r.Origin += "/5"; r.Epoch = 5 }, ""},
+		"a type of the future":   {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
+		"a wrong map":            {func(r R) { f := r.Fork(); r.Update(); r.TakeMap(f) }, "seals a wrong map"},
+		"an erase of the active": {R.Erase, "was not deactivated"},
+		"an early erase":         {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
+		"life after an erase":    {func(r R) { erase(r, 73*time.Hour); r.Update() }, "follows an erase"},
+		"an erased organisation": {func(r R) { r.Append(merkle.TypeErase, of(r.Vault), 1, "") }, "erases an organisation"},
+		"an update of the ended": {func(r R) { r.Deactivate(); r.Update() }, "follows a deactivation"},
+		"a second create":        {func(r R) { r.Append(merkle.TypeCreate, of(r.Alice), 1, "") }, "only there"},
+		"no create":              {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "expected a create"},
+		"a gap in operations":    {func(r R) { r.Append(merkle.TypeUpdate, of(r.Vault), 3, "") }, "seq is 3: expected 1"},
+		"a standing twice":       {func(r R) { r.Append(merkle.TypeSuspended, of(r.Vault), 1, "") }, "seq is 1: expected 2"},
+		"a strand begun again":   {func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") }, "expected 1"},
+		"a record as a strand":   {func(r R) { r.Append(merkle.TypeWithdrawn, of(r.Alice), 1, "") }, "another sort"},
+		"a foreign policy":       {func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") }, "not the policy"},
+		"the old origin":         {func(r R) { r.Epoch++ }, "under its old origin"},
+		"another epoch's origin": {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},
+		"a revocation taken back": {func(r R) {
+			r.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
+			r.SetStatus(merkle.TypeActive, registry.OrgActive)
+		}, "revoked organisation"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := rogue.New()
+			r.Seal()
+			c.write(r)
+			v := r.Seal()
+			expect(t, r, accusation(v, v.Bundle("", proof.Query{}).Policy.Entries...), c.want)
+		})
+	}
+	r := rogue.New()
+	v := r.Seal()
+	expect(t, r, accusation(v.With(v.Leaves[:v.Size-1])), "does not end in a seal")
+	expect(t, r, accusation(v.With(append(v.Leaves, rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))))), "ms before")
+}
+
+// accusations returns files against an honest log, made of what it has signed and of what a stranger can
+// make.
+func accusations() (r *rogue.Registry, files [][]byte) {
+	r = rogue.New()
+	small := r.Seal()
+	forged := r.Fork()
+	forged.Erase()
+	r.Update()
+	large, unsigned, stranger := r.Seal(), forged.Seal(), rogue.New().Seal()
+	unsigned.Note = large.Note
+	otherLeaves := large
+	otherLeaves.Leaves = unsigned.Leaves
+	wrongRoot := rogue.Must(large.Prefix(small.Size, large))
+	wrongRoot.Root[0]++
+	wrongEpoch := large.Sealed()
+	wrongEpoch.Seal.Epoch++
+	both := []string{small.Note, large.Note}
+	for _, e := range []Evidence{
+		{},
+		{Claim: Fork, Checkpoints: both},
+		{Claim: Fork, Checkpoints: both, Prefix: wrongRoot},
+		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size, large))},
+		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size-1, large))},
+		{Claim: Fork, Checkpoints: []string{small.Note, stranger.Note}},
+		{Claim: Shrink, Seals: []proof.Sealed{large.Sealed(), small.Sealed()}},
+		{Claim: Restart, Seals: []proof.Sealed{small.Sealed(), wrongEpoch}},
+		{Claim: Clock, Seals: []proof.Sealed{small.Sealed()}},
+	} {
+		files = append(files, e.Line())
+	}
+	whole := accusation(large)
+	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], accusation(unsigned), accusation(otherLeaves))
+}
+
+func FuzzAnHonestLogCannotBeFramed(f *testing.F) {
+	r, files := accusations()
+	for i := range files {
+		f.Add(uint8(i), uint16(0), uint8(0), []byte{})
+	}
+	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, put []byte) { // each process has its own keys
+		file := files[int(which)%len(files)]
+		i := int(at) % len(file)
+		expect(t, r, slices.Concat(file[:i], put, file[min(i+int(cut), len(file)):]), "")
+	})
+}
+
+func TestOnlyALoggedPolicyCounts(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	r.Deactivate()
+	r.Skew = time.Hour
+	r.Erase()
+	expect(t, r, accusation(r.Seal(), rogue.New().Seal().Bundle("", proof.Query{}).Policy.Entries...), "")
+}
+
+// A fork is proved at all sizes, from tiles and from the proof that a witness is sent.
+func TestForksOfAllSizes(t *testing.T) {
+	t.Parallel()
+	r, other := rogue.New(), rogue.New()
+	r.Grow(12)
+	other.Grow(12)
+	v, leaves := r.Seal(), other.Seal().Leaves
+	for n := int64(1); n <= v.Size; n++ {
+		large := v.With(v.Leaves[:n])
+		tiles := func(proof.Checkpoint) merkle.Tiles { return large }
+		for m := int64(1); m <= n; m++ {
+			honest := v.With(v.Leaves[:m])
+			if err := Compare(large.Checkpoint, honest.Checkpoint, tiles); err != nil {
+				t.Fatalf("sizes %d and %d: %v", m, n, err)
+			}
+			if m < n && m&(m-1) != 0 && merkle.GrownFrom(large.Request(m).Growth, n, m) != honest.Root {
+				t.Errorf("the proof from size %d to %d claims another root", m, n)
+			}
+			expect(t, r, Compare(v.With(leaves[:m]).Checkpoint, large.Checkpoint, tiles).(*Lie).Evidence.Line(), "has forked")
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package audit
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Compare returns nil if the larger of two checkpoints begins with the smaller. Their signatures must have
+// been checked. tiles returns the tiles of the larger, which need not be trusted. The error is a *Lie, or one
+// of proof.Checkpoint.Prefix.
+func Compare(a, b proof.Checkpoint, tiles func(larger proof.Checkpoint) merkle.Tiles) error {
+	if a.Size > b.Size {
+		a, b = b, a
+	}
+	if a.Size == 0 {
+		return nil
+	}
+	p, err := b.Prefix(a.Size, tiles(b))
+	if err != nil {
+		return err
+	}
+	return ComparePrefix(a, b, p)
+}
+
+// ComparePrefix is Compare for a caller that has a consistency proof instead of tiles. Checkpoints of equal
+// size need none. An error that is no *Lie says that p proves neither one thing nor the other.
+func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
+	e := Evidence{Claim: Fork, Checkpoints: []string{small.Note, large.Note}}
+	switch {
+	case small.Origin != large.Origin:
+		return errTwoLogs
+	case small.Size == large.Size && small.Root == large.Root:
+		return nil
+	case small.Size == large.Size:
+		return e.proves(small, "has forked: it has signed the roots %s and %s for size %d", small.Root, large.Root, small.Size)
+	case p.Size != small.Size || !large.BeginsWith(p):
+		return registry.Errorf(registry.Unverifiable, "no consistency proof leads from size %d to %d", small.Size, large.Size)
+	case p.Root != small.Root:
+		e.Prefix = p
+		return e.proves(small, "has forked: its checkpoint of size %d does not begin with the one of size %d", large.Size, small.Size)
+	}
+	return nil
+}
+
+var errTwoLogs = registry.Errorf(registry.Unverifiable, "the checkpoints are of different logs")
+
+func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *Lie {
+	return &Lie{c.Origin, "the log " + c.Origin + " " + fmt.Sprintf(format, args...), e}
+}
+
+// CompareSeals returns a *Lie if epochs or times show that two seals are not of one log. That needs no tiles,
+// which a liar may withhold. nil does not say that they are of one log: see Compare. Any other error says
+// that no log of the trust file has signed both.
+func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
+	a, err := first.Open(trust)
+	if err != nil {
+		return err
+	}
+	b, err := second.Open(trust)
+	if err != nil {
+		return err
+	}
+	if a.Time.After(b.Time) {
+		a, b = b, a
+	}
+	seals := []proof.Sealed{first, second}
+	switch {
+	case a.Origin != b.Origin:
+		return errTwoLogs
+	case a.Epoch != b.Epoch:
+		return Evidence{Claim: Restart, Seals: seals}.proves(a, "was restarted under its old origin: it has signed the epochs %d and %d", a.Epoch, b.Epoch)
+	case b.Size < a.Size && b.Time.After(a.Time):
+		return Evidence{Claim: Shrink, Seals: seals}.proves(a, "has shrunk: it has signed size %d, and %s later size %d", a.Size, b.Time.Sub(a.Time), b.Size)
+	}
+	return nil
+}
+
+// CompareClocks returns a *Lie if witnesses have cosigned a seal, and each of them more than proof.MaxSkew
+// from its time. Any other error is one of proof.Sealed.Open.
+func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
+	c, err := s.Open(trust)
+	if err != nil {
+		return err
+	}
+	var names []string
+	var off time.Duration
+	for _, w := range trust.Witnesses(c.Origin) {
+		if _, at, ok := w.Cosignature(c.Note); ok {
+			if names, off = append(names, w.Name), at.Sub(c.Time).Round(time.Second); off.Abs() <= proof.MaxSkew {
+				return nil
+			}
+		}
+	}
+	e, by := Evidence{Claim: Clock, Seals: []proof.Sealed{s}}, strings.Join(names, " and ")
+	switch {
+	case off < 0:
+		return e.proves(c, "has a clock that is fast, if that of %s is right: its seal at size %d was cosigned %s before its time", by, c.Size, off.Abs())
+	case off > 0:
+		return e.proves(c, "has a clock that is slow, or an old seal was cosigned afresh: %s cosigned size %d only %s after its time", by, c.Size, off)
+	}
+	return nil
+}

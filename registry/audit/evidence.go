@@ -1,0 +1,144 @@
+package audit
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Claim is a sort of lie. The package comment describes each.
+type Claim string
+
+// The claims.
+const (
+	Fork    Claim = "fork"
+	Shrink  Claim = "shrink"
+	Restart Claim = "restart"
+	Clock   Claim = "clock"
+	Rule    Claim = "rule"
+)
+
+// Evidence is what a log has signed and must not have. It proves nothing before Check accepts it.
+type Evidence struct {
+	Claim       Claim          `json:"claim"`
+	Checkpoints []string       `json:"checkpoints,omitempty"` // the smaller first
+	Seals       []proof.Sealed `json:"seals,omitempty"`
+	Prefix      proof.Prefix   `json:"prefix,omitzero"` // of the last checkpoint
+	Policies    []proof.Entry  `json:"policies,omitempty"`
+}
+
+// Lie is an error that comes with evidence. Its kind is Unverifiable.
+type Lie struct {
+	Origin   string
+	Detail   string
+	Evidence Evidence
+}
+
+func (l *Lie) Error() string { return l.Detail }
+
+// Unwrap returns the kind, for errors.Is.
+func (l *Lie) Unwrap() error { return registry.Unverifiable }
+
+// MaxEvidence is the maximum size of the line of JSON, in bytes.
+const MaxEvidence = 2 * proof.MaxBundle
+
+// Line returns the first line of the file of evidence, with its line end.
+func (e Evidence) Line() []byte {
+	text, err := json.Marshal(e)
+	if err != nil {
+		panic(err) // only for a text that is not UTF-8, which no signed note is
+	}
+	return append(text, '\n')
+}
+
+// Check reads a file of evidence, and returns the lie that it proves. It asks nobody. If the file proves
+// nothing against a log of the trust file, the error says why; its kind is Unverifiable.
+func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
+	limited := &io.LimitedReader{R: file, N: MaxEvidence}
+	in := bufio.NewReader(limited)
+	line, _ := in.ReadBytes('\n') // a line that was cut is no JSON
+	limited.N = math.MaxInt64
+	var e Evidence
+	err := jws.DecodeJSON(bytes.TrimSpace(line), &e)
+	if err != nil {
+		return nil, registry.Errorf(registry.Unverifiable, "expected evidence, which begins with a line of JSON: %v", err)
+	}
+	switch checkpoints, seals := len(e.Checkpoints), len(e.Seals); {
+	case e.Claim == Fork && checkpoints == 2:
+		err = e.fork(trust)
+	case (e.Claim == Shrink || e.Claim == Restart) && seals == 2:
+		err = CompareSeals(trust, e.Seals[0], e.Seals[1])
+	case e.Claim == Clock && seals == 1:
+		err = CompareClocks(trust, e.Seals[0])
+	case e.Claim == Rule && checkpoints == 1:
+		err = e.rule(trust, in)
+	default:
+		err = fmt.Errorf("there is no claim %.40q with %d checkpoints and %d seals", e.Claim, checkpoints, seals)
+	}
+	if lie, ok := errors.AsType[*Lie](err); ok {
+		return lie, nil
+	}
+	if err == nil {
+		err = errors.New("an honest log could have signed all of it")
+	}
+	return nil, registry.Errorf(registry.Unverifiable, "the evidence proves nothing: %v", err)
+}
+
+func (e Evidence) fork(trust *proof.Trust) error {
+	small, err := trust.Open(e.Checkpoints[0])
+	if err != nil {
+		return err
+	}
+	large, err := trust.Open(e.Checkpoints[1])
+	if err != nil {
+		return err
+	}
+	return ComparePrefix(small, large, e.Prefix)
+}
+
+func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
+	c, err := trust.Open(e.Checkpoints[0])
+	if err != nil {
+		return err
+	}
+	if !c.BeginsWith(e.Prefix) {
+		return errors.New("the prefix is not one of the signed log")
+	}
+	if !slices.ContainsFunc(trust.Logs(), func(l proof.Log) bool { return l.Origin == c.Origin && l.Country != "" }) {
+		return fmt.Errorf("%s is not the log of a registry", c.Origin)
+	}
+	var log merkle.Log
+	var broken error
+	r := NewReplay(c.Origin)
+	r.Learn(e.Policies)
+	err = ReadLeaves(leaves, e.Prefix.Size, func(run []merkle.Leaf) error {
+		log, _ = log.Append(run...)
+		for i := 0; i < len(run) && broken == nil; i++ {
+			broken = r.Add(run[i])
+		}
+		return nil
+	})
+	if broken == nil && e.Prefix.Size == c.Size {
+		broken = r.End()
+	}
+	switch {
+	case err != nil:
+		return err
+	case log.Root() != e.Prefix.Root:
+		return errors.New("the leaves are not those of the signed log")
+	case broken == nil || errors.Is(broken, ErrUnknownType):
+		return broken
+	}
+	return &Lie{c.Origin, broken.Error(), e}
+}

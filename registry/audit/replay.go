@@ -1,0 +1,228 @@
+package audit
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Replay judges the leaves of one log, from the first on, by the rules that leaves show (DESIGN 11). It takes
+// 140 bytes of memory for each subject. It is not safe for concurrent use, and of no use after an error.
+type Replay struct {
+	origin   string
+	country  registry.Country
+	epoch    uint64 // of the origin; 0 if it names none
+	size     int64
+	last     merkle.Leaf
+	seal     merkle.Leaf // the last one
+	subjects merkle.WholeMap[past]
+
+	window   time.Duration              // of recovery: the longest that is known to have been in force
+	policies [][32]byte                 // commitments of the policy's leaves
+	windows  map[[32]byte]time.Duration // of the policies that Learn was given, by commitment
+}
+
+// past is what the rules need to know of a subject beside its opening.
+type past struct {
+	changed int64  // registry time of a record's last operation
+	next    uint32 // seq of its next operation, or of the next leaf of any other subject
+	class   class
+	early   bool // it is older than the log's first policy
+}
+
+// class is the sort of subject that a type of leaf is about.
+type class uint8
+
+const (
+	unknown class = iota // no registry of this release writes it
+	record
+	strand
+	policy
+)
+
+func classOf(t merkle.Type) class {
+	switch {
+	case merkle.TypeCreate <= t && t <= merkle.TypeErase, merkle.TypeActive <= t && t <= merkle.TypePending:
+		return record
+	case t == merkle.TypeAccepted, t == merkle.TypeWithdrawn:
+		return strand
+	case t == merkle.TypePolicy:
+		return policy
+	}
+	return unknown
+}
+
+// ErrUnknownType says that a leaf cannot be judged. That is no lie: the registry may run a later release.
+var ErrUnknownType = errors.New("this release has no rules for its type: upgrade the auditor")
+
+// NewReplay returns the Replay of an empty log. origin is <host>/<country> or <host>/<country>/<epoch>.
+func NewReplay(origin string) *Replay {
+	r := &Replay{origin: origin}
+	r.country, r.epoch = proof.SplitOrigin(origin)
+	r.Learn(nil)
+	return r
+}
+
+// Subjects returns how many subjects the map has.
+func (r *Replay) Subjects() int { return r.subjects.Len() }
+
+// Last returns the last leaf that was judged.
+func (r *Replay) Last() merkle.Leaf { return r.last }
+
+// Learn tells r what policies say, in the place of those of an earlier call. They need not be trusted: a
+// policy counts only from the leaf on that commits to it. Without them, r demands the shortest recovery
+// window that any policy may have.
+func (r *Replay) Learn(policies []proof.Entry) {
+	r.windows = map[[32]byte]time.Duration{}
+	if r.window = registry.DefaultRecoveryWindow; r.country.UserAssigned() {
+		r.window = time.Second
+	}
+	for _, e := range policies {
+		if p, err := registry.ParseSignedPolicy([]byte(e.JWS)); err == nil {
+			r.windows[sha256.Sum256(append(e.Salt[:], e.JWS...))] = p.Window()
+		}
+	}
+	for _, commitment := range r.policies {
+		r.window = max(r.window, r.windows[commitment])
+	}
+}
+
+// Add judges the next leaf. Any error but ErrUnknownType says which rule the log has broken.
+func (r *Replay) Add(l merkle.Leaf) error {
+	if root, _, ok := l.Seal(); ok && root != r.subjects.Root() {
+		return fmt.Errorf("leaf %d of the log %s seals a wrong map: it names the root %s, and the leaves before it come to %s",
+			r.size, r.origin, root, r.subjects.Root())
+	}
+	return r.AddAgain(l)
+}
+
+// AddAgain is Add for a leaf that was judged before. It leaves out the root of the map, which takes most of
+// the time.
+func (r *Replay) AddAgain(l merkle.Leaf) (err error) {
+	switch {
+	case l.Time() < r.last.Time():
+		err = fmt.Errorf("its time is %d ms before that of the leaf before", r.last.Time()-l.Time())
+	case l.Type() == merkle.TypeSeal:
+		err = r.addSeal(l)
+	case classOf(l.Type()) == unknown:
+		err = ErrUnknownType
+	default:
+		err = r.addEntry(l)
+	}
+	if err != nil {
+		return fmt.Errorf("leaf %d of the log %s, of type %d: %w", r.size, r.origin, l.Type(), err)
+	}
+	r.size, r.last = r.size+1, l
+	return nil
+}
+
+// End checks that a checkpoint may end after the last leaf: that is a seal, of the epoch that the origin
+// names.
+func (r *Replay) End() error {
+	switch _, epoch, ok := r.last.Seal(); {
+	case !ok:
+		return fmt.Errorf("the checkpoint of the log %s at size %d does not end in a seal", r.origin, r.size)
+	case r.epoch != 0 && epoch != r.epoch:
+		return fmt.Errorf("the checkpoint of the log %s at size %d ends in a seal of epoch %d", r.origin, r.size, epoch)
+	}
+	return nil
+}
+
+// addSeal checks the epoch. Only a log whose origin names an epoch begins with the seals of earlier ones.
+func (r *Replay) addSeal(l merkle.Leaf) error {
+	_, epoch, _ := l.Seal()
+	if _, before, ok := r.seal.Seal(); ok && epoch != before && (epoch < before || epoch > r.epoch) {
+		return fmt.Errorf("a seal of epoch %d follows one of epoch %d: the log was restarted under its old origin", epoch, before)
+	}
+	r.seal = l
+	return nil
+}
+
+func (r *Replay) addEntry(l merkle.Leaf) error {
+	opening, p := r.subjects.Edit(l.Subject())
+	if opening.Count == 0 {
+		p.class, p.early = classOf(l.Type()), len(r.policies) == 0
+	}
+	var err error
+	switch {
+	case p.class != classOf(l.Type()):
+		err = errors.New("its subject has leaves of another sort")
+	case p.class == record:
+		err = r.judgeRecord(l, *opening, p)
+	case p.class == policy && l.Subject() != merkle.PolicyKey(string(r.country)):
+		err = fmt.Errorf("its subject is not the policy of country %s", r.country)
+	case p.class == policy:
+		r.policies, r.window = append(r.policies, l.Commitment()), max(r.window, r.windows[l.Commitment()])
+		err = p.count(l)
+	case p.early && l.Seq() <= opening.Count: // level 1 could lose the count of a strand
+	default:
+		err = p.count(l)
+	}
+	*opening = opening.Next(l)
+	return err
+}
+
+// count checks that seq rises by one.
+func (p *past) count(l merkle.Leaf) error {
+	p.next++
+	return checkSeq(l, uint64(p.next-1))
+}
+
+func checkSeq(l merkle.Leaf, want uint64) error {
+	if l.Seq() != want {
+		return fmt.Errorf("its seq is %d: expected %d", l.Seq(), want)
+	}
+	return nil
+}
+
+// judgeRecord checks what leaves show of DESIGN 6.
+func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
+	t, status, standing := l.Type(), o.Standing.Record(), o.Standing.Organisation()
+	switch {
+	case status == merkle.Erased:
+		return errors.New("it follows an erase, which is final")
+	case (t == merkle.TypeCreate) != (o.Count == 0):
+		return fmt.Errorf("its record has %d leaves before it: expected a create as the first, and only there", o.Count)
+	case t >= merkle.TypeActive && t != merkle.TypeRevoked && standing == merkle.OrgRevoked:
+		return errors.New("it changes the standing of a revoked organisation, which is final")
+	case t >= merkle.TypeActive:
+		return checkSeq(l, o.Count-uint64(p.next)) // standings are counted apart from operations
+	case t == merkle.TypeErase && standing != 0:
+		return errors.New("it erases an organisation")
+	case t == merkle.TypeErase && status != merkle.Deactivated:
+		return errors.New("it erases a record that was not deactivated")
+	case t == merkle.TypeErase && l.Time()-p.changed <= r.window.Milliseconds():
+		return fmt.Errorf("it erases a record %s after its deactivation, which is final only after %s",
+			time.Duration(l.Time()-p.changed)*time.Millisecond, r.window)
+	case status == merkle.Deactivated && t != merkle.TypeErase && t != merkle.TypeRecover:
+		return errors.New("it follows a deactivation: expected a recover or an erase")
+	}
+	p.changed = l.Time()
+	return p.count(l)
+}
+
+// ReadLeaves reads n leaves of 82 bytes, and calls each with some thousands of them at a time.
+func ReadLeaves(from io.Reader, n int64, each func([]merkle.Leaf) error) error {
+	run := min(max(n, 0), 4096)
+	raw, leaves := make([]byte, run*merkle.LeafSize), make([]merkle.Leaf, run)
+	for ; n > 0; n -= run {
+		leaves = leaves[:min(n, run)]
+		_, err := io.ReadFull(from, raw[:len(leaves)*merkle.LeafSize])
+		for i := 0; i < len(leaves) && err == nil; i++ {
+			leaves[i], err = merkle.ParseLeaf(raw[i*merkle.LeafSize:][:merkle.LeafSize])
+		}
+		if err != nil {
+			return fmt.Errorf("read leaves: %w", err)
+		}
+		if err := each(leaves); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package client
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Checkpoint fetches the published checkpoint, as a signed note. It checks nothing. The error's kind is one
+// that every read can have.
+func (c *Client) Checkpoint(ctx context.Context) (string, error) {
+	r := c.read(wire.PathCheckpoint)
+	r.accept = wire.TypeCheckpoint
+	text, err := c.fetch(ctx, r, proof.MaxCheckpoint)
+	return string(text), err
+}
+
+// CheckGrowth checks that the log of a verified checkpoint begins with all entries of an older one. It
+// fetches the few tiles that this takes. The error's kind is Unverifiable if the log has shrunk or forked, or
+// if a tile is wrong. Otherwise it is NotFound, or one that every read can have.
+func (c *Client) CheckGrowth(ctx context.Context, older, newer proof.Checkpoint) error {
+	return newer.Extends(older, c.Tiles(ctx, newer))
+}
+
+// Tiles returns the hashes of the log of a checkpoint, which need not be published yet. It fetches each tile
+// when it is first asked for, and is not safe for concurrent use.
+func (c *Client) Tiles(ctx context.Context, of proof.Checkpoint) merkle.Tiles {
+	fetched := make(map[merkle.Tile][]byte)
+	return tiles(func(t merkle.Tile) (_ []byte, err error) {
+		if t.Width = 0; fetched[t] == nil {
+			fetched[t], err = c.tile(ctx, of, t, len(merkle.Hash{}))
+		}
+		return fetched[t], err
+	})
+}
+
+// Leaves fetches the leaves from 256·index on: 256 of them, or as many as the checkpoint has. It does not
+// compare them with the root. The error's kind is NotFound, or one that every read can have.
+func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) ([]merkle.Leaf, error) {
+	raw, err := c.tile(ctx, of, merkle.Tile{Level: merkle.Entries, Index: index}, 2+merkle.LeafSize)
+	if err != nil {
+		return nil, err
+	}
+	leaves, err := merkle.ParseEntries(raw)
+	if err != nil {
+		return nil, registry.Errorf(registry.Unverifiable, "the leaves from %d on: %v", 256*index, err)
+	}
+	return leaves, nil
+}
+
+// tile fetches a tile as wide as it is under a checkpoint. Each of its items has so many bytes.
+func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, item int) ([]byte, error) {
+	t.Width = int(min(256, of.Size>>(8*max(t.Level, 0))-256*t.Index))
+	r := get(fmt.Sprintf("/%s?%s=%d&%s=true", t.Path(), wire.ParamEpoch, of.Epoch, wire.ParamPending))
+	r.accept = wire.TypeTile
+	raw, err := c.fetch(ctx, r, int64(t.Width*item))
+	if err == nil && len(raw) != t.Width*item {
+		err = registry.Errorf(registry.Unverifiable, "%s has %d bytes: expected %d", t.Path(), len(raw), t.Width*item)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return raw, nil
+}
+
+// tiles makes a merkle.Tiles of a function.
+type tiles func(merkle.Tile) ([]byte, error)
+
+func (f tiles) Tile(t merkle.Tile) ([]byte, error) { return f(t) }

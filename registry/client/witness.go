@@ -1,0 +1,67 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Witness is a client of one witness (C2SP tlog-witness). It follows no redirect, and checks no signature.
+// Give each call a context with a deadline.
+type Witness struct {
+	URL       string // prefix of its addresses, without a slash at the end
+	Transport http.RoundTripper
+}
+
+// Add asks for a cosignature, and returns the lines of the answer. The error is a wire.WitnessSize, or of
+// kind Unavailable if the witness does not answer, or of kind Forbidden if it refuses.
+func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
+	status, body, err := w.ask(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
+	if size, wrong := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63); status == http.StatusConflict && wrong == nil {
+		return "", wire.WitnessSize(size)
+	}
+	return body, err
+}
+
+// Latest returns the last checkpoint of a log that the witness has cosigned, or "" if it shows none. The
+// error's kind is Unavailable or Forbidden.
+func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
+	status, body, err := w.ask(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
+	if status == http.StatusNotFound {
+		return "", nil
+	}
+	return body, err
+}
+
+// ask returns an error for any status but 200.
+func (w Witness) ask(ctx context.Context, method, path string, content []byte) (status int, body string, err error) {
+	req, err := http.NewRequestWithContext(ctx, method, w.URL+path, bytes.NewReader(content))
+	var res *http.Response
+	if err == nil {
+		res, err = w.Transport.RoundTrip(req)
+	}
+	var text []byte
+	if err == nil {
+		defer res.Body.Close()
+		text, err = io.ReadAll(io.LimitReader(res.Body, proof.MaxCheckpoint+1))
+	}
+	kind := registry.Forbidden
+	switch {
+	case err != nil:
+		return 0, "", registry.Errorf(registry.Unavailable, "%s did not answer: %v", w.URL, err)
+	case len(text) > proof.MaxCheckpoint:
+		return 0, "", registry.Errorf(kind, "the answer of %s is longer than %d bytes", w.URL, proof.MaxCheckpoint)
+	case res.StatusCode == http.StatusOK:
+		return res.StatusCode, string(text), nil
+	case res.StatusCode >= 500 || res.StatusCode == http.StatusTooManyRequests:
+		kind = registry.Unavailable
+	}
+	return res.StatusCode, string(text), registry.Errorf(kind, "%s answered with status %d: %.300q", w.URL, res.StatusCode, bytes.TrimSpace(text))
+}

@@ -1,0 +1,66 @@
+package wire
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// The HTTP interface of a witness (C2SP tlog-witness).
+const (
+	PathAddCheckpoint = "/add-checkpoint"
+	TypeLogSize       = "text/x.tlog.size" // of the answer with status 409
+
+	maxGrowth        = 63                         // hashes in a consistency proof
+	MaxAddCheckpoint = proof.MaxCheckpoint + 4096 // bytes
+)
+
+// OriginHash returns the name of a log in the addresses of a witness: SHA-256 of its origin, in hexadecimal.
+func OriginHash(origin string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(origin))) }
+
+// AddCheckpoint asks a witness for a cosignature.
+type AddCheckpoint struct {
+	Old        int64         // the size that the witness has cosigned last; 0 for none
+	Growth     []merkle.Hash // consistency proof from there
+	Checkpoint string        // signed note
+}
+
+// Bytes returns the body of the request.
+func (a AddCheckpoint) Bytes() []byte {
+	b := fmt.Appendf(nil, "old %d\n", a.Old)
+	for _, h := range a.Growth {
+		b = fmt.Appendln(b, h)
+	}
+	return append(append(b, '\n'), a.Checkpoint...)
+}
+
+// ParseAddCheckpoint reads the body of a request, without a look at its checkpoint. The error's kind is
+// Invalid.
+func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
+	head, checkpoint, _ := strings.Cut(string(body), "\n\n")
+	lines := strings.SplitN(head, "\n", 1+maxGrowth)
+	a.Old, _ = strconv.ParseInt(strings.TrimPrefix(lines[0], "old "), 10, 64)
+	for _, line := range lines[1:] {
+		h, _ := tlog.ParseHash(line)
+		a.Growth = append(a.Growth, h)
+	}
+	// There is only one valid form, so this finds everything that could not be read.
+	if a.Checkpoint = checkpoint; a.Old < 0 || !bytes.Equal(a.Bytes(), body) {
+		return AddCheckpoint{}, registry.Errorf(registry.Invalid,
+			`expected the line "old SIZE", at most %d lines with a hash in base64, an empty line, and a checkpoint`, maxGrowth)
+	}
+	return a, nil
+}
+
+// WitnessSize is the refusal of a witness that has cosigned this size last, and not AddCheckpoint.Old.
+type WitnessSize int64
+
+func (s WitnessSize) Error() string { return fmt.Sprintf("it has cosigned size %d", int64(s)) }

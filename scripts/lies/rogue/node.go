@@ -1,0 +1,78 @@
+package rogue
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// ServeHTTP answers as a node does for checkpoint, tiles and bundles.
+func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	typ, body := wire.TypeJSON, []byte(nil)
+	path := r.URL.Path
+	tile, noTile := merkle.ParseTile(path[1:])
+	switch {
+	case path == wire.PathCheckpoint:
+		typ, body = wire.TypeCheckpoint, []byte(v.Note)
+	case strings.HasSuffix(path, wire.SuffixBundle):
+		var q proof.Query
+		q.From, _ = strconv.ParseUint(r.FormValue(wire.ParamFrom), 10, 64)
+		q.PolicyFrom, _ = strconv.ParseUint(r.FormValue(wire.ParamPolicyFrom), 10, 64)
+		id, _ := registry.ParseID(strings.TrimSuffix(strings.TrimPrefix(path, wire.PathRecords), wire.SuffixBundle))
+		body = v.Bundle(id, q).JSON()
+	case noTile != nil || !tile.In(v.Size):
+		Refuse(w, registry.NotFound)
+		return
+	case tile.Level == merkle.Entries:
+		for _, leaf := range v.Leaves[256*tile.Index:][:tile.Width] {
+			typ, body = wire.TypeTile, merkle.AppendEntry(body, leaf)
+		}
+	default:
+		typ, body = wire.TypeTile, Must(v.Tile(tile))[:32*tile.Width]
+	}
+	w.Header().Set("Content-Type", typ)
+	_, _ = w.Write(body)
+}
+
+// Refuse answers with a problem document.
+func Refuse(w http.ResponseWriter, kind registry.Kind) {
+	w.Header().Set("Content-Type", wire.TypeProblem)
+	w.WriteHeader(wire.StatusOf(kind))
+	_, _ = w.Write(Must(wire.Encode(wire.ProblemOf(registry.Errorf(kind, "this node does not have that")))))
+}
+
+// Node is a server on loopback that shows whatever it is told to. It is safe for concurrent use.
+type Node struct {
+	*httptest.Server
+	Requests atomic.Int64
+	shown    atomic.Pointer[http.Handler]
+}
+
+// NewNode starts a Node that is unavailable until the first Show. The caller closes it.
+func NewNode() *Node {
+	n := new(Node)
+	n.Fail(registry.Unavailable)
+	n.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		n.Requests.Add(1)
+		(*n.shown.Load()).ServeHTTP(w, r)
+	}))
+	return n
+}
+
+// Show makes h answer from now on. It is usually a View.
+func (n *Node) Show(h http.Handler) { n.shown.Store(&h) }
+
+// Answer makes a function answer from now on.
+func (n *Node) Answer(f http.HandlerFunc) { n.Show(f) }
+
+// Fail makes the node refuse everything from now on.
+func (n *Node) Fail(kind registry.Kind) {
+	n.Answer(func(w http.ResponseWriter, _ *http.Request) { Refuse(w, kind) })
+}

@@ -1,0 +1,195 @@
+// Package rogue is a registry whose operator cheats. It holds the checkpoint key, and writes into its log and
+// its map whatever it is told to. No node can be made to do that. The drills of scripts/lies use it, and so
+// do the tests of resolver, witness and auditor. It panics on errors that only a wrong drill can cause.
+package rogue
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Country is that of every rogue registry.
+const Country = registry.Country("xz")
+
+// Registry is one branch of a history. It has a policy, an accredited provider, and a passport with a strand
+// that the provider has accepted. It is not safe for concurrent use.
+type Registry struct {
+	Origin       string
+	Epoch        uint64
+	Skew         time.Duration // how far its clock is ahead
+	Vault, Alice registry.ID
+	Strand       registry.Disclosure
+
+	key      jws.PrivateKey // signs everything but checkpoints
+	listed   jws.PrivateKey // in the records
+	logKey   jws.PrivateKey
+	now      registry.Millis
+	leaves   []merkle.Leaf
+	subjects map[merkle.Key]subject
+}
+
+type subject struct {
+	opening, before merkle.Opening
+	entries         []proof.Entry
+	head            *registry.Operation
+}
+
+// Must returns v, and panics if there is an error.
+func Must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// NewKey returns a new Ed25519 key.
+func NewKey() jws.PrivateKey { return Must(jws.GenerateKey(jws.Ed25519)) }
+
+// New returns a registry whose entries are a week old.
+func New() *Registry {
+	r := &Registry{
+		Origin: proof.Origin("rogue.example", Country, 0), Epoch: 1, Skew: -7 * 24 * time.Hour,
+		key: NewKey(), listed: NewKey(), logKey: NewKey(), subjects: map[merkle.Key]subject{},
+	}
+	p := registry.DefaultPolicy(Country)
+	p.Accreditation, p.Iat = []jws.Multikey{r.key.Public().Multikey()}, r.tick().Unix()
+	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(Country)), 0, Must(p.Sign(r.key)).Compact())
+
+	r.Vault = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country, Record: r.vault("https://vault.example/")})
+	k := merkle.RecordKey(string(r.Vault))
+	created := &r.subjects[k].entries[0]
+	created.Standing = new(r.Append(merkle.TypePending, k, 0, created.JWS))
+	r.SetStatus(merkle.TypeActive, registry.OrgActive)
+
+	r.Strand = Must(registry.NewDisclosure(registry.Strand{
+		ID: "purchases", Provider: r.Vault, Path: "s/8f3c", Visibility: registry.Public, Class: []string{"https://w3id.org/dpv/pd#Interest"},
+	}))
+	r.Alice = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country, Record: r.passport()})
+	r.Accept(true)
+	r.Skew = 0
+	return r
+}
+
+// Fork returns a branch that begins as r is now.
+func (r *Registry) Fork() *Registry {
+	f := *r
+	f.leaves, f.subjects = slices.Clip(r.leaves), maps.Clone(r.subjects)
+	return &f
+}
+
+// Key returns the key of the log, as a trust file has it.
+func (r *Registry) Key() string {
+	return Must(note.NewEd25519VerifierKey(r.Origin, r.logKey.Public().Ed25519()))
+}
+
+func (r *Registry) tick() registry.Millis {
+	r.now = max(r.now+1, registry.MillisOf(time.Now().Add(r.Skew)))
+	return r.now
+}
+
+func (r *Registry) vault(url string) *registry.Record {
+	return &registry.Record{
+		Kind: registry.Organisation, Name: "Vault One", Jurisdiction: Country, Roles: []registry.Role{registry.RoleProvider},
+		Rotation:  []jws.Multikey{r.key.Public().Multikey()},
+		Keys:      []registry.Key{{ID: "sign-1", Key: r.listed.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
+		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: url}},
+	}
+}
+
+func (r *Registry) passport() *registry.Record {
+	return &registry.Record{
+		Kind: registry.Passport, Rotation: []jws.Multikey{r.key.Public().Multikey()},
+		Keys:    []registry.Key{{ID: "grant-1", Key: r.listed.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
+		Strands: registry.PadStrands([]registry.Digest{r.Strand.Digest}),
+	}
+}
+
+// Append adds a leaf to the log and to the map, whatever the rules say. It returns the salt.
+func (r *Registry) Append(t merkle.Type, k merkle.Key, seq uint64, signed string) (salt proof.Bytes32) {
+	rand.Read(salt[:])
+	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], signed...))))
+	s := r.subjects[k]
+	s.before, s.opening = s.opening, s.opening.Next(leaf)
+	r.leaves, r.subjects[k] = append(r.leaves, leaf), s
+	return salt
+}
+
+// enter is Append for an object that bundles show.
+func (r *Registry) enter(t merkle.Type, k merkle.Key, seq uint64, signed string) {
+	salt := r.Append(t, k, seq, signed)
+	s := r.subjects[k]
+	s.entries = append(slices.Clip(s.entries), proof.Entry{Time: r.now, Salt: salt, JWS: signed})
+	r.subjects[k] = s
+}
+
+func (r *Registry) operate(t merkle.Type, c registry.Content) registry.ID {
+	if head := r.subjects[merkle.RecordKey(string(c.ID))].head; head != nil {
+		c.Prev, c.Seq = head.Name, head.Seq+1
+	}
+	c.Iat = r.tick().Unix()
+	op := Must(c.Sign(r.key))
+	k := merkle.RecordKey(string(op.ID))
+	r.enter(t, k, op.Seq, op.Message().Compact())
+	s := r.subjects[k]
+	s.head = op
+	r.subjects[k] = s
+	return op.ID
+}
+
+// Update changes the decoys of the passport.
+func (r *Registry) Update() {
+	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: r.Alice, Record: r.passport()})
+}
+
+// Deactivate deactivates the passport.
+func (r *Registry) Deactivate() {
+	r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: r.Alice})
+}
+
+// Erase erases the passport, whatever its status is.
+func (r *Registry) Erase() {
+	r.operate(merkle.TypeErase, registry.Content{Act: registry.Erase, ID: r.Alice})
+}
+
+// MoveVault gives the provider another endpoint.
+func (r *Registry) MoveVault(url string) {
+	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: r.Vault, Record: r.vault(url)})
+}
+
+// SetStatus gives the provider a status.
+func (r *Registry) SetStatus(t merkle.Type, status registry.OrgStatus) {
+	k := merkle.RecordKey(string(r.Vault))
+	s := r.subjects[k]
+	c := registry.StatusContent{Sub: r.Vault, Head: s.head.Name, Status: status, Epoch: 1, Iat: r.tick().Unix()}
+	r.enter(t, k, s.opening.Count-s.head.Seq-1, Must(c.Sign(r.key)).Compact())
+}
+
+// Accept has the provider accept the strand, or withdraw.
+func (r *Registry) Accept(accepted bool) {
+	c := registry.AcceptanceContent{Iss: r.Vault, Sub: r.Alice, Strand: r.Strand.Digest, Accepted: &accepted, Iat: r.tick().Unix()}
+	t, k := merkle.TypeWithdrawn, merkle.StrandKey(string(r.Alice), r.Strand.Text)
+	if accepted {
+		t = merkle.TypeAccepted
+	}
+	r.enter(t, k, r.subjects[k].opening.Count, Must(c.Sign(r.listed, "sign-1")).Compact())
+}
+
+// Grow adds the leaves of n new passports that nobody asks for.
+func (r *Registry) Grow(n int) {
+	for range n {
+		r.Append(merkle.TypeCreate, merkle.RecordKey(rand.Text()), 0, "")
+	}
+}
+
+// TakeMap replaces the map by that of another branch. The log stays as it is.
+func (r *Registry) TakeMap(of *Registry) { r.subjects = maps.Clone(of.subjects) }

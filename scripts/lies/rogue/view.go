@@ -1,0 +1,149 @@
+package rogue
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// View is a branch at one seal, with its signed checkpoint. Only the Note changes, by cosignatures.
+type View struct {
+	proof.Checkpoint
+	Leaves []merkle.Leaf
+
+	of       *Registry
+	seal     proof.Seal
+	log      merkle.Log
+	tiles    map[merkle.Tile][]byte // by level and index
+	keys     []merkle.Key           // ascending
+	subjects merkle.Map
+}
+
+// Seal appends a seal, and signs the checkpoint.
+func (r *Registry) Seal() View {
+	v := View{of: r.Fork(), keys: slices.SortedFunc(maps.Keys(r.subjects), compareKeys)}
+	v.subjects = Must(merkle.BuildMap(0, &rows{View: &v}, nil))
+	v.seal = proof.Seal{Root: proof.Bytes32(v.subjects.Root()), Epoch: r.Epoch, Time: r.tick()}
+	r.leaves = append(r.leaves, Must(merkle.NewSeal(v.subjects.Root(), r.Epoch, int64(r.now))))
+	return v.With(r.leaves)
+}
+
+// With returns a view of other leaves, signed by the same key.
+func (v View) With(leaves []merkle.Leaf) View {
+	var pieces []merkle.Piece
+	v.log, pieces = merkle.Log{}.Append(leaves...)
+	v.Leaves, v.tiles = slices.Clip(leaves), map[merkle.Tile][]byte{}
+	for _, p := range pieces {
+		v.tiles[merkle.Tile{Level: p.Level, Index: p.Index}] = p.Hashes
+	}
+	v.Checkpoint = proof.Checkpoint{Origin: v.of.Origin, Size: v.log.Size(), Root: v.log.Root(), Epoch: v.seal.Epoch, Time: v.seal.Time.Time()}
+	v.Note = v.of.Sign(v.Text())
+	return v
+}
+
+// Sign returns a note that the key of the log has signed.
+func (r *Registry) Sign(text string) string {
+	type signer struct {
+		note.Verifier
+		jws.Signer
+	}
+	return string(Must(note.Sign(&note.Note{Text: text}, signer{Must(note.NewVerifier(r.Key())), r.logKey})))
+}
+
+// Tile implements merkle.Tiles.
+func (v View) Tile(t merkle.Tile) ([]byte, error) {
+	return v.tiles[merkle.Tile{Level: t.Level, Index: t.Index}], nil
+}
+
+// Request asks a witness that has cosigned the size old.
+func (v View) Request(old int64) wire.AddCheckpoint {
+	p, _ := v.Prefix(old, v) // there is no proof from 0, or from a larger size
+	return wire.AddCheckpoint{Old: old, Growth: p.Growth, Checkpoint: v.Note}
+}
+
+// Cosign asks the witness at url, and adds its answer to the checkpoint.
+func (v *View) Cosign(ctx context.Context, url string) error {
+	w := client.Witness{URL: url, Transport: &http.Transport{DisableKeepAlives: true}}
+	line, err := w.Add(ctx, v.Request(0))
+	if size, ok := errors.AsType[wire.WitnessSize](err); ok {
+		line, err = w.Add(ctx, v.Request(int64(size)))
+	}
+	if err == nil {
+		v.Note += line
+	}
+	return err
+}
+
+// Sealed returns the seal with its proof.
+func (v View) Sealed() proof.Sealed {
+	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveLeaf(v.Size-1, v))), Seal: v.seal}
+}
+
+// Bundle returns the proof of a record, on one page. Without id, it proves only the policy.
+func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
+	r := v.of
+	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(Country)), q.PolicyFrom)}
+	if id == "" {
+		return b
+	}
+	b.Record = v.history(merkle.RecordKey(string(id)), q.From)
+	b.Record.ID = id
+	switch standing := r.subjects[merkle.RecordKey(string(id))].opening.Standing; {
+	case standing == merkle.Erased, standing == merkle.Moved:
+		b.Record.Entries = nil
+	case standing == merkle.Active && id == r.Alice:
+		k := merkle.StrandKey(string(id), r.Strand.Text)
+		s := r.subjects[k]
+		b.Strands = []proof.Placement{{Disclosure: r.Strand.Text, Map: v.prove(k), Chain: new(proof.Bytes32(s.before.Chain)), Last: &s.entries[len(s.entries)-1]}}
+		b.Providers = []proof.History{{ID: r.Vault, Map: v.prove(merkle.RecordKey(string(r.Vault)))}}
+	}
+	return b
+}
+
+func (v View) history(k merkle.Key, from uint64) *proof.History {
+	h, count := &proof.History{Map: v.prove(k)}, uint64(0)
+	for _, e := range v.of.subjects[k].entries {
+		if count >= from {
+			h.From, h.Entries = from, append(h.Entries, e)
+		}
+		if count++; e.Standing != nil {
+			count++
+		}
+	}
+	return h
+}
+
+func (v View) prove(k merkle.Key) []byte { return Must(v.subjects.Prove(k, &rows{View: &v})) }
+
+func compareKeys(a, b merkle.Key) int { return bytes.Compare(a[:], b[:]) }
+
+// rows implements merkle.Rows.
+type rows struct {
+	*View
+	next int
+}
+
+func (r *rows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
+	r.next, _ = slices.BinarySearchFunc(r.keys, k, compareKeys)
+	return r.Next()
+}
+
+func (r *rows) Next() (k merkle.Key, _ merkle.Row, _ error) {
+	if r.next == len(r.keys) {
+		return k, nil, nil
+	}
+	k, r.next = r.keys[r.next], r.next+1
+	return k, merkle.Row(nil).With(0, r.of.subjects[k].opening), nil
+}
