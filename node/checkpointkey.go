@@ -35,6 +35,9 @@ func (c Config) validateLog() error {
 	if c.signs() {
 		return notary.CheckHost(c.logHost())
 	}
+	if c.Witnesses != "" {
+		return invalid("witnesses is %q without checkpoint-key: expected the key file that signs the log (dcann key new)", c.Witnesses)
+	}
 	if c.LogHost != "" {
 		return invalid("log-host is %q without checkpoint-key: expected the key file that signs the log (dcann key new)", c.LogHost)
 	}

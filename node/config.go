@@ -94,6 +94,13 @@ type Config struct {
 	// name and the country, and clients pin it. It is the same on all voters. Required with CheckpointKey.
 	LogHost string
 
+	// Witnesses is a trust file (C2SP tlog-policy), usually the one that the operator publishes. The leader
+	// asks its witnesses and auditors to cosign each checkpoint, at the addresses in their lines, and
+	// publishes the checkpoint when its quorum has, or after 30 s. A new leader signs only after a quorum has
+	// said what it saw last. Writes never wait for them. The file is the same on all voters. Default: none,
+	// and /readyz warns.
+	Witnesses string
+
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
 	// (accreditation.pem, mode 0600) and signs a first policy with it. Only user-assigned countries are
 	// allowed (DESIGN 3), because anyone who controls the machine can accredit any organisation.

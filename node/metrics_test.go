@@ -243,7 +243,7 @@ func TestTimeAheadIsTold(t *testing.T) {
 		}
 		return get(wire.PathReady), metric
 	}
-	if ready, metric := told(); ready != "ok\n" || metric != 0 {
+	if ready, metric := told(); ready != "ok, but no witness is configured\n" || metric != 0 {
 		t.Errorf("by the clock that it was written with, registry time is ahead: %q, metric %v", ready, metric)
 	}
 	machine.by.Store(0)

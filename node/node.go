@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/peer"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // raftDir is the directory of the Raft log under Config.Data. fsm.Dir manages the states beside it.
@@ -26,15 +27,16 @@ const raftDir = "raft"
 
 // Node is one running node of a registry. Call Open, Run and Close, in this order.
 type Node struct {
-	config  Config
-	version string
-	log     *slog.Logger
-	lock    *dirLock
-	cert    *certificate   // nil without TLS
-	mesh    *peer.Mesh     // nil if the node is alone
-	notary  *notary.Notary // nil without a checkpoint key
-	current atomic.Pointer[session]
-	waiting atomic.Pointer[string] // what the start waits for while there is no session
+	config    Config
+	version   string
+	log       *slog.Logger
+	lock      *dirLock
+	cert      *certificate   // nil without TLS
+	mesh      *peer.Mesh     // nil if the node is alone
+	notary    *notary.Notary // nil without a checkpoint key
+	witnesses *proof.Trust   // nil if none is configured
+	current   atomic.Pointer[session]
+	waiting   atomic.Pointer[string] // what the start waits for while there is no session
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // states received from other nodes; each began a new session
@@ -110,6 +112,11 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	if n.config.signs() {
 		if n.notary, err = openNotary(n.config); err != nil {
+			return err
+		}
+	}
+	if n.config.Witnesses != "" {
+		if n.witnesses, err = readWitnesses(n.config); err != nil {
 			return err
 		}
 	}

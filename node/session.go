@@ -111,7 +111,7 @@ func (n *Node) clusterConfig() cluster.Config {
 		links = &mesh{peer: n.mesh, log: n.log}
 	}
 	c := n.config.cluster(links)
-	c.Version, c.Notary = n.version, n.notary
+	c.Version, c.Notary, c.Witnesses = n.version, n.notary, n.witnesses
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
 		n.log.Info("waiting to begin", "for", what)
@@ -130,7 +130,7 @@ func (n *Node) apiConfig(metrics *prometheus.Registry) api.Config {
 	return api.Config{
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
-		Metrics: metrics, Clock: n.config.Clock,
+		Metrics: metrics, Clock: n.config.Clock, LogWarning: n.logWarning,
 	}
 }
 

@@ -15,6 +15,9 @@ import (
 
 // Config is the configuration of a Server. The zero value of each field means its default.
 type Config struct {
+	// LogWarning returns what /readyz says about the published log besides, or "". It may be nil.
+	LogWarning func(state.Log) string
+
 	// Version is the version of the software, for /.well-known/dcann-registry. Default "dev".
 	Version string
 

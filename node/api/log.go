@@ -44,11 +44,15 @@ func (s *Server) checkpoint(c echo.Context) error {
 // tile answers GET /tile/… with hashes or entries of the published log.
 func (s *Server) tile(c echo.Context) error {
 	r := c.Request()
-	q, err := query(r, wire.ParamEpoch)
+	q, err := query(r, wire.ParamEpoch, wire.ParamPending)
 	if err != nil {
 		return err
 	}
 	epoch, err := optionalUint(q, wire.ParamEpoch)
+	if err != nil {
+		return err
+	}
+	pending, err := parseBool(q, wire.ParamPending, false)
 	if err != nil {
 		return err
 	}
@@ -57,8 +61,15 @@ func (s *Server) tile(c echo.Context) error {
 		return registry.Errorf(registry.NotFound, "%.200v", err)
 	}
 	var body []byte
+	keep := valueFullTile
+	if t.Width < 256 {
+		keep = valuePartialTile
+	}
 	err = s.certain(r.Context(), func() (err error) { // the client may have its checkpoint from another node
-		body, err = s.state.Log().Tile(t)
+		if body, err = s.state.Log().Tile(t); pending && errors.Is(err, registry.NotFound) {
+			body, err = s.state.Log().PendingTile(t)
+			keep = valueNoStore // no majority has confirmed these hashes yet
+		}
 		if present := s.state.Incarnations().Present().Number; epoch != 0 && epoch != present {
 			return registry.Errorf(registry.NotFound, "epoch %d: this registry serves only the log of epoch %d", epoch, present)
 		}
@@ -72,9 +83,7 @@ func (s *Server) tile(c echo.Context) error {
 	}
 	h := c.Response().Header()
 	common(h)
-	if h["Cache-Control"] = valueFullTile; t.Width < 256 {
-		h["Cache-Control"] = valuePartialTile
-	}
+	h["Cache-Control"] = keep
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	_ = c.Blob(http.StatusOK, wire.TypeTile, body) // an error means that the client has gone
 	return nil

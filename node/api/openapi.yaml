@@ -271,7 +271,9 @@ paths:
       tags: [proofs]
       operationId: getSubjectBundle
       summary: The proof of what the map says of any subject, such as a granted strand
-      description: It shows the number of the subject's leaves and its standing, or its absence, and nothing signed.
+      description: |
+        It shows the number of the subject's leaves and its standing, or its absence, and nothing signed. For the
+        subject of the policy, it has the policy's history instead.
       parameters:
         - name: subject
           in: path
@@ -331,14 +333,18 @@ paths:
             The epoch in the seal of the asker's checkpoint; any other than the present one or 0 is 404. After a
             restore, the same path has other content. With this parameter, no cache mixes the two
           schema: {$ref: "#/components/schemas/Count"}
+        - name: pending
+          in: query
+          description: Also serve what is sealed and not yet published. An auditor replays that before it cosigns
+          schema: {type: boolean, default: false}
       responses:
         "200":
           description: Hashes of 32 bytes, or leaves of 82 bytes, each after its length in 2 bytes
           headers:
             Cache-Control:
-              description: For a full tile, and for a partial one
+              description: For a full tile, for a partial one, and for one that is not published yet
               required: true
-              schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60"]}
+              schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
             application/octet-stream: {schema: {type: string}}
         "304": {$ref: "#/components/responses/NoNews"}
@@ -727,7 +733,7 @@ paths:
         nearly full refuses writes and changes nothing here.
       responses:
         "200":
-          description: It may. The text says so when registry time is ahead of the node's clock
+          description: It may. The text warns if registry time is ahead, or if the log is not published or not witnessed
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:

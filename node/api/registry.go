@@ -79,6 +79,11 @@ func (s *Server) ready(c echo.Context) error {
 	if p := s.state.Log().Published(); p != nil && s.state.LastTime().Time().Sub(p.Time) > publishedLate {
 		return text(c, fmt.Sprintf("ok, but no checkpoint of the log was published since %s\n", p.Time.UTC().Format(time.RFC3339)))
 	}
+	if s.config.LogWarning != nil {
+		if warning := s.config.LogWarning(s.state.Log()); warning != "" {
+			return text(c, "ok, but "+warning+"\n")
+		}
+	}
 	return text(c, "ok\n")
 }
 

@@ -137,6 +137,18 @@ func (s *Server) viewFor(req *resolution) (*state.View, error) {
 	return s.state.Record(req.id)
 }
 
+// Resolution returns the result of DID Resolution for a view, as a node sends it. So a document that was made
+// from a proof is the same as the node's.
+func Resolution(v *state.View, now registry.Millis) []byte {
+	if v.Created == 0 { // a proof of erasure has no times
+		return []byte(`{"didDocument":null,"didResolutionMetadata":{},"didDocumentMetadata":{"deactivated":true}}`)
+	}
+	if v.Status != registry.Active {
+		return deactivated(new(resolution), v, now).body
+	}
+	return renderResolution(asResolution, v, now).body
+}
+
 // renderResolution renders the document of v.
 func renderResolution(as representation, v *state.View, now registry.Millis) *rendered {
 	form := &representations[as]

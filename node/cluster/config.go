@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -30,6 +31,7 @@ const (
 	DefaultLogStall         = 10 * time.Second
 	DefaultLeaderWait       = 2 * time.Second
 	DefaultRemoveDeadAfter  = 10 * time.Minute
+	DefaultMaxUnsealed      = 8192
 	DefaultCompareEvery     = time.Minute
 
 	// MaxContactAge is the greatest age of a node's state at which the node still answers bounded reads.
@@ -133,6 +135,16 @@ type Config struct {
 	// Notary signs the checkpoints of the log. nil: nothing is published while this node leads.
 	Notary *notary.Notary
 
+	// Witnesses are asked to cosign, and have passed notary.CheckWitnesses; nil for none. QuorumWait is how
+	// long a checkpoint waits for their quorum.
+	Witnesses  *proof.Trust
+	QuorumWait time.Duration
+
+	// MaxUnsealed is how many entries may pile up while a checkpoint waits for witnesses. All of them enter
+	// the map in the next seal, and writes wait for that. So the next seal then takes the place of the one
+	// that waits.
+	MaxUnsealed uint64
+
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string
 
@@ -172,6 +184,8 @@ func (c Config) withDefaults() Config {
 	fill(&c.FoundingWait, max(5*c.HeartbeatTimeout, 5*DefaultHeartbeatTimeout))
 	fill(&c.LeaderWait, DefaultLeaderWait)
 	fill(&c.RemoveDeadAfter, DefaultRemoveDeadAfter)
+	fill(&c.QuorumWait, notary.QuorumWait)
+	fill(&c.MaxUnsealed, DefaultMaxUnsealed)
 	fill(&c.CompareEvery, DefaultCompareEvery)
 	if c.OnWait == nil {
 		c.OnWait = func(string) {}

@@ -17,6 +17,7 @@
 //	                            and ends the node if its disk hangs and others can lead
 //	sealer       sealer.go      seals the journal when registry/state says that it is due
 //	publisher    publisher.go   signs the checkpoint of a seal on which a majority agrees, and publishes it
+//	cosigning    cosigning.go   decides how long a checkpoint waits for its witnesses
 //	comparison   compare.go     compares the states of all members (check.go)
 //	freeSpace    freespace.go   keeps a reserve on the disk: below it, no client's write is accepted
 //	entrance     entrance.go    asks others how new this node's data are, then lets it take part in Raft

@@ -18,12 +18,13 @@ import (
 )
 
 // publisher turns the newest seal into a published checkpoint (DESIGN 11). It compares the root with a
-// majority, signs, and proposes the signed checkpoint. Writes never wait for it. Only the sealer's goroutine
-// publishes.
+// majority, signs, has witnesses cosign, and proposes the checkpoint. Writes never wait for it. Only the
+// sealer's goroutine publishes.
 type publisher struct {
 	*core
-	office *office
-	reads  *reads
+	office    *office
+	reads     *reads
+	cosigning *cosigning
 
 	reported time.Time // when the operator was last told that nothing is published; zero if that has ended
 	warned   bool      // warnOfKey has told the operator
@@ -43,8 +44,6 @@ func (p *publisher) publish(ctx context.Context, t *leadership) bool {
 	if !due {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.cfg.ProposeTimeout)
-	defer cancel()
 	err := p.signAndPropose(ctx, t, c)
 	if err == nil || p.office.leading() == t && p.ctx.Err() == nil && registry.KindOf(err) == registry.Internal {
 		p.report(err) // other errors come with a change of leader, and pass by themselves
@@ -63,13 +62,21 @@ func (p *publisher) signAndPropose(ctx context.Context, t *leadership, c proof.C
 	if err := p.agree(ctx, c); err != nil {
 		return err
 	}
+	if err := p.cosigning.consult(ctx, t, c, key); err != nil {
+		return err
+	}
 	if p.office.leading() != t {
 		return calls.ErrNoLeader
 	}
-	signed, err := p.cfg.Notary.Sign(c, p.data.State.Log())
+	if c.Note, err = p.cfg.Notary.Sign(c, p.data.State.Log()); err != nil {
+		return err
+	}
+	signed, err := p.cosigning.gather(ctx, t, c)
 	if err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, p.cfg.ProposeTimeout)
+	defer cancel()
 	proposal, err := state.CheckpointProposal(key, signed)
 	if err == nil {
 		_, err = p.office.appendOwn(ctx, proposal)
@@ -153,6 +160,8 @@ const lateRoots = time.Second
 // agree returns nil once a majority of the voters has the root of c. If a majority has another, this node
 // ends.
 func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
+	ctx, giveUp := context.WithTimeout(ctx, p.cfg.ProposeTimeout)
+	defer giveUp()
 	index, _ := p.data.State.Applied()
 	voters := begin.VotersAmong(p.members())
 	replies := make(chan rootReply, len(voters))

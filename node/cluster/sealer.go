@@ -29,6 +29,7 @@ type sealer struct {
 const sealerPause = time.Second
 
 func (s *sealer) run() {
+	defer s.publisher.cosigning.close()
 	ctx, cancel := s.untilQuit()
 	defer cancel()
 	for {
@@ -67,6 +68,7 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 	}
 	// One seal is under way at a time. If it cannot be published, the next one takes its place.
 	published := s.publisher.publish(ctx, t)
+	due, _ = s.data.State.SealDue() // witnesses may have taken a while
 	if wait := due.Sub(max(s.clocks.now(), s.data.State.LastTime()).Time()); wait > 0 {
 		return min(wait, sealerPause), published
 	}

@@ -57,6 +57,8 @@ type Status struct {
 
 	// LeaderChanges counts each new leader after the first, and each new term of the same leader.
 	LeaderChanges uint64
+	// Unwitnessed counts the checkpoints that waited in vain for a quorum of witnesses.
+	Unwitnessed uint64
 	// Forwarded counts the writes sent to the leader. ForwardErrors counts those whose outcome is unknown, or
 	// that the leader could not take.
 	Forwarded, ForwardErrors uint64
@@ -83,7 +85,8 @@ func (c *Cluster) Status() Status {
 	s := Status{
 		Name: c.cfg.Name, Role: role(c.raft.State()), Leader: string(leader), Term: c.raft.CurrentTerm(),
 		Commit: c.raft.CommitIndex(), Applied: c.machine.Applied(), Durable: durable,
-		LogFirst: first, LogLast: c.raft.LastIndex(), LogBytes: c.data.Log.Bytes(),
+		Unwitnessed: c.sealer.publisher.cosigning.unwitnessed.Load(),
+		LogFirst:    first, LogLast: c.raft.LastIndex(), LogBytes: c.data.Log.Bytes(),
 		LogStalled: c.data.Log.Stalled(), LogFull: c.data.Log.Full(), Scrubbed: c.data.Scrubbed(), Free: c.writes.space.free.Load(),
 		Batches: c.writes.proposer.batches.Load(), Commands: c.writes.proposer.commands.Load(),
 		UnderWay: len(c.writes.proposer.slots), Queued: len(c.writes.proposer.queue),

@@ -4,6 +4,7 @@
 //
 // That guard is the last of three. Raft lets only committed seals get here, and the leader first compares the
 // root with a majority (node/cluster). The guard cannot see that the node's whole disk was rolled back.
+// [Witnesses] can: a new leader consults them first, and then asks them to cosign each checkpoint.
 package notary
 
 import (
@@ -34,6 +35,8 @@ type Notary struct {
 type Log interface {
 	// Holds returns nil if the first size leaves have this root.
 	Holds(size int64, root merkle.Hash) error
+	// Growth returns the proof that the log of c begins with its first size leaves.
+	Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
 }
 
 var hostPattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)

@@ -25,6 +25,10 @@ func (r roots) Holds(size int64, root merkle.Hash) error {
 	return nil
 }
 
+func (roots) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) {
+	return nil, errors.ErrUnsupported
+}
+
 // counting is a key that counts its signatures.
 type counting struct {
 	jws.Signer

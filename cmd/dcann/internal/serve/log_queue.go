@@ -152,6 +152,13 @@ func queueLog(a *cli.Session) *logQueue {
 	return q
 }
 
+// Logger returns the logger of another server than a node, in the format of --output. As with a node, nothing
+// that is written to stderr waits for its reader from now on.
+func Logger(a *cli.Session) *slog.Logger {
+	log, _ := (&serveFlags{logLevel: "info", logFormat: a.Output}).logger(queueLog(a)) // both values are valid
+	return log
+}
+
 // logger makes the logger of a node, with the level and format that the flags name. It writes to a queue.
 func (s *serveFlags) logger(to *logQueue) (*slog.Logger, error) {
 	var level slog.Level

@@ -48,6 +48,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&c.Policy, "policy", "", "signed first policy, for the first start (dcann policy new)")
 	f.StringVar(&c.CheckpointKey, "checkpoint-key", "", "Ed25519 key file that signs the log, the same on all voters (dcann key new)")
 	f.StringVar(&c.LogHost, "log-host", "", "with --checkpoint-key: the operator's host name, with which the log's origin begins")
+	f.StringVar(&c.Witnesses, "witnesses", "", "trust file whose witnesses and auditors are asked to cosign the log (dcann witness --help)")
 	f.BoolVar(&c.Dev, "dev", false, "a registry to try things on: makes its own accreditation key and policy under --data")
 	f.DurationVar(&c.RecoveryWindow, "recovery-window", 0, "with --dev: how long stronger keys can undo (default 72h)")
 	c.MinFree = node.DefaultMinFree
@@ -64,7 +65,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
 	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
-	mark(f, isPath, "data", "policy", "checkpoint-key", "tls-cert", "tls-key", "node-cert", "node-key", "node-ca", "ready-file")
+	mark(f, isPath, "data", "policy", "checkpoint-key", "witnesses", "tls-cert", "tls-key", "node-cert", "node-key", "node-ca", "ready-file")
 	mark(f, isSocket, "admin")
 }
 

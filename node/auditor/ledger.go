@@ -1,0 +1,203 @@
+package auditor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// ledger is the auditor's own copy of one log, as far as it was judged.
+type ledger struct {
+	dir    witness.Dir
+	file   *os.File // of the leaves; what follows the judged ones is left over from a crash
+	log    merkle.Log
+	upper  map[merkle.Tile][]byte // the tiles above level 0, by level and index
+	replay *audit.Replay
+	target proof.Checkpoint // the largest that was seen; log is its beginning
+	ended  error            // why nothing more can be judged
+	shown  *atomic.Pointer[Progress]
+}
+
+const (
+	auditedFile   = "audited"
+	auditedFormat = "size %d root %s\n" // the target follows
+)
+
+// open reads what was judged before.
+func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
+	if err := cmp.Or(l.checkRecord(), files.RemoveTemporary(string(l.dir))); err != nil {
+		return err
+	}
+	text, err := os.ReadFile(l.dir.File(auditedFile))
+	first := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !first {
+		return err
+	}
+	l.upper = map[merkle.Tile][]byte{}
+	if l.file, err = os.OpenFile(l.dir.File("leaves"), os.O_RDWR|os.O_CREATE, 0o600); err != nil || first {
+		return err
+	}
+	if err = l.load(ctx, string(text), trust); err == nil {
+		return nil
+	}
+	if l.file.Close(); ctx.Err() != nil {
+		return registry.Errorf(registry.Unavailable, "the auditor reads its own leaves: try again")
+	}
+	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, or of a key that the trust file lacks: %v: "+
+		"to audit from the first leaf again, delete %s", err, l.dir.File(auditedFile))
+}
+
+func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (err error) {
+	var size int64
+	var root string
+	if _, err := fmt.Sscanf(audited, auditedFormat, &size, &root); err != nil {
+		return err
+	}
+	_, signed, _ := strings.Cut(audited, "\n")
+	if l.target, err = trust.Open(signed); err != nil {
+		return err
+	}
+	err = audit.ReadLeaves(l.section(0, size), size, func(leaves []merkle.Leaf) error {
+		for _, leaf := range leaves {
+			if err := l.replay.AddAgain(leaf); err != nil {
+				return err
+			}
+		}
+		l.grow(l.log.Append(leaves...))
+		l.show()
+		return ctx.Err()
+	})
+	if err == nil && l.log.Root().String() != root {
+		err = fmt.Errorf("%s has other leaves than were audited", l.file.Name())
+	}
+	return err
+}
+
+// checkRecord returns an error if the log has lied before. The witness that shares the directory may have
+// found that out.
+func (l *ledger) checkRecord() error {
+	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
+		if path, kept := l.dir.Evidence(claim); kept && l.ended == nil {
+			l.ended = &Finding{"the log " + l.target.Origin + " was found to lie", path, true}
+		}
+	}
+	return l.ended
+}
+
+func (l *ledger) show() {
+	l.shown.Store(&Progress{l.target.Origin, l.log.Size(), l.target.Size, l.replay.Subjects(), wire.Time(l.replay.Last().Time())})
+}
+
+// extend stores and judges the next leaves. They must lead to p, which is a proved prefix of the target.
+func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
+	log, pieces := l.log.Append(leaves...)
+	if log.Root() != p.Root {
+		return unserved(fmt.Errorf("the leaves from %d to %d do not fit its checkpoint", l.log.Size(), p.Size))
+	}
+	raw := make([]byte, 0, len(leaves)*merkle.LeafSize)
+	for _, leaf := range leaves {
+		raw = append(raw, leaf.Bytes()...)
+	}
+	_, err := l.file.WriteAt(raw, l.log.Size()*merkle.LeafSize)
+	if err = cmp.Or(err, l.file.Sync()); err != nil {
+		return err
+	}
+	l.replay.Learn(policies)
+	for i := 0; i < len(leaves) && err == nil; i++ {
+		err = l.replay.Add(leaves[i])
+	}
+	if err == nil && p.Size == l.target.Size {
+		err = l.replay.End()
+	}
+	if l.ended = err; errors.Is(err, audit.ErrUnknownType) {
+		return err
+	}
+	if err != nil {
+		e := audit.Evidence{Claim: audit.Rule, Checkpoints: []string{l.target.Note}, Prefix: p, Policies: policies}
+		return &audit.Lie{Origin: l.target.Origin, Detail: err.Error(), Evidence: e}
+	}
+	l.grow(log, pieces)
+	return files.Replace(l.dir.File(auditedFile), fmt.Appendf(nil, auditedFormat+"%s", p.Size, p.Root, l.target.Note), 0o600)
+}
+
+func (l *ledger) grow(log merkle.Log, pieces []merkle.Piece) {
+	l.log = log
+	for _, p := range pieces {
+		if t := (merkle.Tile{Level: p.Level, Index: p.Index}); t.Level > 0 {
+			l.upper[t] = append(l.upper[t], p.Hashes...)
+		}
+	}
+}
+
+// keep writes the evidence of a lie, and returns the Finding.
+func (l *ledger) keep(lie *audit.Lie) error {
+	e, leaves := lie.Evidence, int64(0)
+	if e.Claim == audit.Rule {
+		leaves = e.Prefix.Size
+	}
+	path, err := l.dir.Keep(e, l.section(0, leaves))
+	f := &Finding{lie.Detail, path, e.Claim != audit.Clock}
+	if err != nil {
+		f.Detail, f.Evidence = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err), ""
+	}
+	if f.Final {
+		l.ended = f
+	}
+	return f
+}
+
+// section returns n stored leaves, from an index on.
+func (l *ledger) section(from, n int64) io.Reader {
+	return io.NewSectionReader(l.file, from*merkle.LeafSize, n*merkle.LeafSize)
+}
+
+// Tile implements merkle.Tiles. So the auditor can prove a fork although the registry has dropped the branch
+// that was audited.
+func (l *ledger) Tile(t merkle.Tile) (hashes []byte, err error) {
+	if t.Level > 0 {
+		return l.upper[merkle.Tile{Level: t.Level, Index: t.Index}], nil
+	}
+	err = audit.ReadLeaves(l.section(256*t.Index, 256), int64(t.Width), func(leaves []merkle.Leaf) error {
+		for _, leaf := range leaves {
+			h := leaf.Hash()
+			hashes = append(hashes, h[:]...)
+		}
+		return nil
+	})
+	return hashes, err
+}
+
+// sealed returns the seal in which a checkpoint of this log ends, with its proof.
+func (l *ledger) sealed(c proof.Checkpoint) (s proof.Sealed, err error) {
+	log, err := merkle.OpenLog(c.Size, l)
+	if err != nil {
+		return s, err
+	}
+	hashes, err := log.ProveLeaf(c.Size-1, l)
+	if err != nil {
+		return s, err
+	}
+	err = audit.ReadLeaves(l.section(c.Size-1, 1), 1, func(last []merkle.Leaf) error {
+		root, epoch, ok := last[0].Seal()
+		if !ok || c.Epoch != 0 && epoch != c.Epoch {
+			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal of its epoch", c.Origin, c.Size)
+		}
+		s.Log, s.Seal = c.SealProof(hashes), proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(last[0].Time())}
+		return nil
+	})
+	return s, err
+}

@@ -1,0 +1,141 @@
+package cluster
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/node/notary"
+	realwitness "github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// neighbours are real witnesses, each behind a server that the test can make do something else.
+type neighbours struct {
+	module
+	trust   *proof.Trust
+	servers []*rogue.Node
+	honest  []http.Handler
+	said    operatorMessages
+}
+
+// newNeighbours starts the witnesses w0, w1, …, of which so many are a quorum.
+func newNeighbours(t *testing.T, n, quorum int) *neighbours {
+	ws := &neighbours{module: module{Signer: newKey()}}
+	text, names := "log "+rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))+"\n", ""
+	logs := rogue.Must(proof.ParseLogs([]byte(text)))
+	for i := range n {
+		c, server := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), newKey())), rogue.NewNode()
+		w := rogue.Must(realwitness.Open(realwitness.Config{Data: t.TempDir(), Trust: logs, Cosigner: c, Now: time.Now, Log: slog.New(slog.DiscardHandler)}))
+		t.Cleanup(server.Close)
+		server.Show(w.Handler())
+		ws.servers, ws.honest = append(ws.servers, server), append(ws.honest, w.Handler())
+		text, names = text+fmt.Sprintf("witness w%d %s %s\n", i, c.Key(), server.URL), names+fmt.Sprint(" w", i)
+	}
+	ws.trust = rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "%sgroup enough %d%s\nquorum enough\n", text, quorum, names)))
+	return ws
+}
+
+// plug lets a node wait for the witnesses for longer than any test takes.
+func (ws *neighbours) plug(c *Config) {
+	ws.module.plug("", c)
+	c.Witnesses, c.OnChange, c.QuorumWait = ws.trust, ws.said.add, time.Hour
+}
+
+func neverAnswers(_ http.ResponseWriter, r *http.Request) {
+	_, _ = io.Copy(io.Discard, r.Body)
+	<-r.Context().Done()
+}
+
+// publishes writes something, waits for its checkpoint, and reports whether that has its quorum.
+func (ws *neighbours) publishes(t *testing.T, n *node) bool {
+	t.Helper()
+	_, op := create()
+	position := n.mustSubmit(t, op).Position
+	eventually(t, "the write is published", func() bool { p := n.st.Log().Published(); return p != nil && uint64(p.Size) > position })
+	return ws.trust.IsQuorum(notary.Cosigners(ws.trust, n.st.Log().Published().Checkpoint))
+}
+
+func TestEachLeaderGetsItsQuorumBesideBadWitnesses(t *testing.T) {
+	t.Parallel()
+	ws := newNeighbours(t, 5, 2)
+	ws.servers[0].Answer(neverAnswers)
+	ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) })
+	ws.servers[2].Show(ws.honest[3]) // passes off the cosignature of another
+	f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+	for range 2 {
+		f.fill(f.leader().cfg.Name, 3)
+		if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(notary.Cosigners(ws.trust, p.Checkpoint)) {
+			t.Errorf("published: %s", p.Note)
+		}
+		f.server(f.leader().cfg.Name).halt()
+	}
+}
+
+func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
+	t.Parallel()
+	ws := newNeighbours(t, 1, 1)
+	n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.MaxUnsealed = 20 })
+	ws.publishes(t, n)
+	ws.servers[0].Answer(neverAnswers)
+	published := n.st.Log().Published().Size
+	eventually(t, "seals take the place of those that wait", func() bool {
+		_, op := create()
+		n.mustSubmit(t, op)
+		return ws.signed.count() > 6
+	})
+	if p := n.st.Log().Published(); p.Size != published {
+		t.Errorf("published before its time: %s", p.Note)
+	}
+	ws.servers[0].Show(ws.honest[0])
+	ws.servers[0].CloseClientConnections()
+	if !ws.publishes(t, n) {
+		t.Error("no quorum, although the witness is back")
+	}
+}
+
+func TestACheckpointIsPublishedWhenItsTimeIsUp(t *testing.T) {
+	t.Parallel()
+	ws := newNeighbours(t, 1, 1)
+	n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.QuorumWait = 300 * time.Millisecond })
+	ws.publishes(t, n)
+	ws.servers[0].Answer(neverAnswers)
+	if ws.publishes(t, n) || n.Status().Unwitnessed == 0 || ws.said.count("published without") == 0 {
+		t.Errorf("%d were counted; published: %s", n.Status().Unwitnessed, n.st.Log().Published().Note)
+	}
+}
+
+func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
+	t.Parallel()
+	ws := newNeighbours(t, 1, 1)
+	ws.servers[0].Fail(registry.Unavailable)
+	n := start(t, t.TempDir(), ws.plug)
+	eventually(t, "the operator is told", func() bool { return ws.said.count("not published", "too few witnesses") > 0 })
+	if ws.signed.count() > 0 {
+		t.Error("signed without a word from the witness")
+	}
+	ws.servers[0].Show(ws.honest[0])
+	ws.publishes(t, n)
+
+	// All files are lost, the guard too. The log begins again under the old origin, and grows past the old
+	// size.
+	again := &neighbours{module: module{Signer: ws.Signer}, trust: ws.trust}
+	n = start(t, t.TempDir(), again.plug)
+	eventually(t, "the operator is told of the loss", func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
+	for range 2 {
+		for range 10 {
+			_, op := create()
+			n.mustSubmit(t, op)
+		}
+		n.becomesIdle(t)
+	}
+	if again.signed.count() > 0 {
+		t.Error("a fork was signed")
+	}
+}

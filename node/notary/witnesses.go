@@ -1,0 +1,223 @@
+package notary
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// QuorumWait is how long a checkpoint waits for its quorum (DESIGN 11).
+const QuorumWait = 30 * time.Second
+
+const (
+	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
+
+	// latecomers is how long a checkpoint with its quorum waits for other witnesses that have cosigned the
+	// one before. A client may demand other witnesses than the fastest.
+	latecomers = 100 * time.Millisecond
+
+	retryPause = 500 * time.Millisecond
+)
+
+// Witnesses asks the witnesses and auditors of a trust file (C2SP tlog-witness). Each is asked on its own, so
+// none holds up another. Only one goroutine at a time may call its methods.
+type Witnesses struct {
+	trust     *proof.Trust
+	transport *http.Transport
+	tell      func(string)
+	asked     map[string]*asked // by name
+	work      sync.WaitGroup
+	endRound  func()
+
+	ahead atomic.Pointer[proof.Checkpoint] // a witness has shown it, and the log did not hold it
+}
+
+// asked is what the node knows of one witness.
+type asked struct {
+	prompt atomic.Bool // it has cosigned the last checkpoint
+
+	turn   chan struct{} // holds a value while the witness is asked; guards what follows
+	size   int64         // that it has cosigned; a wrong one costs a request
+	failed bool          // the operator was told
+}
+
+// CheckWitnesses returns an error of kind Invalid if the log of this host cannot get its quorum from the
+// witnesses of a trust file.
+func CheckWitnesses(trust *proof.Trust, host string) error {
+	names := map[string]bool{}
+	for _, w := range trust.Witnesses(host) {
+		if u, err := url.Parse(w.URL); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+			return registry.Errorf(registry.Invalid, "witness %s has the address %.80q: expected https://… or http://… at the end of its line", w.Name, w.URL)
+		}
+		names[w.Name] = true
+	}
+	if len(names) == 0 || len(names) > maxWitnesses || !trust.IsQuorum(names) {
+		return registry.Errorf(registry.Invalid, "%d witnesses count for this log: expected 1 to %d, and enough for the quorum; "+
+			"one whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
+	}
+	return nil
+}
+
+// NewWitnesses does no I/O. tell is given what the operator should know, from any goroutine.
+func NewWitnesses(trust *proof.Trust, tell func(string)) *Witnesses {
+	ws := &Witnesses{trust: trust, transport: client.NewTransport(), tell: tell, asked: map[string]*asked{}, endRound: func() {}}
+	ws.transport.MaxResponseHeaderBytes = wire.MaxHeaderBytes
+	for _, w := range trust.Witnesses("") {
+		ws.asked[w.Name] = &asked{turn: make(chan struct{}, 1)}
+		ws.asked[w.Name].prompt.Store(true)
+	}
+	return ws
+}
+
+// Close waits for all requests. Cancel their contexts first.
+func (ws *Witnesses) Close() {
+	ws.work.Wait()
+	ws.transport.CloseIdleConnections()
+}
+
+func (ws *Witnesses) client(w proof.Witness) client.Witness {
+	return client.Witness{URL: w.URL, Transport: ws.transport}
+}
+
+// Round is the gathering of cosignatures for one checkpoint.
+type Round struct {
+	checkpoint proof.Checkpoint
+	trust      *proof.Trust
+	awaited    map[string]bool // the prompt witnesses
+	answers    chan cosignature
+}
+
+// cosignature is an answer of a witness. line is empty if it has failed, and is asked again.
+type cosignature struct {
+	name, line string
+	at         time.Time
+}
+
+// Ask sends a signed checkpoint to all witnesses. Until the next call, it goes on asking those that fail. A
+// request that is under way ends only with ctx, or after QuorumWait: so a slow witness keeps up with the log.
+func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Round {
+	ws.endRound()
+	round, end := context.WithTimeout(ctx, QuorumWait)
+	ws.endRound = end
+	r := &Round{c, ws.trust, map[string]bool{}, make(chan cosignature, 2*len(ws.asked))}
+	for _, w := range ws.trust.Witnesses(c.Origin) {
+		a := ws.asked[w.Name]
+		if a.prompt.Swap(false) {
+			r.awaited[w.Name] = true
+		}
+		ws.work.Go(func() {
+			select {
+			case a.turn <- struct{}{}:
+				defer func() { <-a.turn }()
+			case <-round.Done():
+				return
+			}
+			for first := true; round.Err() == nil; first = false {
+				s, err := ws.cosign(ctx, w, c, log)
+				if a.prompt.Store(err == nil && round.Err() == nil); err == nil || first {
+					r.answers <- s
+				}
+				if ws.report(ctx, w, err); err == nil {
+					return
+				}
+				select {
+				case <-time.After(retryPause):
+				case <-round.Done():
+				}
+			}
+		})
+	}
+	return r
+}
+
+// cosign asks one witness, and again if it has another size than was thought.
+func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
+	ctx, cancel := context.WithTimeout(ctx, QuorumWait)
+	defer cancel()
+	a, lines := ws.asked[w.Name], ""
+	s.name = w.Name
+	for range 2 {
+		request := wire.AddCheckpoint{Old: min(a.size, c.Size), Checkpoint: c.Note}
+		if request.Old > 0 {
+			if request.Growth, err = log.Growth(request.Old, c); err != nil {
+				return s, err
+			}
+		}
+		lines, err = ws.client(w).Add(ctx, request)
+		size, conflict := errors.AsType[wire.WitnessSize](err)
+		if !conflict {
+			break
+		}
+		a.size = int64(size)
+	}
+	if err != nil {
+		return s, err
+	}
+	var ok bool
+	if s.line, s.at, ok = w.Cosignature(c.Note + lines); !ok {
+		return s, errors.New("its answer has no cosignature of this checkpoint by its key in the trust file")
+	}
+	a.size = c.Size
+	return s, nil
+}
+
+// report tells the operator when a witness begins to fail, and when that ends.
+func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
+	a := ws.asked[w.Name]
+	switch {
+	case ctx.Err() != nil:
+	case err != nil && !a.failed:
+		ws.tell(fmt.Sprintf("witness %s does not cosign: %v", w.Name, err))
+	case err == nil && a.failed:
+		ws.tell(fmt.Sprintf("witness %s cosigns again", w.Name))
+	}
+	a.failed = err != nil
+}
+
+// Wait returns the checkpoint with its cosignatures once they are a quorum, or when ctx is done. A
+// cosignature that is more than proof.MaxSkew from the seal is added, and does not count. Call it once.
+func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
+	cosigned, names := r.checkpoint.Note, map[string]bool{}
+	var late <-chan time.Time
+	for {
+		if quorum = r.trust.IsQuorum(names); quorum && len(r.awaited) == 0 {
+			return cosigned, true
+		}
+		if quorum && late == nil {
+			late = time.After(latecomers)
+		}
+		select {
+		case s := <-r.answers:
+			delete(r.awaited, s.name)
+			cosigned, names[s.name] = cosigned+s.line, timely(s.at, r.checkpoint)
+		case <-late:
+			return cosigned, true
+		case <-ctx.Done():
+			return cosigned, quorum
+		}
+	}
+}
+
+func timely(cosigned time.Time, c proof.Checkpoint) bool {
+	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
+}
+
+// Cosigners says of each witness whether it has cosigned c in time. c has the time of its seal.
+func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
+	names := map[string]bool{}
+	for _, w := range trust.Witnesses(c.Origin) {
+		_, at, ok := w.Cosignature(c.Note)
+		names[w.Name] = ok && timely(at, c)
+	}
+	return names
+}

@@ -1,0 +1,78 @@
+package witness
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	formats "github.com/transparency-dev/formats/note"
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Cosigner signs checkpoints together with the time (C2SP tlog-cosignature, Ed25519). It is safe for
+// concurrent use.
+type Cosigner struct {
+	key      jws.Signer
+	text     string
+	verifier note.Verifier
+}
+
+// NewCosigner returns a cosigner whose key has this name. The name begins with the host of its operator, as
+// in witness.example/1. The error's kind is Invalid.
+func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
+	public := key.Public().Ed25519()
+	if public == nil {
+		return nil, registry.Errorf(registry.Invalid, "the key is for %s: expected Ed25519 (dcann key new)", key.Public().Algorithm())
+	}
+	c := &Cosigner{key: key}
+	plain, err := note.NewEd25519VerifierKey(name, public)
+	if err == nil {
+		c.text, err = formats.VKeyToCosignatureV1(plain)
+	}
+	if err == nil {
+		c.verifier, err = formats.NewVerifierForCosignatureV1(c.text)
+	}
+	if err != nil || !namePattern.MatchString(name) {
+		return nil, registry.Errorf(registry.Invalid, "name %.80q: expected a host name in lower case and perhaps a path, such as witness.example/1", name)
+	}
+	return c, nil
+}
+
+var namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,127}(/[\w./-]{1,127})?$`)
+
+// Key returns the public key as trust files write it.
+func (c *Cosigner) Key() string { return c.text }
+
+// Cosign returns the line that is added to a signed checkpoint. It checks nothing.
+func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
+	text := signed[:strings.LastIndex(signed, "\n\n")+1]
+	signature, err := c.key.Sign(fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", now.Unix(), text))
+	if err != nil {
+		return "", fmt.Errorf("cosign: %w", err)
+	}
+	raw := binary.BigEndian.AppendUint32(nil, c.verifier.KeyHash())
+	raw = append(binary.BigEndian.AppendUint64(raw, uint64(now.Unix())), signature...)
+	return "— " + c.verifier.Name() + " " + base64.StdEncoding.EncodeToString(raw) + "\n", nil
+}
+
+// checkOnlyName refuses a key that a trust file knows under another name. A cosignature does not cover the
+// name. So what an auditor's key cosigns as a witness, anybody could pass off as audited.
+func (c *Cosigner) checkOnlyName(trust *proof.Trust) error {
+	for _, w := range trust.Witnesses("") {
+		parts := strings.SplitN(w.Key, "+", 3)
+		raw, _ := base64.StdEncoding.DecodeString(parts[2])
+		if parts[0] != c.verifier.Name() && bytes.Equal(raw[1:], c.key.Public().Ed25519()) {
+			return registry.Errorf(registry.Invalid, "the trust file knows this key as %s, not as %s: "+
+				"each witness and each auditor needs a key of its own (dcann key new)", parts[0], c.verifier.Name())
+		}
+	}
+	return nil
+}

@@ -1,0 +1,53 @@
+package witness
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Dir is the directory with all that a witness or an auditor keeps of one log.
+type Dir string
+
+// MakeDir durably makes the directory of a log below data, if it is missing.
+func MakeDir(data, origin string) (Dir, error) {
+	dir := filepath.Join(data, wire.OriginHash(origin))
+	return Dir(dir), files.MakeDir(vfs.Default, dir)
+}
+
+// File returns the path of a file in d.
+func (d Dir) File(name string) string { return filepath.Join(string(d), name) }
+
+// Evidence returns the path of the evidence for a claim, and whether there is any.
+func (d Dir) Evidence(claim audit.Claim) (path string, kept bool) {
+	path = d.File(string(claim) + ".evidence")
+	_, err := os.Stat(path)
+	return path, err == nil
+}
+
+// Keep durably writes evidence, followed by its leaves if it has any. The first evidence for each claim
+// stays, so a liar can neither replace it nor fill the disk. Keep is safe for concurrent use.
+func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
+	path, kept := d.Evidence(e.Claim)
+	if kept {
+		return path, nil
+	}
+	f, err := os.CreateTemp(string(d), "*"+files.TemporarySuffix)
+	if err != nil {
+		return "", err
+	}
+	defer os.Remove(f.Name())
+	_, err = io.Copy(f, io.MultiReader(bytes.NewReader(e.Line()), io.MultiReader(leaves...)))
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		err = files.Rename(f.Name(), path)
+	}
+	return path, err
+}

@@ -1,0 +1,102 @@
+package witness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// statuses are those of C2SP tlog-witness, by kind of error. 409 has a type of its own, wire.WitnessSize.
+var statuses = map[registry.Kind]int{
+	registry.Invalid:      http.StatusBadRequest,
+	registry.Forbidden:    http.StatusForbidden,
+	registry.NotFound:     http.StatusNotFound,
+	registry.TooLarge:     http.StatusRequestEntityTooLarge,
+	registry.Unverifiable: http.StatusUnprocessableEntity,
+	registry.Unavailable:  http.StatusServiceUnavailable,
+}
+
+// How long the body of a request may take to arrive, and Config.Approve to answer.
+const (
+	bodyWait    = 5 * time.Second
+	approveWait = 20 * time.Second
+)
+
+// Handler returns the HTTP interface. Submission and monitoring have the same prefix.
+func (w *Witness) Handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
+	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
+	mux.Handle("GET /{$}", w.handle(w.overview))
+	return mux
+}
+
+func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string, error)) http.HandlerFunc {
+	return func(out http.ResponseWriter, r *http.Request) {
+		text, err := answer(out, r)
+		out.Header().Set("Cache-Control", "no-store")
+		size, conflict := errors.AsType[wire.WitnessSize](err)
+		switch status := statuses[registry.KindOf(err)]; {
+		case err == nil:
+			out.Header().Set("Content-Type", wire.TypeCheckpoint+"; charset=utf-8")
+			fmt.Fprint(out, text)
+		case conflict:
+			out.Header().Set("Content-Type", wire.TypeLogSize)
+			out.WriteHeader(http.StatusConflict)
+			fmt.Fprintln(out, int64(size))
+		case status != 0:
+			http.Error(out, err.Error(), status)
+		default:
+			w.config.Log.Error("cannot cosign", "error", err)
+			http.Error(out, "the witness has failed: its log says why", http.StatusInternalServerError)
+		}
+	}
+}
+
+func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (string, error) {
+	connection := http.NewResponseController(out)
+	_ = connection.SetReadDeadline(time.Now().Add(bodyWait)) // only a recorder in a test has no deadlines
+	body, err := io.ReadAll(http.MaxBytesReader(out, r.Body, wire.MaxAddCheckpoint))
+	if _, long := errors.AsType[*http.MaxBytesError](err); long {
+		return "", registry.Errorf(registry.TooLarge, "expected a body of at most %d bytes", wire.MaxAddCheckpoint)
+	}
+	if err != nil {
+		return "", registry.Errorf(registry.Invalid, "expected the whole body within %s", bodyWait)
+	}
+	_ = connection.SetReadDeadline(time.Time{}) // or it would cancel the request
+	a, err := wire.ParseAddCheckpoint(body)
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), approveWait)
+	defer cancel()
+	return w.Add(ctx, a)
+}
+
+func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error) {
+	if l := w.logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
+		return l.last.Load().Note, nil
+	}
+	return "", registry.Errorf(registry.NotFound, "this witness has cosigned no log whose origin has this SHA-256")
+}
+
+// overview tells people and health checks whose witness this is, and what it has cosigned.
+func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
+	text := w.config.Cosigner.Key() + "\n"
+	for _, log := range w.config.Trust.Logs() {
+		l := w.logs[wire.OriginHash(log.Origin)]
+		text += fmt.Sprintf("%s: cosigned up to size %d", log.Origin, l.last.Load().Size)
+		if _, forked := l.dir.Evidence(audit.Fork); forked {
+			text += "; it has forked, and the evidence is kept"
+		}
+		text += "\n"
+	}
+	return text, nil
+}

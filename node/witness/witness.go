@@ -1,0 +1,196 @@
+// Package witness cosigns that logs only grow (DESIGN 11, C2SP tlog-witness). It works for any log with C2SP
+// checkpoints, and sees nothing of what is in it. An auditor is a witness with [Config.Approve].
+//
+// Each log has a directory, named by the SHA-256 of its origin:
+//
+//	checkpoint      the last one that was cosigned, with the signatures of log and witness
+//	fork.evidence   two checkpoints that contradict each other, for package audit
+//	unproved        the last checkpoint that came with a wrong proof, and the cosigned one of that time
+//
+// A witness that loses these files cosigns the next log that it is shown. So never put back an older copy:
+// begin again with a new key. Start reading at Witness.Add; http.go has the statuses.
+package witness
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	tlog "github.com/transparency-dev/formats/log"
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Config says what a Witness works with. All fields but Approve are required.
+type Config struct {
+	Data     string       // directory; only one Witness at a time may use it
+	Trust    *proof.Trust // its logs are cosigned
+	Cosigner *Cosigner
+	Now      func() time.Time
+	Log      *slog.Logger
+
+	// Approve is asked before a signed checkpoint is cosigned, and can refuse it. An error of kind
+	// Unverifiable blames the log. With kind Unavailable, the log may ask again.
+	Approve func(ctx context.Context, signed string) error
+}
+
+// Witness is a running witness. It is safe for concurrent use.
+type Witness struct {
+	config Config
+	logs   map[string]*witnessed // by wire.OriginHash
+}
+
+// witnessed is one log.
+type witnessed struct {
+	dir Dir
+
+	// mu is held from the comparison with last until the next checkpoint is on disk. Otherwise two branches
+	// could both be found to extend last.
+	mu   sync.Mutex
+	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
+
+	unproved time.Time // when that file was last written; guarded by mu
+}
+
+const checkpointFile = "checkpoint"
+
+// Open reads what was cosigned before. The error's kind is Invalid if the trust file has the key under
+// another name, or if a stored checkpoint is damaged.
+func Open(c Config) (*Witness, error) {
+	if err := c.Cosigner.checkOnlyName(c.Trust); err != nil {
+		return nil, err
+	}
+	w := &Witness{c, map[string]*witnessed{}}
+	for _, log := range c.Trust.Logs() {
+		dir, err := MakeDir(c.Data, log.Origin)
+		if err != nil {
+			return nil, err
+		}
+		last, err := w.read(dir.File(checkpointFile), log.Origin)
+		if err != nil {
+			return nil, err
+		}
+		l := &witnessed{dir: dir}
+		l.last.Store(last)
+		w.logs[wire.OriginHash(log.Origin)] = l
+	}
+	return w, nil
+}
+
+// read returns a stored checkpoint. The witness's own signature shows that it is whole, even if the log has
+// another key by now.
+func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return &proof.Checkpoint{Origin: origin, Root: merkle.Log{}.Root()}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var c tlog.Checkpoint
+	if _, err = note.Open(text, note.VerifierList(w.config.Cosigner.verifier)); err == nil {
+		_, err = c.Unmarshal(text)
+	}
+	if err != nil || c.Origin != origin {
+		return nil, registry.Errorf(registry.Invalid, "%s is no checkpoint of %s that this key has cosigned under this name: "+
+			"use the key and the name of before; if the file is damaged, begin again with a new key and an empty directory", path, origin)
+	}
+	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
+}
+
+// Add cosigns a checkpoint that extends the last one of its log, and returns the line of the cosignature. The
+// checkpoint is on disk before that.
+//
+// The error is a wire.WitnessSize, one of proof.Trust.Open or of Config.Approve, of kind Invalid for an old
+// size above the new one, or of kind Unverifiable if growth is not proved.
+func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
+	c, err := w.config.Trust.Open(a.Checkpoint)
+	if err != nil {
+		return "", err
+	}
+	l := w.logs[wire.OriginHash(c.Origin)]
+	last := l.last.Load()
+	if err := checkGrowth(*last, c, a); err != nil {
+		w.suspect(l, *last, c, a, err)
+		return "", err
+	}
+	if w.config.Approve != nil {
+		if err := w.config.Approve(ctx, c.Note); err != nil {
+			return "", err
+		}
+	}
+	line, err := w.config.Cosigner.Cosign(c.Note, w.config.Now())
+	if err != nil {
+		return "", err
+	}
+	c.Note += line
+	if err := l.replace(last, &c); err != nil {
+		return "", err
+	}
+	return line, nil
+}
+
+// checkGrowth makes the checks of C2SP tlog-witness, in its order.
+func checkGrowth(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
+	switch {
+	case a.Old > c.Size:
+		return registry.Errorf(registry.Invalid, "the old size is %d: expected at most that of the checkpoint, %d", a.Old, c.Size)
+	case a.Old != last.Size:
+		return wire.WitnessSize(last.Size)
+	case a.Old == c.Size && c.Root != last.Root:
+		return registry.Errorf(registry.Unverifiable, "the root at size %d is %s: expected %s", c.Size, c.Root, last.Root)
+	case a.Old == 0 && len(a.Growth) == 0, c.BeginsWith(proof.Prefix{Size: a.Old, Root: last.Root, Growth: a.Growth}):
+		return nil
+	}
+	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
+}
+
+// replace stores next, unless another checkpoint has taken the place of last meanwhile.
+func (l *witnessed) replace(last, next *proof.Checkpoint) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch now := l.last.Load(); {
+	case now.Size != last.Size:
+		return wire.WitnessSize(now.Size)
+	case now.Size == next.Size && now.Note != "": // anybody can send that, and must not keep the disk busy
+		return nil
+	}
+	if err := files.Replace(l.dir.File(checkpointFile), []byte(next.Note), 0o600); err != nil {
+		return err
+	}
+	l.last.Store(next)
+	return nil
+}
+
+// suspect keeps what a refused request shows against its log. Anybody can send an old checkpoint or a wrong
+// proof, so most refusals show nothing.
+func (w *Witness) suspect(l *witnessed, last, c proof.Checkpoint, a wire.AddCheckpoint, refusal error) {
+	if _, kept := l.dir.Evidence(audit.Fork); kept || last.Size == 0 {
+		return
+	}
+	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.Growth, c.Size, last.Size), Growth: a.Growth}
+	if lie, ok := errors.AsType[*audit.Lie](audit.ComparePrefix(last, c, claimed)); ok {
+		path, err := l.dir.Keep(lie.Evidence)
+		w.config.Log.Error("a log has lied", "lie", lie, "evidence", path, "error", err)
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if now := w.config.Now(); errors.Is(refusal, registry.Unverifiable) && c.Size > last.Size && now.Sub(l.unproved) > time.Minute {
+		l.unproved = now
+		path := l.dir.File("unproved")
+		err := files.Replace(path, audit.Evidence{Claim: audit.Fork, Checkpoints: []string{last.Note, c.Note}}.Line(), 0o600)
+		w.config.Log.Warn("a checkpoint came with a wrong proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)
+	}
+}

@@ -1,0 +1,230 @@
+package witness
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	formats "github.com/transparency-dev/formats/note"
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func configFor(t testing.TB, r *rogue.Registry) Config {
+	return Config{
+		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + r.Key()))), Now: time.Now,
+		Cosigner: rogue.Must(NewCosigner("witness.example/1", rogue.NewKey())), Log: slog.New(slog.DiscardHandler),
+	}
+}
+
+func (w *Witness) do(method, path string, body []byte) *httptest.ResponseRecorder {
+	out := httptest.NewRecorder()
+	w.Handler().ServeHTTP(out, httptest.NewRequest(method, path, bytes.NewReader(body)))
+	return out
+}
+
+func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.ResponseRecorder {
+	t.Helper()
+	out := w.do(http.MethodPost, wire.PathAddCheckpoint, body)
+	if out.Code != status {
+		t.Fatalf("status %d: expected %d: %s", out.Code, status, out.Body)
+	}
+	return out
+}
+
+func TestEveryStatus(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	fork := r.Fork()
+	older := r.Seal()
+	r.Grow(2)
+	first := r.Seal()
+	fork.Grow(3)
+	twin, longer, next := fork.Seal(), fork.Seal(), r.Seal()
+	good := string(next.Request(first.Size).Bytes())
+	changed := func(old, new string) []byte { return []byte(strings.Replace(good, old, new, 1)) }
+	hash := next.Root.String() + "\n"
+	for name, c := range map[string]struct {
+		body   []byte
+		status int
+		kept   string
+	}{
+		"growth":                   {[]byte(good), 200, ""},
+		"the same again":           {first.Request(first.Size).Bytes(), 200, ""},
+		"an unknown signature too": {[]byte(good + "— other.example AAAAAAAA\n"), 200, ""},
+		"no body":                  {nil, 400, ""},
+		"a leading zero":           {changed("old ", "old 0"), 400, ""},
+		"a negative size":          {changed("old ", "old -"), 400, ""},
+		"a line that is no hash":   {changed("\n", "\nAAAA\n"), 400, ""},
+		"64 hashes":                {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 64), Checkpoint: next.Note}.Bytes(), 400, ""},
+		"63 hashes":                {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 63), Checkpoint: next.Note}.Bytes(), 422, "unproved"},
+		"old above the size":       {older.Request(first.Size).Bytes(), 400, ""},
+		"another key":              {rogue.New().Seal().Request(0).Bytes(), 403, ""},
+		"a wrong signature":        {changed(hash, first.Root.String()+"\n"), 403, ""},
+		"an unknown origin":        {changed("\n\n", "\n\nother."), 404, ""},
+		"old is 0":                 {next.Request(0).Bytes(), 409, ""},
+		"old is too large":         {next.Request(next.Size).Bytes(), 409, ""},
+		"an older checkpoint":      {older.Request(older.Size).Bytes(), 409, ""},
+		"an endless body":          {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
+		"a wrong proof":            {changed("\n", "\n"+hash), 422, "unproved"},
+		"another root":             {twin.Request(first.Size).Bytes(), 422, "fork.evidence"},
+		"another root, old is 0":   {twin.Request(0).Bytes(), 409, "fork.evidence"},
+		"a longer branch":          {longer.Request(first.Size).Bytes(), 422, "fork.evidence"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := configFor(t, r)
+			cosigned := first.Note + rogue.Must(Open(config)).post(t, first.Request(0).Bytes(), 200).Body.String()
+			w := rogue.Must(Open(config)) // a restart
+			out := w.post(t, c.body, c.status)
+			if c.status == 409 && (out.Header().Get("Content-Type") != "text/x.tlog.size" || out.Body.String() != fmt.Sprintln(first.Size)) {
+				t.Errorf("409 with %v: %s", out.Header(), out.Body)
+			}
+			if shown := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String(); c.status != 200 && shown != cosigned {
+				t.Errorf("after a refusal, the witness shows %s", shown)
+			}
+			dir, kept := rogue.Must(MakeDir(config.Data, r.Origin)), ""
+			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] {
+				kept += f.Name()
+			}
+			file, _ := os.ReadFile(dir.File(kept))
+			if _, err := audit.Check(bytes.NewReader(file), config.Trust); kept != c.kept || (err == nil) != (kept == "fork.evidence") {
+				t.Errorf("kept %q, expected %q: %v", kept, c.kept, err)
+			}
+		})
+	}
+}
+
+func TestALogThatIsNoRegistry(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	r.Origin = "example.com/behind-the-sofa"
+	config := configFor(t, r)
+	w, v := rogue.Must(Open(config)), r.Seal()
+	if out := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil); out.Code != 404 {
+		t.Errorf("before the first cosignature: %d", out.Code)
+	}
+	w.post(t, []byte("old 0\n\n"+r.Sign(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
+	w.post(t, v.With(nil).Request(0).Bytes(), 200)
+	signed := r.Sign(v.Text() + "an extension line\n")
+	w.post(t, []byte("old 0\n"+v.Root.String()+"\n\n"+signed), 422)
+	line := w.post(t, []byte("old 0\n\n"+signed), 200).Body.String()
+
+	n, err := note.Open([]byte(signed+line), note.VerifierList(rogue.Must(formats.NewVerifierForCosignatureV1(config.Cosigner.Key()))))
+	if err != nil || rogue.Must(formats.CoSigV1Timestamp(n.Sigs[0])).Sub(v.Time).Abs() > proof.MaxSkew {
+		t.Errorf("transparency-dev/formats says of the cosignature: %+v, %v", n, err)
+	}
+}
+
+// All branches pass the check before any is stored.
+func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
+	t.Parallel()
+	const branches = 8
+	r := rogue.New()
+	config := configFor(t, r)
+	var checked, work sync.WaitGroup
+	checked.Add(branches)
+	config.Approve = func(context.Context, string) error { checked.Done(); checked.Wait(); return nil }
+	w, cosigned := rogue.Must(Open(config)), make(chan string, branches)
+	for i := range branches {
+		f := r.Fork()
+		f.Grow(1 + i%2)
+		work.Go(func() {
+			v := f.Seal()
+			if line, _ := w.Add(t.Context(), v.Request(0)); line != "" {
+				cosigned <- v.Note + line
+			}
+		})
+	}
+	work.Wait()
+	if stored := rogue.Must(Open(config)).logs[wire.OriginHash(r.Origin)].last.Load(); len(cosigned) != 1 || <-cosigned != stored.Note {
+		t.Errorf("expected one cosignature, of the stored checkpoint; %d are left", len(cosigned))
+	}
+}
+
+func TestNothingIsCosignedThatIsNotOnDisk(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	config := configFor(t, r)
+	w, body := rogue.Must(Open(config)), r.Seal().Request(0).Bytes()
+	path := rogue.Must(MakeDir(config.Data, r.Origin)).File(checkpointFile)
+	rogue.Must(0, os.Mkdir(path, 0o700))
+	if out := w.post(t, body, 500); strings.Contains(out.Body.String(), "—") {
+		t.Error(out.Body)
+	}
+	rogue.Must(0, os.Remove(path))
+	w.post(t, body, 200)
+	rogue.Must(0, os.WriteFile(path, bytes.Replace(rogue.Must(os.ReadFile(path)), []byte("\n7\n"), []byte("\n3\n"), 1), 0o600))
+	if _, err := Open(config); !errors.Is(err, registry.Invalid) {
+		t.Errorf("with a damaged checkpoint: %v", err)
+	}
+}
+
+func TestAnAuditorsKeyIsNoWitness(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	config := configFor(t, r)
+	text := "log " + r.Key() + "\nwitness auditor " + rogue.Must(NewCosigner("auditor.example", config.Cosigner.key)).Key() + "\n"
+	config.Trust = rogue.Must(proof.ParseLogs([]byte(text)))
+	if _, err := Open(config); err == nil || !strings.Contains(err.Error(), "knows this key as auditor.example") {
+		t.Errorf("a witness with that key: %v", err)
+	}
+	if _, err := proof.ParseLogs([]byte(text + "witness one " + config.Cosigner.Key())); err == nil || !strings.Contains(err.Error(), "a line above") {
+		t.Errorf("a trust file with both: %v", err)
+	}
+}
+
+func FuzzAddCheckpoint(f *testing.F) {
+	r := rogue.New()
+	w, v := rogue.Must(Open(configFor(f, r))), r.Seal()
+	rogue.Must(w.Add(f.Context(), v.Request(0)))
+	next := r.Seal()
+	f.Add(bytes.TrimSuffix(next.Request(v.Size).Bytes(), []byte(next.Note)), "")
+	f.Fuzz(func(t *testing.T, before []byte, after string) {
+		out := w.do("POST", wire.PathAddCheckpoint, append(before, next.Note+after...))
+		if _, accused := w.logs[wire.OriginHash(r.Origin)].dir.Evidence(audit.Fork); accused || out.Code >= 500 {
+			t.Errorf("status %d; an honest log is accused: %t", out.Code, accused)
+		}
+	})
+}
+
+// BenchmarkCosign measures a cosignature over HTTP, in turn with a bare write and fsync of as many bytes.
+func BenchmarkCosign(b *testing.B) {
+	r := rogue.New()
+	config := configFor(b, r)
+	server := httptest.NewServer(rogue.Must(Open(config)).Handler())
+	defer server.Close()
+	bare := rogue.Must(os.Create(filepath.Join(config.Data, "bare")))
+	defer bare.Close()
+	w, took := client.Witness{URL: server.URL, Transport: server.Client().Transport}, map[string][]time.Duration{}
+	for old := int64(0); b.Loop(); {
+		v := r.Seal()
+		request, began := v.Request(old), time.Now()
+		line := rogue.Must(w.Add(b.Context(), request))
+		took["cosign"], began, old = append(took["cosign"], time.Since(began)), time.Now(), v.Size
+		rogue.Must(rogue.Must(bare.WriteString(v.Note+line)), bare.Sync())
+		took["fsync"] = append(took["fsync"], time.Since(began))
+	}
+	for name, all := range took {
+		slices.Sort(all)
+		b.ReportMetric(1000*all[len(all)*99/100].Seconds(), name+"-p99-ms")
+	}
+	b.ReportMetric(0, "ns/op")
+}
