@@ -1,0 +1,114 @@
+package resolver
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// answer is a Result in the cache. It is stored as mark 8 ‖ fetched ‖ counts ‖ the compressed Result, the
+// numbers as varints.
+type answer struct {
+	Result
+	fetched time.Time
+	counts  uint64 // sum over restsOn; since no count falls, it changes if any does
+}
+
+// restsOn returns the subjects that other answers may prove more of: the record, and its providers.
+func (a *answer) restsOn() []merkle.Key {
+	keys := []merkle.Key{merkle.RecordKey(string(a.ID))}
+	for _, s := range a.Strands {
+		if s.Provider.Country() == a.ID.Country() {
+			keys = append(keys, merkle.RecordKey(string(s.Provider)))
+		}
+	}
+	return keys
+}
+
+// markOf ties a stored answer to its record, and to the trust file that it was verified by.
+func markOf(id registry.ID, signers *proof.Trust) []byte {
+	sum := signers.Sum()
+	sum = sha256.Sum256(append(sum[:], id...))
+	return sum[:8]
+}
+
+// answer returns the stored answer, or nil if there is none, or if anything that was learned since speaks
+// against it.
+func (s shelves) answer(id registry.ID, signers *proof.Trust) *answer {
+	raw, _ := s.Get(Answers, merkle.RecordKey(string(id)))
+	raw, ok := bytes.CutPrefix(raw, markOf(id, signers))
+	if !ok {
+		return nil
+	}
+	r := bytes.NewBuffer(raw)
+	fetched, _ := binary.ReadUvarint(r)
+	a := &answer{Result: Result{ID: id}, fetched: time.UnixMilli(int64(fetched))}
+	a.counts, _ = binary.ReadUvarint(r)
+	_, decoder := coders()
+	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
+	if err != nil || json.Unmarshal(text, &a.Result) != nil || !s.stillHolds(a, signers) {
+		return nil
+	}
+	return a
+}
+
+func (s shelves) stillHolds(a *answer, signers *proof.Trust) bool {
+	var sum uint64
+	for _, k := range a.restsOn() {
+		c, err := s.count(k)
+		if sum += c.Count; err != nil {
+			return false
+		}
+	}
+	var p present
+	_, err := s.read(Logs, keyOf(string(a.ID.Country())), &p)
+	return sum == a.counts && err == nil && p.Origin == a.Proof.Origin && s.checkEvidence(p.Origin, signers) == nil
+}
+
+// keepAnswer stores an answer. If that fails, it is fetched again.
+func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
+	result := a.Result
+	result.ID = ""
+	text, err := json.Marshal(&result, jsontext.PreserveRawStrings(true))
+	if err != nil {
+		return
+	}
+	raw := binary.AppendUvarint(binary.AppendUvarint(markOf(a.ID, signers), uint64(a.fetched.UnixMilli())), a.counts)
+	encoder, _ := coders()
+	raw = encoder.EncodeAll(text, raw)
+	_ = s.Update(Answers, merkle.RecordKey(string(a.ID)), func([]byte) []byte { return raw })
+}
+
+func (s shelves) dropAnswer(id registry.ID) {
+	if old, _ := s.Get(Answers, merkle.RecordKey(string(id))); old != nil {
+		_ = s.Update(Answers, merkle.RecordKey(string(id)), func([]byte) []byte { return nil })
+	}
+}
+
+// usual is what most results have in common. With it, a result takes about half as many bytes.
+const usual = `{"kind":"passport","status":"active","head":"bciq","seq":0,"created":"202Z","updated":"202Z","finalAt":"202` +
+	`Z","record":{"kind":"passport","rotation":["z6Mk","zDnae"],"keys":[{"id":"grant-1","key":"z6Mk","use":["grant"]},` +
+	`{"id":"auth-1","key":"zDnae","use":["auth"]}],"strands":["]},"strands":[{"id":"","digest":"","provider":"did:dcann:","path":"` +
+	`","visibility":"public","class":["https://w3id.org/dpv/pd#"],"tags":[""],"accepted":true,"endpoint":"https://` +
+	`/"}],"proof":{"origin":"registry.","size":,"asOf":"202Z","quorum":"`
+
+// coders are safe for concurrent use. They check that a stored answer is whole.
+var coders = sync.OnceValues(func() (*zstd.Encoder, *zstd.Decoder) {
+	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderDictRaw(1, []byte(usual)), zstd.WithWindowSize(1<<16), zstd.WithEncoderConcurrency(2))
+	decoder, other := zstd.NewReader(nil, zstd.WithDecoderDictRaw(1, []byte(usual)), zstd.WithDecoderMaxMemory(proof.MaxBundle), zstd.WithDecoderConcurrency(0))
+	if err = cmp.Or(err, other); err != nil {
+		panic(err) // the options are constants
+	}
+	return encoder, decoder
+})

@@ -1,0 +1,128 @@
+package resolver
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"sync"
+
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Cache stores what a resolver has learned. It must be safe for concurrent use. It is trusted: whoever can
+// write to it decides what the resolver answers.
+type Cache interface {
+	// Get returns a value, or nil if there is none.
+	Get(Shelf, Key) ([]byte, error)
+
+	// Update replaces a value by what change makes of it, in one atomic step. nil stands for no value. change
+	// is fast, and does not use the Cache.
+	Update(s Shelf, k Key, change func(old []byte) []byte) error
+}
+
+// Key is the name of a value on its shelf. It is a SHA-256 hash.
+type Key = merkle.Key
+
+func keyOf(name string) Key { return sha256.Sum256([]byte(name)) }
+
+// Shelf is a sort of values. A Cache may drop Answers at any time. All other values must be kept, and should
+// be durable when Update returns: with each that is lost, a registry can take something back unnoticed.
+type Shelf string
+
+// The shelves.
+const (
+	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after proof.MaxAge
+	Counts   Shelf = "counts"   // 40 bytes for each record and strand that was ever proved to exist
+	Logs     Shelf = "logs"     // the largest checkpoint of each log, and the present log of each country
+	Evidence Shelf = "evidence" // files for audit.Check: see EvidenceKey
+	Unproved Shelf = "unproved" // of each log, the last two checkpoints that a node did not connect
+)
+
+// shelves reads and writes the values of a Cache.
+type shelves struct{ Cache }
+
+var errDamaged = errors.New("it is damaged: delete it, and the resolver forgets what it said")
+
+func cacheError(s Shelf, k Key, err error) error {
+	if err == nil {
+		return nil
+	}
+	return errorf(CacheFailed, "the resolver's cache, %s %x: %v", s, k, err)
+}
+
+// read decodes a value of JSON into v, if there is one, and also returns its bytes.
+func (s shelves) read(shelf Shelf, k Key, v any) ([]byte, error) {
+	raw, err := s.Get(shelf, k)
+	if err == nil && raw != nil && wire.Decode(raw, v) != nil {
+		err = errDamaged
+	}
+	return raw, cacheError(shelf, k, err)
+}
+
+// swap stores v as JSON, if the value is still the one that read has returned.
+func (s shelves) swap(shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
+	raw, err := wire.Encode(v)
+	if err == nil {
+		err = s.Update(shelf, k, func(old []byte) []byte {
+			if done = bytes.Equal(old, before); done {
+				return raw
+			}
+			return old
+		})
+	}
+	return done, cacheError(shelf, k, err)
+}
+
+// Memory is a Cache in memory. A passport with one strand takes about 1 KB, of which a quarter stays when its
+// answer is dropped.
+type Memory struct {
+	answers int
+
+	mu      sync.RWMutex
+	shelves map[Shelf]map[shortKey]string
+}
+
+// shortKey is the beginning of a Key. That is enough to tell keys apart.
+type shortKey [24]byte
+
+// NewMemory returns a Memory that keeps so many answers at most. To make room, it drops one at random.
+func NewMemory(answers int) *Memory {
+	return &Memory{answers: answers, shelves: map[Shelf]map[shortKey]string{}}
+}
+
+// Get implements Cache.
+func (m *Memory) Get(s Shelf, k Key) ([]byte, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.get(s, shortKey(k[:])), nil
+}
+
+func (m *Memory) get(s Shelf, k shortKey) []byte {
+	if value, ok := m.shelves[s][k]; ok {
+		return []byte(value)
+	}
+	return nil
+}
+
+// Update implements Cache.
+func (m *Memory) Update(s Shelf, key Key, change func([]byte) []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.shelves[s] == nil {
+		m.shelves[s] = map[shortKey]string{}
+	}
+	shelf, k := m.shelves[s], shortKey(key[:])
+	if value := change(m.get(s, k)); value != nil {
+		shelf[k] = string(value)
+	} else {
+		delete(shelf, k)
+	}
+	if s == Answers && len(shelf) > m.answers {
+		for some := range shelf {
+			delete(shelf, some)
+			break
+		}
+	}
+	return nil
+}

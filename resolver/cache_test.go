@@ -1,0 +1,64 @@
+package resolver
+
+import (
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func TestUpdatesAreAtomic(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		var work sync.WaitGroup
+		for range 20 {
+			work.Go(func() {
+				if err := w.options.Cache.Update(Counts, Key{}, func(old []byte) []byte { return append(old, 1) }); err != nil {
+					w.Error(err)
+				}
+			})
+		}
+		work.Wait()
+		if got := rogue.Must(w.options.Cache.Get(Counts, Key{})); len(got) != 20 {
+			w.Errorf("%d of 20 updates count", len(got))
+		}
+	})
+}
+
+func TestOnlyAnswersAreDropped(t *testing.T) {
+	t.Parallel()
+	memory, dir := NewMemory(1), Dir(t.TempDir())
+	for _, cache := range []Cache{memory, dir} {
+		for shelf, want := range map[Shelf]int{Answers: 1, Counts: 2} {
+			for i := range byte(2) {
+				for _, path := range rogue.Must(filepath.Glob(filepath.Join(string(dir), "*", "*", "*"))) {
+					rogue.Must(0, os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour)))
+				}
+				rogue.Must(0, cache.Update(shelf, Key{0, i}, func([]byte) []byte { return []byte{1} }))
+			}
+			if n := len(rogue.Must(cache.Get(shelf, Key{0, 0}))) + len(rogue.Must(cache.Get(shelf, Key{0, 1}))); n != want {
+				t.Errorf("%T has %d %s: expected %d", cache, n, shelf, want)
+			}
+		}
+	}
+}
+
+func TestADamagedCacheForgetsNothingInSilence(t *testing.T) {
+	t.Parallel()
+	dir := Dir(t.TempDir())
+	w := newWorld(t, dir)
+	w.leadsTo(endpoint)
+	alice := merkle.RecordKey(string(w.Alice))
+	rogue.Must(0, os.Truncate(dir.Path(Answers, alice), 100))
+	w.leadsTo(endpoint)
+	for _, path := range []string{dir.Path(Counts, alice), dir.Path(Logs, keyOf(w.Origin))} {
+		w.pass(DefaultRefresh)
+		rogue.Must(0, os.Truncate(path, 0))
+		w.fails(w.Alice, CacheFailed, filepath.Base(path))
+		rogue.Must(0, os.Remove(path))
+		w.leadsTo(endpoint)
+	}
+}

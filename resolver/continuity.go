@@ -1,0 +1,227 @@
+package resolver
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// largest is the largest verified checkpoint of a log.
+type largest struct {
+	Sealed proof.Sealed  `json:"sealed"`
+	Trust  proof.Bytes32 `json:"trust"` // sum of the trust file whose witnesses were asked
+}
+
+// follow checks that a verified checkpoint is of the same log as all before it, and remembers the largest.
+func (l *lookup) follow(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (err error) {
+	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
+		var known largest
+		before, err := l.cache.read(Logs, keyOf(c.Origin), &known)
+		if err != nil {
+			return err
+		}
+		next := largest{s, l.signers.Sum()}
+		behind, err := l.compare(ctx, known.Sealed, s, c)
+		if err == nil && known.Trust != next.Trust {
+			err = l.askWitnesses(ctx, c)
+		}
+		if err != nil {
+			return err
+		}
+		if behind {
+			next.Sealed = known.Sealed
+		}
+		if next == known {
+			break
+		}
+		if done, err = l.cache.swap(Logs, keyOf(c.Origin), before, next); err != nil {
+			return err
+		}
+	}
+	l.restarted, err = l.cache.enterLog(c, l.signers)
+	return err
+}
+
+// compare holds a signed seal against the known one. behind is true if the known one is larger.
+func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Checkpoint) (behind bool, err error) {
+	if known == s {
+		return false, nil
+	}
+	k, err := known.Open(l.signers)
+	if err != nil { // none is known, or only one of a key that is no longer trusted
+		return false, nil
+	}
+	if err := audit.CompareSeals(l.signers, known, s); err != nil {
+		return false, err
+	}
+	return k.Size > c.Size, l.sameLog(ctx, k, c, "this resolver")
+}
+
+// sameLog has the node prove that two signed checkpoints are of one log. source says who has the first.
+func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source string) error {
+	err := audit.Compare(other, c, func(larger proof.Checkpoint) merkle.Tiles { return l.node.Tiles(ctx, larger) })
+	if err == nil || classify(err).Kind != Unverifiable || classify(err).Lie != nil {
+		return err
+	}
+	// That is no evidence yet. But whoever has the tiles of the larger log can make it so.
+	both := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{other.Note, c.Note}}.Line()
+	_ = l.cache.Update(Unproved, keyOf(c.Origin), func([]byte) []byte { return both })
+	return errorf(Unverifiable, "%s has a checkpoint of the log %s at size %d, and the node does not prove that its own, at size %d, is of the same log: %v",
+		source, c.Origin, other.Size, c.Size, err)
+}
+
+// lateWitnesses is how long the other witnesses may take once one has shown a checkpoint.
+const lateWitnesses = 2 * time.Second
+
+// askWitnesses compares c with the checkpoints that the witnesses have. They are believed no more than a
+// node: only what the log has signed counts.
+func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
+	all := slices.DeleteFunc(l.signers.Witnesses(c.Origin), func(w proof.Witness) bool { return w.URL == "" })
+	seen, errs := make([]proof.Checkpoint, len(all)), make([]error, len(all))
+	asking, cancel := context.WithTimeout(ctx, l.options.Timeout/2)
+	defer cancel()
+	late := time.AfterFunc(l.options.Timeout, cancel)
+	defer late.Stop()
+	var work sync.WaitGroup
+	for i, w := range all {
+		work.Go(func() {
+			if seen[i], errs[i] = l.askWitness(asking, w, c.Origin); seen[i].Size > 0 {
+				late.Reset(lateWitnesses)
+			}
+		})
+	}
+	work.Wait()
+	if len(all) > 0 && !slices.Contains(errs, nil) {
+		return errorf(Unreachable, "the first checkpoint of the log %s must be compared with that of a witness, and none answers: %v", c.Origin, errs[0])
+	}
+	for i, w := range all {
+		if err := l.sameLog(ctx, seen[i], c, "witness "+w.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// askWitness returns the zero Checkpoint if the witness has none.
+func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, err error) {
+	signed, err := client.Witness{URL: w.URL, Transport: l.options.Transport}.Latest(ctx, origin)
+	if err != nil || signed == "" {
+		return c, err
+	}
+	if !strings.HasPrefix(signed, origin+"\n") {
+		return c, fmt.Errorf("%s shows no checkpoint of this log", w.URL)
+	}
+	return l.signers.Open(signed)
+}
+
+// explain looks for the cause of a refusal by proof.Verify. A forked log mostly lacks its quorum, and a node
+// that is behind seems to hide a change.
+func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) error {
+	c, err := s.Open(l.signers)
+	if err != nil {
+		return fmt.Errorf("%w (after a restore or a new key, get the new trust file from the operator)", refusal)
+	}
+	var known largest
+	if _, err := l.cache.read(Logs, keyOf(c.Origin), &known); err != nil {
+		return err
+	}
+	behind, err := l.compare(ctx, known.Sealed, s, c)
+	if err == nil && behind && errors.Is(refusal, proof.ErrFewer) {
+		return errBehind
+	}
+	if err == nil && known.Trust != l.signers.Sum() {
+		err = l.askWitnesses(ctx, c)
+	}
+	if err != nil && classify(err).Kind == Unverifiable {
+		return err
+	}
+	if errors.Is(refusal, proof.ErrMoved) {
+		return cmp.Or(err, refusal)
+	}
+	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
+}
+
+// present is the newest log of a country.
+type present struct {
+	Origin    string `json:"origin"`
+	Epoch     uint64 `json:"epoch"`
+	Restarted string `json:"restarted,omitzero"` // origin of the log before
+}
+
+// enterLog notes that c is of the present log of its country, and returns the origin of the log before. It
+// refuses a log that another has followed. Otherwise a registry could go on with both.
+func (s shelves) enterLog(c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
+	country, _ := proof.SplitOrigin(c.Origin)
+	for {
+		var p present
+		before, err := s.read(Logs, keyOf(string(country)), &p)
+		next := present{c.Origin, c.Epoch, p.Restarted}
+		switch {
+		case err != nil || p == next:
+			return p.Restarted, err
+		case p.Origin == c.Origin: // of a key that is no longer trusted
+		case p.Epoch > c.Epoch && signers.Names(p.Origin):
+			return "", errorf(Stale, "the answer is from the log %s, which has ended: %s has followed it", c.Origin, p.Origin)
+		case p.Epoch != c.Epoch:
+			next.Restarted = p.Origin
+		}
+		if _, err := s.swap(Logs, keyOf(string(country)), before, next); err != nil {
+			return "", err
+		}
+	}
+}
+
+// EvidenceKey returns the key under which the evidence of a lie is kept, on the shelf Evidence. That of a
+// wrong clock has a key of its own, because it does not end the trust in a log.
+func EvidenceKey(origin string, claim audit.Claim) Key {
+	if claim == audit.Clock {
+		return keyOf(origin + "\nclock")
+	}
+	return keyOf(origin)
+}
+
+// keepEvidence keeps the evidence that err may have, unless there is good evidence already. It returns err.
+func (s shelves) keepEvidence(err error, signers *proof.Trust) error {
+	lie, ok := errors.AsType[*audit.Lie](err)
+	if !ok {
+		return err
+	}
+	k := EvidenceKey(lie.Origin, lie.Evidence.Claim)
+	if old, _ := s.evidence(k, signers); old != nil {
+		return err
+	}
+	if failed := s.Update(Evidence, k, func([]byte) []byte { return lie.Evidence.Line() }); failed != nil {
+		return fmt.Errorf("%w (the evidence could not be kept: %v)", err, failed)
+	}
+	return err
+}
+
+// checkEvidence returns the *audit.Lie of a log that is known to have forked.
+func (s shelves) checkEvidence(origin string, signers *proof.Trust) error {
+	lie, err := s.evidence(EvidenceKey(origin, audit.Fork), signers)
+	if lie != nil {
+		return lie
+	}
+	return err
+}
+
+// evidence returns the lie that kept evidence proves. That against a key which is no longer trusted proves
+// none.
+func (s shelves) evidence(k Key, signers *proof.Trust) (lie *audit.Lie, err error) {
+	text, err := s.read(Evidence, k, new(audit.Evidence))
+	if text != nil {
+		lie, _ = audit.Check(bytes.NewReader(text), signers)
+	}
+	return lie, err
+}

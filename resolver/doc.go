@@ -1,0 +1,33 @@
+// Package resolver resolves data passports, and believes no node (DESIGN 13). It is the package that a
+// company imports:
+//
+//	trust, err := resolver.Pinned(trustFile, "https://registry.example")
+//	r := resolver.New(trust, resolver.Options{Cache: resolver.Dir("/var/lib/shop/dcann")})
+//	passport, err := r.Resolve(ctx, did)
+//
+// Every answer is verified against the registry's signed log, absence too. An error has one [Kind], which
+// says what a caller may conclude. The package brings no storage engine, Raft or web server with it.
+//
+// # What a resolver remembers
+//
+// Package proof checks one answer. A resolver also holds each answer against the earlier ones:
+//
+//   - A checkpoint must be of the same log as the largest one so far. If it is proved not to be, the evidence is
+//     kept, and nothing of that log is accepted any more, not even from the cache.
+//   - The first checkpoint of a log is compared with those of the witnesses whose addresses the trust file has.
+//     At least one of them must answer. So a fork that is shown only to newcomers is found.
+//   - No subject may have fewer entries than were proved before, even after a restore. So a proved withdrawal
+//     stays.
+//   - After a restore, the registry has a log with a new origin, which the trust file must name. Once that log
+//     was seen, the old one is refused, and results say Restarted.
+//
+// All of this is in a [Cache]. With [Dir] it survives restarts, and several processes can share it.
+//
+// # Freshness
+//
+// A result is as of a seal that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
+// and longer only while no node can be reached. An answer that cannot be verified removes the cached one.
+//
+// Start reading at Resolver.Resolve. lookup.go asks one node, continuity.go compares checkpoints, and
+// counts.go compares subjects.
+package resolver

@@ -1,0 +1,66 @@
+package resolver
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Kind says why there is no result. It is an error itself, for errors.Is(err, resolver.Absent).
+type Kind string
+
+// Each error of Resolve has one of these kinds. Only Absent, Gone and Moved say anything about the record.
+const (
+	Invalid      Kind = "invalid"      // the text is no identifier
+	Untrusted    Kind = "untrusted"    // the Trust has no registry for its country
+	Unreachable  Kind = "unreachable"  // no node has answered, or no witness at the first time; try again
+	Absent       Kind = "absent"       // proved: there never was such a record
+	Gone         Kind = "gone"         // proved: it is deactivated or erased
+	Moved        Kind = "moved"        // the log says that it lives in another country now
+	Stale        Kind = "stale"        // the answer is genuine, but too old, or older than what was proved before
+	Unverifiable Kind = "unverifiable" // an answer came, and is wrong: somebody lies, or something is broken
+	CacheFailed  Kind = "cache-failed" // what was proved before cannot be read, or the new cannot be kept
+)
+
+func (k Kind) Error() string { return string(k) }
+
+// Error is the type of the errors of Resolve.
+type Error struct {
+	Kind   Kind
+	Detail string
+	Result *Result    // for Absent and Gone: what was proved, without keys and strands
+	Lie    *audit.Lie // for Unverifiable, if there is evidence against the log; it is kept in the Cache
+}
+
+func (e *Error) Error() string { return e.Detail }
+
+// Unwrap returns the kind, for errors.Is.
+func (e *Error) Unwrap() error { return e.Kind }
+
+func errorf(k Kind, format string, args ...any) *Error {
+	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...)}
+}
+
+// classify gives a kind to an error of the packages below. A node's own word that a record is unknown or gone
+// proves nothing, so it is Unverifiable.
+func classify(err error) *Error {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e
+	}
+	e := &Error{Kind: Unverifiable, Detail: err.Error()}
+	e.Lie, _ = errors.AsType[*audit.Lie](err)
+	switch kind := registry.KindOf(err); {
+	case errors.Is(err, proof.ErrStale):
+		e.Kind = Stale
+	case errors.Is(err, proof.ErrMoved):
+		e.Kind = Moved
+	case kind == registry.Unavailable, kind == registry.Quota, kind == registry.Internal:
+		e.Kind = Unreachable
+	case kind != registry.Unverifiable:
+		e.Detail = fmt.Sprintf("expected a proof, and the node only says: %s: %s", kind, e.Detail)
+	}
+	return e
+}

@@ -1,0 +1,189 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// lookup is one try to resolve at one node.
+type lookup struct {
+	*Resolver
+	signers   *proof.Trust
+	node      *client.Client
+	restarted string // see Proof.Restarted
+
+	histories map[merkle.Key]*proof.Subject // those that were fetched or continued, all of one log
+	epoch     uint64                        // of that log
+}
+
+// errBehind says that an answer is genuine, and older than what is known.
+var errBehind = fmt.Errorf("it shows less than was proved before: %w", proof.ErrStale)
+
+// resolve proves a record, and the providers of its strands.
+func (l *lookup) resolve(ctx context.Context, id registry.ID) (*answer, error) {
+	l.histories = map[merkle.Key]*proof.Subject{}
+	b, a, err := l.prove(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if providers := unproved(a); len(providers) > 0 {
+		for _, provider := range providers {
+			if _, _, err := l.prove(ctx, provider); err != nil {
+				return nil, providerError(provider, err)
+			}
+		}
+		if a, err = l.verify(ctx, b); err != nil {
+			return nil, err
+		}
+	}
+	if len(unproved(a)) > 0 { // a provider has changed in between
+		return nil, errBehind
+	}
+	found := &answer{Result: resultOf(id, a), fetched: l.options.Now()}
+	found.Proof.Restarted = l.restarted
+	for _, k := range found.restsOn() {
+		if s := a.Subject(k); s != nil {
+			found.counts += s.Opening.Count
+		}
+	}
+	return found, nil
+}
+
+// providerError keeps what the log says of a provider from being taken for the record's own state.
+func providerError(provider registry.ID, err error) error {
+	if errors.Is(err, proof.ErrMoved) {
+		return errorf(Unverifiable, "its provider: %v", err)
+	}
+	return fmt.Errorf("its provider %s: %w", provider, err)
+}
+
+// unproved returns the providers whose histories are needed for their endpoints.
+func unproved(a *proof.Answer) (providers []registry.ID) {
+	for _, s := range a.Strands {
+		if s.Withheld == proof.ProviderUnproved && !slices.Contains(providers, s.Strand.Provider) {
+			providers = append(providers, s.Strand.Provider)
+		}
+	}
+	return providers
+}
+
+// prove fetches and verifies the bundle of a record. It asks only for entries that are not held.
+func (l *lookup) prove(ctx context.Context, id registry.ID) (*proof.Bundle, *proof.Answer, error) {
+	record, policy := merkle.RecordKey(string(id)), merkle.PolicyKey(string(id.Country()))
+	if l.epoch == 0 {
+		l.epoch = l.held.get(policy).epoch
+	}
+	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From()}
+	b, _, err := l.node.Bundle(ctx, id, q, false)
+	if q != (proof.Query{}) && (errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch) {
+		b, _, err = l.node.Bundle(ctx, id, proof.Query{}, false) // the node lacks what is held
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	a, err := l.verify(ctx, b)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, s := range []*proof.Subject{a.Subject(policy), a.Subject(record)} {
+		if s != nil && (s.Policy() != nil || s.Standing() != "") {
+			l.held.put(heldSubject{s, l.epoch, l.signers})
+		}
+	}
+	return b, a, nil
+}
+
+// history returns what is held in full of a subject, or nil. Within one lookup that stays the same, whatever
+// other lookups learn: the node was asked for what follows it.
+func (l *lookup) history(k merkle.Key) *proof.Subject {
+	if _, seen := l.histories[k]; !seen {
+		l.histories[k] = nil
+		if h := l.held.get(k); h.epoch == l.epoch && h.signers == l.signers {
+			l.histories[k] = h.Subject
+		}
+	}
+	return l.histories[k]
+}
+
+// verify checks a bundle by itself and against all that was proved before, and remembers what it proves.
+func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
+	claimed, err := b.Checkpoint()
+	if err != nil {
+		return nil, err
+	}
+	if err := l.cache.checkEvidence(claimed.Origin, l.signers); err != nil {
+		return nil, err
+	}
+	if claimed.Epoch = b.Seal.Epoch; claimed.Epoch != l.epoch {
+		l.epoch = claimed.Epoch
+		clear(l.histories)
+	}
+	var unread error
+	now := l.options.Now()
+	a, err := proof.Verify(b, l.signers, func(k merkle.Key) *proof.Subject {
+		s, err := l.cache.subject(k, claimed, l.history(k))
+		unread = cmp.Or(unread, err)
+		return s
+	}, now)
+	switch {
+	case unread != nil:
+		return nil, unread
+	case err != nil:
+		return nil, l.cache.keepEvidence(l.explain(ctx, b.Sealed(), err), l.signers)
+	}
+	if err := l.follow(ctx, b.Sealed(), a.Checkpoint); err != nil {
+		return nil, l.cache.keepEvidence(err, l.signers)
+	}
+	if err := l.cache.keepCounts(a); err != nil {
+		return nil, err
+	}
+	if age := now.Sub(a.Time); age > l.options.MaxAge {
+		return nil, errorf(Stale, "the answer is %s old: expected a seal of the last %s", age.Round(time.Second), l.options.MaxAge)
+	}
+	if s := a.Record(b.Record.ID); s.Standing() != "" {
+		l.histories[s.Key] = s
+	}
+	return a, nil
+}
+
+// held has the whole histories of policies and organisations. Many passports share them, so they are fetched
+// once, and then only continued.
+type held struct {
+	mu       sync.RWMutex
+	subjects map[merkle.Key]heldSubject
+	entries  uint64 // of all of them
+}
+
+type heldSubject struct {
+	*proof.Subject
+	epoch   uint64 // of the log that has proved it
+	signers *proof.Trust
+}
+
+// maxHeld is how many entries are held, of about 4 KB each.
+const maxHeld = 20_000
+
+func (h *held) get(k merkle.Key) heldSubject {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.subjects[k]
+}
+
+func (h *held) put(s heldSubject) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.entries -= h.subjects[s.Key].From(); h.subjects == nil || h.entries > maxHeld {
+		h.subjects, h.entries = map[merkle.Key]heldSubject{}, 0
+	}
+	h.subjects[s.Key], h.entries = s, h.entries+s.From()
+}
