@@ -57,6 +57,9 @@ func writeRecord(w io.Writer, r wire.Record) {
 		_ = cli.PrintLine(w, "  %-10s %s", name, fmt.Sprintf(format, args...))
 	}
 	line("kind", "%s, %s", r.Kind, r.Status)
+	if r.Head == "" { // a proof of erasure says no more
+		return
+	}
 	line("head", "%s (operation %d)", r.Head, r.Seq)
 	line("created", "%s, changed %s", r.Created, r.Updated)
 	if r.FinalAt != 0 {

@@ -13,15 +13,15 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
 )
 
 // listing resolves a list of any length in batches. The answers come in the order of the lines. Lines that
 // are not identifiers are answered here, all others by the registry.
 type listing struct {
 	app      *app
-	registry *client.Client
+	resolve  listResolver
 	out      *bufio.Writer
 	asked    []asked       // lines without an answer so far
 	ids      []registry.ID // the identifiers among them, which the registry is asked for
@@ -36,19 +36,28 @@ type asked struct {
 	err    error // why the text is not an identifier
 }
 
-// answer is the answer to one line with -o json.
+// answer is the answer to one line. With -o json it is printed as a wire.ResolveLine with the line's number.
 type answer struct {
-	Line int `json:"line"`
-	wire.ResolveLine
+	Line    int           `json:"line"`
+	ID      string        `json:"id"`
+	Status  int           `json:"status"`
+	Record  any           `json:"record,omitempty"` // a *wire.Record or a *resolver.Result
+	Problem *wire.Problem `json:"problem,omitzero"`
+
+	shown *wire.Record    // nil if there is no record
+	proof *resolver.Proof // nil if the node is believed
 }
 
-func (a *app) resolveMany(ctx context.Context, args []string) error {
-	c, err := a.Client()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	l := listing{app: a, registry: c, out: bufio.NewWriter(a.Stdout), failed: map[registry.Kind]int{}}
+func refusedLine(text string, err error) answer {
+	p := wire.ProblemOf(err)
+	return answer{ID: text, Status: p.Status, Problem: &p}
+}
+
+// listResolver calls report with the answer to each identifier, in their order.
+type listResolver func(ctx context.Context, ids []registry.ID, report func(answer) error) error
+
+func (a *app) resolveMany(ctx context.Context, args []string, resolve listResolver) (err error) {
+	l := listing{app: a, resolve: resolve, out: bufio.NewWriter(a.Stdout), failed: map[registry.Kind]int{}}
 	err = a.identifiers(args, func(number int, text string) error {
 		text = strings.ToValidUTF8(text, "\uFFFD") // answers quote the text, and JSON is UTF-8
 		id, err := registry.ParseID(text)
@@ -73,7 +82,7 @@ func (a *app) resolveMany(ctx context.Context, args []string) error {
 
 // ask resolves the lines that have no answer so far, and prints the answers.
 func (l *listing) ask(ctx context.Context) error {
-	err := l.registry.Resolve(ctx, l.ids, func(found wire.ResolveLine) error {
+	err := l.resolve(ctx, l.ids, func(found answer) error {
 		if err := l.refuse(); err != nil {
 			return err
 		}
@@ -92,8 +101,7 @@ func (l *listing) ask(ctx context.Context) error {
 // refuse answers the next lines as long as they are not identifiers.
 func (l *listing) refuse() error {
 	for len(l.asked) > 0 && l.asked[0].err != nil {
-		p := wire.ProblemOf(l.asked[0].err)
-		if err := l.next(wire.ResolveLine{ID: l.asked[0].text, Status: p.Status, Problem: &p}); err != nil {
+		if err := l.next(refusedLine(l.asked[0].text, l.asked[0].err)); err != nil {
 			return err
 		}
 	}
@@ -101,32 +109,36 @@ func (l *listing) refuse() error {
 }
 
 // next prints the answer to the next line.
-func (l *listing) next(found wire.ResolveLine) error {
-	number := l.asked[0].number
+func (l *listing) next(found answer) error {
+	found.Line = l.asked[0].number
 	l.asked = l.asked[1:]
 	l.answered++
-	if found.Record == nil {
+	if found.shown == nil {
 		l.failed[refusalOf(found)]++
 	}
 	if l.app.Output == "json" {
-		text, err := wire.Encode(answer{number, found})
+		text, err := wire.Encode(found)
 		if err != nil {
 			return err
 		}
 		_, err = l.out.Write(append(text, '\n'))
 		return err
 	}
-	if found.Record == nil {
+	if found.shown == nil {
 		detail := "the registry gave no reason"
 		if found.Problem != nil {
 			detail = found.Problem.Err().Detail
 		}
-		return cli.PrintLine(l.out, "%s  %s: %s (line %d)", found.ID, refusalOf(found), detail, number)
+		return cli.PrintLine(l.out, "%s  %s: %s (line %d)", found.ID, refusalOf(found), detail, found.Line)
 	}
-	if err := cli.PrintLine(l.out, "%s  %s %s", found.ID, found.Record.Status, found.Record.Kind); err != nil {
+	proved := ""
+	if p := found.proof; p != nil {
+		proved = fmt.Sprintf(", proved as of %s with quorum %s%s", p.AsOf, p.Quorum, after(", restarted after ", p.Restarted))
+	}
+	if err := cli.PrintLine(l.out, "%s  %s %s%s", found.ID, found.shown.Status, found.shown.Kind, proved); err != nil {
 		return err
 	}
-	for _, s := range found.Record.Strands {
+	for _, s := range found.shown.Strands {
 		if err := cli.PrintLine(l.out, "  %-12s %s", s.ID, leadsTo(s)); err != nil {
 			return err
 		}
@@ -134,7 +146,7 @@ func (l *listing) next(found wire.ResolveLine) error {
 	return nil
 }
 
-func refusalOf(l wire.ResolveLine) registry.Kind {
+func refusalOf(l answer) registry.Kind {
 	if l.Problem == nil {
 		return registry.Unverifiable
 	}

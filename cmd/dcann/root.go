@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -59,6 +60,9 @@ Start with "dcann demo": it runs a registry on this machine and tells the whole 
 		newProveCommand(a),
 		newVerifyCommand(a),
 		newTrustCommand(a),
+		watchers.NewWitnessCommand(a.Session, a.trustText),
+		watchers.NewAuditCommand(a.Session, a.trustText),
+		watchers.NewEvidenceCommand(a.Session, a.trustText),
 		newWatchCommand(a),
 		operator.NewPolicyCommand(a.Session),
 		serve.NewUnitCommand(a.Session),

@@ -106,6 +106,17 @@ func (a *app) trust(id registry.ID) (trusted, error) {
 	return t, err
 }
 
+// trustText returns the file of --trust, or else the wallet's trust file, without parsing it.
+func (a *app) trustText() (text []byte, path string, err error) {
+	if path = a.trustFile; path == "" && a.Wallet != "" {
+		path = a.Wallet.TrustFile()
+	}
+	if text, err = readAtMost(path, proof.MaxTrust); a.trustFile == "" && errors.Is(err, fs.ErrNotExist) {
+		err = errNoTrust
+	}
+	return text, path, err
+}
+
 func readTrust(path string) (t trusted, err error) {
 	t.from = path
 	if t.text, err = readAtMost(path, proof.MaxTrust); err != nil {

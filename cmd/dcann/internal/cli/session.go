@@ -49,7 +49,7 @@ func (s *Session) ClientThatReads(how wire.Consistency) (*client.Client, error) 
 
 // ClientWith makes a client with these options. It adds the transport and the user agent.
 func (s *Session) ClientWith(o client.Options) (*client.Client, error) {
-	t, err := s.transport()
+	t, err := s.Transport()
 	if err != nil {
 		return nil, err
 	}

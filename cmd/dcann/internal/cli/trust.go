@@ -44,10 +44,11 @@ type transport struct {
 	ca string // --ca
 }
 
-func (s *Session) transport() (transport, error) {
+// Transport returns a transport with the settings of --ca and --insecure.
+func (s *Session) Transport() (http.RoundTripper, error) {
 	config, err := s.TLS()
 	if err != nil {
-		return transport{}, err
+		return nil, err
 	}
 	t := client.NewTransport()
 	t.TLSClientConfig = config.Clone()

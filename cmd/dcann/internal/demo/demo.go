@@ -35,7 +35,7 @@ func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
 on it, each step with the curl command for it and what it answers: a vault provider is
 accredited, a person makes a passport, a company is led to the vault, the node that leads is
 killed while the vault moves, a key is stolen and the passport taken back, the killed node
-comes back. Every step verifies what it says.
+comes back, and is caught with an altered store. Every step verifies what it says.
 
 Then the registry keeps running, for you to try on, until you interrupt it. Nothing leaves
 this machine; without --data nothing stays.`,

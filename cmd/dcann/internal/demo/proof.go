@@ -68,12 +68,17 @@ func (s *story) fetchProof(ctx context.Context, id registry.ID, name string) err
 	return s.save(name, s.last)
 }
 
-// verify runs dcann verify on files of the story. It prints and returns what the command says.
+// verify runs dcann verify on files of the story.
 func (s *story) verify(ctx context.Context, names ...string) (string, error) {
 	args := []string{"verify", "--trust"}
 	for _, name := range append([]string{"trust.txt"}, names...) {
 		args = append(args, filepath.Join(s.dir, name))
 	}
+	return s.run(ctx, args...)
+}
+
+// run runs a command of dcann. It prints and returns what the command says.
+func (s *story) run(ctx context.Context, args ...string) (string, error) {
 	var said strings.Builder
 	err := s.fleet.dcann(ctx, &said, args...)
 	if err != nil {

@@ -33,6 +33,7 @@ func (s *story) play(ctx context.Context) error {
 		{"the person ends the passport", s.personDeactivates},
 		{"the killed node comes back", s.nodeComesBack},
 		{"everything is on record", s.everythingIsOnRecord},
+		{"a node with an altered store is caught", s.alteredStoreIsCaught},
 	} {
 		s.begin(scene.title)
 		if err := scene.play(ctx); err != nil {

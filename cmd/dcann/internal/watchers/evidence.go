@@ -1,0 +1,48 @@
+package watchers
+
+import (
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// NewEvidenceCommand returns dcann evidence.
+func NewEvidenceCommand(s *cli.Session, read ReadTrust) *cobra.Command {
+	return &cobra.Command{
+		Use:   "evidence FILE",
+		Short: "check offline that a log has lied",
+		Long: `Checks a file that a resolver, a witness or an auditor has kept, against the keys in the trust
+file (--trust). It needs nothing but these two files, and need not believe whoever sent the
+evidence: only what the log has signed counts.
+
+The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
+		Example: `  dcann evidence --trust trust.txt fork.evidence`,
+		Args:    cli.Exactly("FILE"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			trust, err := read.parse(proof.ParseLogs)
+			if err != nil {
+				return err
+			}
+			f, err := os.Open(args[0])
+			if err != nil {
+				return cli.Usage(err)
+			}
+			defer f.Close()
+			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {
+				s.Say("replaying %s of leaves", cli.ByteCount(info.Size()))
+			}
+			lie, err := audit.Check(f, trust)
+			if err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			proved := map[string]string{"origin": lie.Origin, "claim": string(lie.Evidence.Claim), "proved": lie.Detail}
+			return s.Show(proved, func(w io.Writer) { _ = cli.PrintLine(w, "proved: %s", lie.Detail) })
+		},
+	}
+}

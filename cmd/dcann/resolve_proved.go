@@ -1,0 +1,216 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// proving is dcann resolve with a trust file.
+type proving struct {
+	*app
+	resolver *resolver.Resolver
+	trust    resolver.Trust
+	dir      resolver.Dir // empty without a wallet directory
+	waited   sync.Map     // by country: a function that waits once for the next checkpoint
+	saying   sync.Mutex
+}
+
+// newProving returns errNoTrust if there is no trust file.
+func (a *app) newProving() (*proving, error) {
+	file, err := a.trust("")
+	if err != nil {
+		return nil, err
+	}
+	nodes := strings.Split(a.Registry, ",")
+	if !a.command.Flags().Changed("registry") && slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
+		nodes = nil
+	}
+	p := &proving{app: a}
+	if p.trust, err = resolver.Pinned(file.text, nodes...); err != nil {
+		return nil, cli.Usage(err)
+	}
+	o := resolver.Options{Refresh: -1, Timeout: a.Timeout, Now: a.Now}
+	if o.Transport, err = a.Transport(); err != nil {
+		return nil, err
+	}
+	if a.Wallet != "" {
+		p.dir = resolver.Dir(filepath.Join(string(a.Wallet), "resolver"))
+		o.Cache = p.dir
+	}
+	p.resolver = resolver.New(p.trust, o)
+	return p, nil
+}
+
+// sealWait is how long dcann resolve waits for the newest changes to be published.
+const sealWait = 3 * time.Second
+
+// awaitSeal lets a person see a change that was made a moment ago. If it fails, the answer is only older.
+func (p *proving) awaitSeal(ctx context.Context, country registry.Country) {
+	wait, _ := p.waited.LoadOrStore(country, sync.OnceFunc(func() {
+		ctx, cancel := context.WithTimeout(ctx, sealWait)
+		defer cancel()
+		home, _ := p.trust.Registry(ctx, country)
+		transport, _ := p.Transport()
+		if c, err := client.New(strings.Join(home.Nodes, ","), client.Options{Transport: transport, Consistency: wire.Linearizable}); err == nil {
+			defer c.Close()
+			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true)
+		}
+	}))
+	wait.(func())()
+}
+
+// kinds are the kinds that the command line shows for those of the resolver.
+var kinds = map[resolver.Kind]registry.Kind{
+	resolver.Invalid: registry.Invalid, resolver.Untrusted: registry.Misdirected, resolver.Moved: registry.Misdirected,
+	resolver.Unreachable: registry.Unavailable, resolver.Stale: registry.Unavailable, resolver.CacheFailed: registry.Unavailable,
+	resolver.Absent: registry.NotFound, resolver.Unverifiable: registry.Unverifiable,
+}
+
+// resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
+func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
+	p.awaitSeal(ctx, id.Country())
+	r, err := p.resolver.Resolve(ctx, string(id))
+	for end := time.Now().Add(retry); errors.Is(err, resolver.Unreachable) && ctx.Err() == nil && time.Now().Before(end); {
+		time.Sleep(200 * time.Millisecond)
+		r, err = p.resolver.Resolve(ctx, string(id))
+	}
+	e, failed := errors.AsType[*resolver.Error](err)
+	if failed {
+		r = e.Result
+	}
+	if r != nil {
+		p.saying.Lock()
+		defer p.saying.Unlock()
+		for _, refusal := range r.Refused {
+			p.Say("WARNING: another node was asked, because an answer was wrong: %v", refusal)
+		}
+	}
+	switch {
+	case !failed || e.Kind == resolver.Gone:
+		return r, nil
+	case e.Lie != nil && p.dir != "":
+		path := p.dir.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
+		e.Detail += ". Anybody with the trust file can check that: dcann evidence " + path
+	case e.Lie != nil:
+		e.Detail += ". There is no wallet directory for the evidence, which is: " + strings.TrimSpace(string(e.Lie.Evidence.Line()))
+	case e.Kind == resolver.Stale:
+		e.Detail = "stale: " + e.Detail
+	case e.Kind == resolver.CacheFailed:
+		e.Detail += " (the cache is in " + string(p.dir) + ")"
+	}
+	return nil, &registry.Error{Kind: kinds[e.Kind], Detail: e.Detail}
+}
+
+// show prints one record, or its DID document.
+func (p *proving) show(ctx context.Context, arg string, document bool) error {
+	id, err := cli.ParseID(arg)
+	if err != nil {
+		return err
+	}
+	r, err := p.resolve(ctx, id, p.Retry)
+	if err != nil {
+		return err
+	}
+	if document {
+		p.Say("proved %s", strings.Join(provedWords(r.Proof), "; "))
+		return cli.WriteJSON(p.Stdout, jsontext.Value(api.Resolution(documentView(r), r.Proof.AsOf.Millis())))
+	}
+	return p.Show(r, func(w io.Writer) {
+		writeRecord(w, recordOf(r))
+		for i, text := range provedWords(r.Proof) {
+			_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "proved"), text)
+		}
+	})
+}
+
+func provedWords(p resolver.Proof) []string {
+	words := []string{
+		fmt.Sprintf("all of this, and that no change is missing, as of %s", p.AsOf),
+		fmt.Sprintf("by the log %s at size %d, cosigned by the quorum %q", p.Origin, p.Size, p.Quorum),
+	}
+	if p.Quorum == "none" {
+		words[1] = fmt.Sprintf("by the log %s at size %d alone: the trust file demands no witness", p.Origin, p.Size)
+	}
+	if p.Restarted != "" {
+		words = append(words, fmt.Sprintf("restarted: the registry was restored after its log %s, and may have lost changes", p.Restarted))
+	}
+	return words
+}
+
+// provingAtOnce is how many identifiers of a list are under way.
+const provingAtOnce = 16
+
+// each resolves a list, and reports the answers in its order. It ends if the registry cannot be reached.
+func (p *proving) each(ctx context.Context, ids []registry.ID, report func(answer) error) error {
+	for some := range slices.Chunk(ids, provingAtOnce) {
+		results, errs := make([]*resolver.Result, len(some)), make([]error, len(some))
+		var work sync.WaitGroup
+		for i, id := range some {
+			work.Go(func() { results[i], errs[i] = p.resolve(ctx, id, max(p.Retry, time.Second)) }) // nodes limit the rate
+		}
+		work.Wait()
+		for i, id := range some {
+			if errors.Is(errs[i], registry.Unavailable) {
+				return errs[i]
+			}
+			var a answer
+			if errs[i] != nil {
+				a = refusedLine(string(id), errs[i])
+			} else {
+				a = answer{ID: string(id), Status: http.StatusOK, Record: results[i], shown: new(recordOf(results[i])), proof: &results[i].Proof}
+			}
+			if err := report(a); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// recordOf returns a result in the form that is printed for people.
+func recordOf(r *resolver.Result) wire.Record {
+	return wire.Record{
+		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, Head: r.Head, Seq: r.Seq, Created: r.Created, Updated: r.Updated,
+		FinalAt: r.FinalAt, Record: r.Record, Strands: r.Strands, Organisation: r.Organisation,
+	}
+}
+
+// documentView returns what a node renders a DID document from.
+func documentView(r *resolver.Result) *state.View {
+	v := &state.View{
+		ID: r.ID, Status: r.Status, Created: r.Created.Millis(), FinalAt: r.FinalAt.Millis(), Keys: r.Keys(),
+		Version: r.Head, VersionSeq: r.Seq, VersionTime: r.Updated.Millis(),
+	}
+	if o := r.Organisation; o != nil {
+		v.Organisation = &state.OrganisationView{Standing: o.Status, Record: &registry.Record{Endpoints: r.Endpoints()}}
+	}
+	for _, s := range r.Strands {
+		shown := state.StrandView{Disclosure: registry.Disclosure{Strand: registry.Strand{ID: s.ID, Path: s.Path}}}
+		for _, url := range s.Endpoint {
+			shown.Endpoints = append(shown.Endpoints, registry.Endpoint{URL: strings.TrimSuffix(url, s.Path+"/")})
+		}
+		v.Strands = append(v.Strands, shown)
+	}
+	return v
+}
