@@ -58,6 +58,7 @@ func TestTessera(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "interop/tessera", "-o", tessera).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	tesseraIsCosigned(t, tessera)
 	url, data := startNode(t)
 	dcann := func(args ...string) string {
 		return script(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, binary(t), args...)

@@ -5,6 +5,10 @@
 // KEY is the log's verifier key, and EARLIER the text of an earlier checkpoint. The command checks the
 // signature, all tiles and entries, the inclusion of each entry, and the growth since EARLIER. It prints the
 // checkpoint.
+//
+//	tessera append DIR PRIVATE-KEY POLICY
+//
+// keeps a log of its own, which the witnesses of the policy must cosign.
 package main
 
 import (
@@ -31,6 +35,9 @@ func main() {
 }
 
 func run(ctx context.Context, args []string) error {
+	if len(args) == 4 && args[0] == "append" {
+		return grow(ctx, args[1], args[2], args[3])
+	}
 	if len(args) < 2 {
 		return errors.New("expected URL KEY [EARLIER]")
 	}

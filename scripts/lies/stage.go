@@ -1,0 +1,132 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// stage is one drill's world: the rogue's node, and the real programs of all others.
+type stage struct {
+	ctx        context.Context
+	dcann, dir string
+	node       *rogue.Node
+	signers    string // a trust file without its quorum
+	urls       map[party]string
+	stop       map[party]func()
+	err        error // the first thing that went wrong
+}
+
+func (s *stage) check(err error) { s.err = cmp.Or(s.err, err) }
+
+// path returns the directory of a party, or with a suffix one of its files.
+func (s *stage) path(p party, suffix string) string { return filepath.Join(s.dir, string(p)+suffix) }
+
+func (s *stage) command(p party, args ...string) *exec.Cmd {
+	c := exec.CommandContext(s.ctx, s.dcann, append(args, "--trust", s.path(p, ".txt"), "--wallet", s.path(p, ""))...)
+	c.Env = []string{} // none of the user's settings
+	return c
+}
+
+// run runs dcann as a party, and returns what it printed. That is also the text of the error.
+func (s *stage) run(p party, args ...string) (string, error) {
+	out, err := s.command(p, args...).CombinedOutput()
+	text := strings.TrimSpace(string(out))
+	if err != nil && text != "" {
+		err = errors.New(text)
+	}
+	return text, err
+}
+
+// demand writes the trust file of a party.
+func (s *stage) demand(p party, quorum string) {
+	s.check(os.WriteFile(s.path(p, ".txt"), []byte(s.signers+"quorum "+quorum+"\n"), 0o600))
+}
+
+var readyLine = regexp.MustCompile(`msg=ready http=(\S+) key="?([^"\s]+)`)
+
+// start starts a witness or an auditor, and adds it to the signers.
+func (s *stage) start(p party, args ...string) {
+	s.demand(p, "none")
+	s.check(os.WriteFile(s.path(p, ".pem"), rogue.Must(rogue.NewKey().PEM()), 0o600))
+	c := s.command(p, append(args, "--data", s.path(p, ""), "--key", s.path(p, ".pem"), "--name", string(p)+".example", "--http", "127.0.0.1:0")...)
+	log := rogue.Must(c.StderrPipe())
+	if s.check(c.Start()); c.Process == nil {
+		return
+	}
+	s.stop[p] = sync.OnceFunc(func() { _, _ = c.Process.Kill(), c.Wait() })
+	said := ""
+	for lines := bufio.NewScanner(log); lines.Scan(); said = lines.Text() {
+		if ready := readyLine.FindStringSubmatch(lines.Text()); ready != nil {
+			s.urls[p] = ready[1]
+			s.signers += fmt.Sprintf("witness %s %s %s\n", p, ready[2], ready[1])
+			return
+		}
+	}
+	s.check(fmt.Errorf("the %s has ended: %s", p, said))
+}
+
+// judge is the third party that checks evidence.
+const judge party = "trust"
+
+// open starts everybody. The caller must call close.
+func (s *stage) open(r *rogue.Registry) {
+	s.node, s.urls, s.stop = rogue.NewNode(), map[party]string{}, map[party]func(){}
+	s.signers = "log " + r.Key() + " " + s.node.URL + "\n"
+	s.check(os.Mkdir(s.dir, 0o700))
+	s.start(witness, "witness")
+	s.start(auditor, "audit", s.node.URL)
+	s.signers += "group both all witness auditor\n"
+	for _, p := range []party{company, newcomer, judge} {
+		s.demand(p, "both")
+	}
+}
+
+func (s *stage) close() {
+	for _, stop := range s.stop {
+		stop()
+	}
+	s.node.Close()
+}
+
+// honest publishes a branch with all cosignatures, and the company resolves the passport.
+func (s *stage) honest(r *rogue.Registry) {
+	v := r.Seal()
+	for _, p := range []party{witness, auditor, company} {
+		s.check(s.present(&v, p, r.Alice))
+	}
+}
+
+// present shows a view to a party, and returns its refusal.
+func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
+	s.node.Show(*v)
+	if p == company || p == newcomer {
+		_, err := s.run(p, "resolve", string(passport))
+		return err
+	}
+	err := v.Cosign(s.ctx, s.urls[p])
+	if err == nil || p == witness {
+		return err
+	}
+	// The auditor ends when it finds a lie, so its answer may be lost. What it says at its next start is not.
+	s.stop[p]()
+	_, err = s.run(p, "audit", "--once", "--data", s.path(p, ""), s.node.URL)
+	return err
+}
+
+// evidence returns the files of evidence that a party has kept.
+func (s *stage) evidence(p party) []string {
+	return slices.Concat(rogue.Must(filepath.Glob(s.path(p, "/*/*.evidence"))), rogue.Must(filepath.Glob(s.path(p, "/resolver/evidence/[0-9a-f]*"))))
+}
