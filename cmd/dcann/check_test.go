@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // An old bundle stays good for five minutes. It must not hide an operation that the wallet has made or seen.
@@ -20,7 +21,10 @@ func TestAReplayedBundleHidesNothing(t *testing.T) {
 		id := p.must("passport", "create", "--rotation", p.file("a.pem"))
 		p.must("--retry", "2m", "passport", "check", id)
 		old := p.must("--retry", "2m", "prove", id)
-		replaying := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(old)) }))
+		replaying := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", wire.TypeJSON)
+			_, _ = w.Write([]byte(old))
+		}))
 		defer replaying.Close()
 		op := p.must("--wallet", p.file(wallet), "passport", "rotate", "--key", p.file("a.pem"), "--rotation", p.file("b.pem"), id)
 		if wallet == "thief" {

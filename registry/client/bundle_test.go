@@ -15,7 +15,10 @@ import (
 
 // answering returns a client of a server that answers each path with what body returns.
 func answering(t *testing.T, body func(path string) []byte) *Client {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write(body(r.URL.Path)) }))
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", r.Header.Get("Accept"))
+		_, _ = w.Write(body(r.URL.Path))
+	}))
 	t.Cleanup(s.Close)
 	c, err := New(s.URL, Options{})
 	if err != nil {
