@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,17 +18,19 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// answer is a Result in the cache. It is stored as mark 8 ‖ fetched ‖ counts ‖ the compressed Result, the
-// numbers as varints.
+// answer is a Result in the cache. It is stored as mark 8 ‖ fetched ‖ counts ‖ number of strands 1 ‖ their
+// keys ‖ the compressed Result, the numbers as varints.
 type answer struct {
 	Result
 	fetched time.Time
+	strands []merkle.Key
 	counts  uint64 // sum over restsOn; since no count falls, it changes if any does
 }
 
-// restsOn returns the subjects that other answers may prove more of: the record, and its providers.
+// restsOn returns the subjects that other answers may prove more of: the record, its strands, and their
+// providers.
 func (a *answer) restsOn() []merkle.Key {
-	keys := []merkle.Key{merkle.RecordKey(string(a.ID))}
+	keys := append(slices.Clip(a.strands), merkle.RecordKey(string(a.ID)))
 	for _, s := range a.Strands {
 		if s.Provider.Country() == a.ID.Country() {
 			keys = append(keys, merkle.RecordKey(string(s.Provider)))
@@ -55,6 +58,9 @@ func (s shelves) answer(id registry.ID, signers *proof.Trust) *answer {
 	fetched, _ := binary.ReadUvarint(r)
 	a := &answer{Result: Result{ID: id}, fetched: time.UnixMilli(int64(fetched))}
 	a.counts, _ = binary.ReadUvarint(r)
+	for n, _ := r.ReadByte(); n > 0 && r.Len() >= len(Key{}); n-- {
+		a.strands = append(a.strands, Key(r.Next(len(Key{}))))
+	}
 	_, decoder := coders()
 	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
 	if err != nil || json.Unmarshal(text, &a.Result) != nil || !s.stillHolds(a, signers) {
@@ -85,6 +91,10 @@ func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
 		return
 	}
 	raw := binary.AppendUvarint(binary.AppendUvarint(markOf(a.ID, signers), uint64(a.fetched.UnixMilli())), a.counts)
+	raw = append(raw, byte(len(a.strands)))
+	for _, k := range a.strands {
+		raw = append(raw, k[:]...)
+	}
 	encoder, _ := coders()
 	raw = encoder.EncodeAll(text, raw)
 	_ = s.Update(Answers, merkle.RecordKey(string(a.ID)), func([]byte) []byte { return raw })

@@ -141,7 +141,7 @@ func BenchmarkMemory(b *testing.B) {
 	cache, signers := shelves{NewMemory(b.N)}, rogue.Must(proof.ParseLogs([]byte("log "+r.Key())))
 	op, d := usualPassport(r.Vault)
 	now := wire.Time(time.Now().UnixMilli())
-	a := &answer{fetched: time.Now(), counts: 4, Result: Result{
+	a := &answer{fetched: time.Now(), counts: 4, strands: make([]Key, 1), Result: Result{
 		Kind: registry.Passport, Status: registry.Active, Head: op.Name, Seq: 2, Created: now - 9876543210, Updated: now - 123456789, Record: op.RecordJSON(),
 		Strands: []wire.Strand{{
 			ID: d.Strand.ID, Digest: d.Digest, Provider: r.Vault, Path: d.Strand.Path, Visibility: registry.Public, Class: d.Strand.Class,
@@ -153,7 +153,7 @@ func BenchmarkMemory(b *testing.B) {
 		a.ID = registry.ID(rand.Text())
 		cache.keepAnswer(a, signers)
 		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {
-			_ = cache.Update(Counts, k, func([]byte) []byte { return count{merkle.Opening{Count: 3}, uint64(now)}.bytes() })
+			_ = cache.Update(Counts, k, func([]byte) []byte { return count{merkle.Opening{Count: 3}, uint64(now), uint64(op.Iat)}.bytes() })
 		}
 	}
 	var m runtime.MemStats

@@ -33,7 +33,7 @@ type Shelf string
 // The shelves.
 const (
 	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after proof.MaxAge
-	Counts   Shelf = "counts"   // 40 bytes for each record and strand that was ever proved to exist
+	Counts   Shelf = "counts"   // 45 bytes for each record and strand that was ever proved to exist
 	Logs     Shelf = "logs"     // the largest checkpoint of each log, and the present log of each country
 	Evidence Shelf = "evidence" // files for audit.Check: see EvidenceKey
 	Unproved Shelf = "unproved" // of each log, the last two checkpoints that a node did not connect

@@ -59,10 +59,15 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 		return false, nil
 	}
 	k, err := known.Open(l.signers)
-	if err != nil { // none is known, or only one of a key that is no longer trusted
+	switch {
+	case err == nil:
+		err = audit.CompareSeals(l.signers, known, s)
+	case known.Log != "" && known.Seal.Epoch == c.Epoch: // the log has another key now
+		k, err = (&proof.Bundle{Log: known.Log}).Checkpoint()
+	default: // none is known, or the user has trusted another registry of the same name
 		return false, nil
 	}
-	if err := audit.CompareSeals(l.signers, known, s); err != nil {
+	if err != nil {
 		return false, err
 	}
 	return k.Size > c.Size, l.sameLog(ctx, k, c, "this resolver")
@@ -71,13 +76,13 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 // sameLog has the node prove that two signed checkpoints are of one log. source says who has the first.
 func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := audit.Compare(other, c, func(larger proof.Checkpoint) merkle.Tiles { return l.node.Tiles(ctx, larger) })
-	if err == nil || classify(err).Kind != Unverifiable || classify(err).Lie != nil {
+	if err == nil || classify(err).Lie != nil {
 		return err
 	}
-	// That is no evidence yet. But whoever has the tiles of the larger log can make it so.
+	// Keep both: the tiles of the larger log could later prove a fork.
 	both := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{other.Note, c.Note}}.Line()
 	_ = l.cache.Update(Unproved, keyOf(c.Origin), func([]byte) []byte { return both })
-	return errorf(Unverifiable, "%s has a checkpoint of the log %s at size %d, and the node does not prove that its own, at size %d, is of the same log: %v",
+	return errorf(classify(err).Kind, "%s has a checkpoint of the log %s at size %d, and the node does not prove that its own, at size %d, is of the same log: %v",
 		source, c.Origin, other.Size, c.Size, err)
 }
 
@@ -102,8 +107,8 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 		})
 	}
 	work.Wait()
-	if len(all) > 0 && !slices.Contains(errs, nil) {
-		return errorf(Unreachable, "the first checkpoint of the log %s must be compared with that of a witness, and none answers: %v", c.Origin, errs[0])
+	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 {
+		return errorf(Unreachable, "the first checkpoint of the log %s must be compared with that of a witness, and none shows one: %v", c.Origin, err)
 	}
 	for i, w := range all {
 		if err := l.sameLog(ctx, seen[i], c, "witness "+w.Name); err != nil {
@@ -132,6 +137,9 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	if err != nil {
 		return fmt.Errorf("%w (after a restore or a new key, get the new trust file from the operator)", refusal)
 	}
+	if errors.Is(refusal, proof.ErrMoved) { // the seal has its quorum
+		return cmp.Or(l.follow(ctx, s, c), refusal)
+	}
 	var known largest
 	if _, err := l.cache.read(Logs, keyOf(c.Origin), &known); err != nil {
 		return err
@@ -146,8 +154,8 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	if err != nil && classify(err).Kind == Unverifiable {
 		return err
 	}
-	if errors.Is(refusal, proof.ErrMoved) {
-		return cmp.Or(err, refusal)
+	if _, epoch := proof.SplitOrigin(c.Origin); epoch != 0 && errors.Is(refusal, proof.ErrFewer) {
+		return fmt.Errorf("%w, or has lost it in a restore; that ends when its author signs it again", refusal)
 	}
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
 }
@@ -160,7 +168,7 @@ type present struct {
 }
 
 // enterLog notes that c is of the present log of its country, and returns the origin of the log before. It
-// refuses a log that another has followed. Otherwise a registry could go on with both.
+// refuses a log that has a successor. Otherwise a registry could go on with both.
 func (s shelves) enterLog(c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
 	country, _ := proof.SplitOrigin(c.Origin)
 	for {
@@ -182,7 +190,7 @@ func (s shelves) enterLog(c proof.Checkpoint, signers *proof.Trust) (restarted s
 	}
 }
 
-// EvidenceKey returns the key under which the evidence of a lie is kept, on the shelf Evidence. That of a
+// EvidenceKey returns the key under which the evidence of a lie is kept, on the shelf Evidence. Evidence of a
 // wrong clock has a key of its own, because it does not end the trust in a log.
 func EvidenceKey(origin string, claim audit.Claim) Key {
 	if claim == audit.Clock {
@@ -216,8 +224,8 @@ func (s shelves) checkEvidence(origin string, signers *proof.Trust) error {
 	return err
 }
 
-// evidence returns the lie that kept evidence proves. That against a key which is no longer trusted proves
-// none.
+// evidence returns the lie that kept evidence proves. Evidence against a key which is no longer trusted
+// proves none.
 func (s shelves) evidence(k Key, signers *proof.Trust) (lie *audit.Lie, err error) {
 	text, err := s.read(Evidence, k, new(audit.Evidence))
 	if text != nil {

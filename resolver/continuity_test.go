@@ -73,6 +73,7 @@ func TestAProvedWithdrawalStays(t *testing.T) {
 	withEachCache(t, func(w *world) {
 		backup, again := w.Fork(), w.Fork()
 		w.Accept(false)
+		withdrawn := w.Fork()
 		w.publish()
 		w.leadsTo(string(registry.Withdrawn))
 		w.pass(DefaultRefresh)
@@ -85,6 +86,10 @@ func TestAProvedWithdrawalStays(t *testing.T) {
 		w.TakeMap(again)
 		w.publish()
 		w.fails(w.Alice, Unverifiable, "rewritten")
+		w.TakeMap(withdrawn)
+		w.RepeatAcceptance()
+		w.publish()
+		w.fails(w.Alice, Unverifiable, "logged it again")
 
 		backup.Origin, backup.Epoch = w.Origin+"/2", 2
 		w.node.Show(backup.Seal())
@@ -98,6 +103,21 @@ func TestAProvedWithdrawalStays(t *testing.T) {
 		w.pass(DefaultRefresh)
 		w.publish()
 		w.fails(w.Vault, Stale, "which has ended")
+	})
+}
+
+func TestANewKeyIsNoNewLog(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		other := w.Fork()
+		w.Grow(1)
+		w.publish()
+		w.resolves(w.Alice)
+		other.LogKey = rogue.NewKey()
+		other.Grow(5)
+		w.node.Show(other.Seal())
+		w.trustFile = "log " + other.Key() + "\nquorum none"
+		w.restart()
+		w.fails(w.Alice, Unverifiable, "has forked")
 	})
 }
 
@@ -127,7 +147,9 @@ func TestTheFirstCheckpointIsAskedOfTheWitnesses(t *testing.T) {
 	_, two := w.addWitness("two")
 	one.Fail(registry.Unavailable)
 	two.Show(says(wire.TypeCheckpoint, rogue.New().Seal().Note)) // it cannot frame the log
-	w.fails(w.Alice, Unreachable, "none answers")
+	w.fails(w.Alice, Unreachable, "none shows one")
+	two.Fail(registry.NotFound) // it is in league with the registry
+	w.fails(w.Alice, Unreachable, "none shows one")
 
 	public := w.Fork()
 	one.Show(says(wire.TypeCheckpoint, w.Seal().Note))
@@ -138,7 +160,6 @@ func TestTheFirstCheckpointIsAskedOfTheWitnesses(t *testing.T) {
 	w.publish()
 	w.resolves(w.Vault) // only the first time
 
-	two.Fail(registry.NotFound) // it is in league with the registry
 	public.Accept(false)
 	one.Show(says(wire.TypeCheckpoint, public.Seal().Note))
 	w.restart()

@@ -2,21 +2,25 @@ package resolver
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// count is the most that was proved of a subject. It is stored as chain 32 ‖ standing 1 ‖ count ‖ epoch, the
-// last two as varints.
+// count is the most that was proved of a subject. It is stored as chain 32 ‖ standing 1 ‖ count ‖ epoch ‖
+// iat, the last three as varints.
 type count struct {
 	merkle.Opening
 	epoch uint64 // of the log that has proved it
+	iat   uint64 // of the newest statement about a strand
 }
 
 func (c count) bytes() []byte {
-	return binary.AppendUvarint(binary.AppendUvarint(append(c.Chain[:], byte(c.Standing)), c.Count), c.epoch)
+	raw := binary.AppendUvarint(append(c.Chain[:], byte(c.Standing)), c.Count)
+	return binary.AppendUvarint(binary.AppendUvarint(raw, c.epoch), c.iat)
 }
 
 // parseCount returns the zero count for nil.
@@ -26,8 +30,9 @@ func parseCount(raw []byte) (c count, ok bool) {
 	standing, _ := r.ReadByte()
 	c.Standing = merkle.Standing(standing)
 	c.Count, _ = binary.ReadUvarint(r)
+	c.epoch, _ = binary.ReadUvarint(r)
 	var err error
-	c.epoch, err = binary.ReadUvarint(r)
+	c.iat, err = binary.ReadUvarint(r)
 	return c, raw == nil || err == nil && r.Len() == 0
 }
 
@@ -53,26 +58,48 @@ func (s shelves) subject(k merkle.Key, under proof.Checkpoint, held *proof.Subje
 	return proof.Remembered(k, c.Opening, under.Origin, held), nil
 }
 
-// keepCounts raises the counts of all subjects of an answer. The error is errBehind if another call has
-// proved more meanwhile.
-func (s shelves) keepCounts(a *proof.Answer) error {
+// keepCounts raises the counts of all subjects in the answer about a record. The error is errBehind if
+// another call has proved more meanwhile.
+func (s shelves) keepCounts(id registry.ID, a *proof.Answer) error {
+	iats := map[merkle.Key]uint64{}
+	for _, strand := range a.Strands {
+		if strand.Accepted != nil {
+			iats[merkle.StrandKey(string(id), strand.Text)] = uint64(strand.Accepted.Iat)
+		}
+	}
 	for subject := range a.Subjects() {
-		k, proved := subject.Key, count{subject.Opening, a.Epoch}
-		known, err := s.count(k)
-		if err == nil && known != proved && proved.Count > 0 { // absent subjects take no room
-			err = cacheError(Counts, k, s.Update(Counts, k, func(old []byte) []byte {
-				if known, _ = parseCount(old); known.Count > proved.Count {
-					return old
-				}
-				return proved.bytes()
-			}))
-		}
-		if err != nil {
+		if err := s.raise(subject.Key, count{subject.Opening, a.Epoch, iats[subject.Key]}); err != nil {
 			return err
-		}
-		if known.Count > proved.Count {
-			return errBehind
 		}
 	}
 	return nil
+}
+
+func (s shelves) raise(k merkle.Key, proved count) error {
+	known, err := s.count(k)
+	if err != nil {
+		return err
+	}
+	next, refusal := known.after(proved)
+	if next != known && next.Count > 0 { // absent subjects take no room
+		err = s.Update(Counts, k, func(old []byte) []byte {
+			known, _ = parseCount(old)
+			next, refusal = known.after(proved)
+			return next.bytes()
+		})
+	}
+	return cmp.Or(cacheError(Counts, k, err), refusal)
+}
+
+// after returns what is known once more was proved, or c itself and an error.
+func (c count) after(proved count) (count, error) {
+	switch {
+	case proved.Count < c.Count:
+		return c, errBehind
+	case proved.iat != 0 && proved.iat < c.iat: // DESIGN 6; an auditor cannot see that in a leaf
+		return c, errorf(Unverifiable, "a provider's statement about a strand is %d s older than one that was proved before: "+
+			"the registry has logged it again", c.iat-proved.iat)
+	}
+	proved.iat = max(proved.iat, c.iat)
+	return proved, nil
 }

@@ -15,7 +15,8 @@
 //   - A checkpoint must be of the same log as the largest one so far. If it is proved not to be, the evidence is
 //     kept, and nothing of that log is accepted any more, not even from the cache.
 //   - The first checkpoint of a log is compared with those of the witnesses whose addresses the trust file has.
-//     At least one of them must answer. So a fork that is shown only to newcomers is found.
+//     One must show one, unless all say that they have none.
+//     So a fork that is shown only to newcomers is found.
 //   - No subject may have fewer entries than were proved before, even after a restore. So a proved withdrawal
 //     stays.
 //   - After a restore, the registry has a log with a new origin, which the trust file must name. Once that log

@@ -51,6 +51,9 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID) (*answer, error) {
 	}
 	found := &answer{Result: resultOf(id, a), fetched: l.options.Now()}
 	found.Proof.Restarted = l.restarted
+	for _, s := range a.Strands {
+		found.strands = append(found.strands, merkle.StrandKey(string(id), s.Text))
+	}
 	for _, k := range found.restsOn() {
 		if s := a.Subject(k); s != nil {
 			found.counts += s.Opening.Count
@@ -144,7 +147,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if err := l.follow(ctx, b.Sealed(), a.Checkpoint); err != nil {
 		return nil, l.cache.keepEvidence(err, l.signers)
 	}
-	if err := l.cache.keepCounts(a); err != nil {
+	if err := l.cache.keepCounts(b.Record.ID, a); err != nil {
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {

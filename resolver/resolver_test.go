@@ -86,6 +86,15 @@ func TestACachedAnswerHidesNothing(t *testing.T) {
 			w.publish()
 			w.resolves(w.Vault)
 		},
+		"a withdrawal that another process has proved": func(w *world) {
+			first := w.resolver
+			w.options.Refresh = -1
+			w.restart()
+			w.Accept(false)
+			w.publish()
+			w.resolves(w.Alice)
+			w.resolver = first
+		},
 		"another trust file": func(w *world) { w.addWitness("one") },
 		"a fork": func(w *world) {
 			w.Epoch++
@@ -163,6 +172,9 @@ func TestHostileNodes(t *testing.T) {
 			*b = *w.Seal().Bundle(rogue.New().Alice, proof.Query{})
 			b.Record.ID = w.Alice
 		}), Unverifiable, "proof of absence"},
+		"a checkpoint too long for evidence": {altered(wire.TypeJSON, func(_ *world, b *proof.Bundle) {
+			b.Log += strings.Repeat("— x "+strings.Repeat("A", 50_000)+"\n", 3)
+		}), Unverifiable, "expected at most"},
 		"a page that repeats": {altered(wire.TypeJSON, func(_ *world, b *proof.Bundle) { b.Record.More = true }), Unverifiable, "repeats"},
 		"a redirect":          {func(w *world) { w.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) }, Unverifiable, "302"},
 		"404 without a proof": {func(w *world) { w.node.Fail(registry.NotFound) }, Unverifiable, "only says"},

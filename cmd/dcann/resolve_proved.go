@@ -65,19 +65,20 @@ func (a *app) newProving() (*proving, error) {
 // sealWait is how long dcann resolve waits for the newest changes to be published.
 const sealWait = 3 * time.Second
 
-// awaitSeal lets a person see a change that was made a moment ago. If it fails, the answer is only older.
-func (p *proving) awaitSeal(ctx context.Context, country registry.Country) {
-	wait, _ := p.waited.LoadOrStore(country, sync.OnceFunc(func() {
+// awaitSeal lets a person see a change that was made a moment ago. It returns false if its time has run out.
+func (p *proving) awaitSeal(ctx context.Context, country registry.Country) bool {
+	wait, _ := p.waited.LoadOrStore(country, sync.OnceValue(func() bool {
 		ctx, cancel := context.WithTimeout(ctx, sealWait)
 		defer cancel()
 		home, _ := p.trust.Registry(ctx, country)
 		transport, _ := p.Transport()
 		if c, err := client.New(strings.Join(home.Nodes, ","), client.Options{Transport: transport, Consistency: wire.Linearizable}); err == nil {
 			defer c.Close()
-			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true)
+			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true) // the resolver reports what is wrong with a node
 		}
+		return ctx.Err() == nil
 	}))
-	wait.(func())()
+	return wait.(func() bool)()
 }
 
 // kinds are the kinds that the command line shows for those of the resolver.
@@ -89,7 +90,7 @@ var kinds = map[resolver.Kind]registry.Kind{
 
 // resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
 func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
-	p.awaitSeal(ctx, id.Country())
+	current := p.awaitSeal(ctx, id.Country())
 	r, err := p.resolver.Resolve(ctx, string(id))
 	for end := time.Now().Add(retry); errors.Is(err, resolver.Unreachable) && ctx.Err() == nil && time.Now().Before(end); {
 		time.Sleep(200 * time.Millisecond)
@@ -114,6 +115,8 @@ func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Durati
 		e.Detail += ". Anybody with the trust file can check that: dcann evidence " + path
 	case e.Lie != nil:
 		e.Detail += ". There is no wallet directory for the evidence, which is: " + strings.TrimSpace(string(e.Lie.Evidence.Line()))
+	case e.Kind == resolver.Absent && !current:
+		e.Kind, e.Detail = resolver.Stale, e.Detail+"; but the registry is late in publishing, so try again"
 	case e.Kind == resolver.Stale:
 		e.Detail = "stale: " + e.Detail
 	case e.Kind == resolver.CacheFailed:

@@ -16,6 +16,7 @@
 package auditor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -27,17 +28,16 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
-	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // Config says what an Auditor works with. All fields are required.
 type Config struct {
-	Data     string       // directory; only one Auditor at a time may use it
-	Trust    *proof.Trust // has the key of the log
-	Registry *client.Client
-	Now      func() time.Time
+	Data  string           // directory; only one Auditor at a time may use it
+	Trust *proof.Trust     // has the key of the log
+	Nodes []*client.Client // of one registry, at least one; one that serves the signed log is enough
+	Now   func() time.Time
 }
 
 // Auditor audits the logs that one registry serves: one at a time, and another after a restore. It is safe
@@ -45,9 +45,11 @@ type Config struct {
 type Auditor struct {
 	config   Config
 	progress atomic.Pointer[Progress]
+	epoch    atomic.Uint64 // in the origin of the log that the registry has published last
 
-	turn    chan struct{}      // holds a value while an audit runs; guards ledgers
+	turn    chan struct{}      // holds a value while an audit runs; guards what follows
 	ledgers map[string]*ledger // by origin
+	good    int                // the node that is asked for tiles first
 }
 
 // Progress says how far an audit is.
@@ -89,13 +91,41 @@ func (a *Auditor) Close() (err error) {
 // Progress returns how far the last audit has come. It is zero before the first.
 func (a *Auditor) Progress() Progress { return *a.progress.Load() }
 
-// AuditPublished fetches the registry's checkpoint, and audits it.
+// AuditPublished audits the checkpoints of all nodes. The error is a final Finding, or else that of the
+// newest checkpoint.
 func (a *Auditor) AuditPublished(ctx context.Context) error {
-	signed, err := a.config.Registry.Checkpoint(ctx)
-	if err != nil { // whatever a node says, it must not end the audit
-		return registry.Errorf(registry.Unavailable, "fetch the checkpoint: %v", err)
+	all, errs := make([]proof.Checkpoint, len(a.config.Nodes)), make([]error, len(a.config.Nodes))
+	var work sync.WaitGroup
+	for i, node := range a.config.Nodes {
+		work.Go(func() { all[i], errs[i] = a.published(ctx, node) })
 	}
-	return a.Audit(ctx, signed)
+	work.Wait()
+	slices.SortFunc(all, func(x, y proof.Checkpoint) int {
+		return cmp.Or(cmp.Compare(x.Epoch, y.Epoch), cmp.Compare(x.Size, y.Size))
+	})
+	all = slices.DeleteFunc(slices.Compact(all), func(c proof.Checkpoint) bool { return c.Note == "" })
+	err := errs[0]
+	for _, c := range all {
+		a.epoch.Store(all[len(all)-1].Epoch)
+		err = a.Audit(ctx, c.Note)
+		if f, found := errors.AsType[*Finding](err); found && f.Final {
+			break
+		}
+	}
+	return err
+}
+
+// published returns the checkpoint of a node, with its cosignatures.
+func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
+	signed, err := node.Checkpoint(ctx)
+	if err != nil { // whatever a node says, it must not end the audit
+		return c, registry.Errorf(registry.Unavailable, "fetch the checkpoint: %v", err)
+	}
+	if c, err = a.config.Trust.Open(signed); err != nil {
+		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", node.Base(), err)
+	}
+	c.Note = signed
+	return c, nil
 }
 
 // Audit returns nil if the log keeps all rules up to a signed checkpoint, and its seal is within
@@ -112,6 +142,9 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	}
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
+	}
+	if c.Epoch < a.epoch.Load() { // anybody can send it, and would have the whole old log loaded
+		return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry serves a later one", c.Origin)
 	}
 	select {
 	case a.turn <- struct{}{}:
@@ -148,88 +181,7 @@ func (a *Auditor) ledger(ctx context.Context, origin string) (*ledger, error) {
 		}
 		a.ledgers[origin] = l
 	}
-	return l, l.checkRecord()
-}
-
-// stepLeaves is how many leaves are fetched, judged and stored at a time, and fetchers how many requests are
-// under way for them.
-const (
-	stepLeaves = 1 << 16
-	fetchers   = 8
-)
-
-// catchUp checks that c and the largest checkpoint so far are of one log, and judges all leaves of that log.
-func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) error {
-	err := audit.Compare(c, l.target, func(larger proof.Checkpoint) merkle.Tiles {
-		if larger.Size == l.log.Size() {
-			return l
-		}
-		return a.config.Registry.Tiles(ctx, larger)
-	})
-	if err != nil {
-		return unserved(err)
-	}
-	if c.Size > l.target.Size {
-		l.target = c
-	}
-	for l.show(); l.log.Size() < l.target.Size; l.show() {
-		p, err := l.target.Prefix(min(l.log.Size()+stepLeaves, l.target.Size), a.config.Registry.Tiles(ctx, l.target))
-		if err != nil {
-			return unserved(err)
-		}
-		leaves, err := a.fetch(ctx, l.target, l.log.Size(), p.Size)
-		if err != nil {
-			return unserved(err)
-		}
-		if err := l.extend(leaves, p, a.policies(ctx, c.Origin, leaves)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// unserved returns the error for an answer that is missing or wrong. Nobody has signed it, so it is no lie.
-func unserved(err error) error {
-	if _, lied := errors.AsType[*audit.Lie](err); lied {
-		return err
-	}
-	return registry.Errorf(registry.Unavailable, "the registry does not serve the log that it has signed: %v", err)
-}
-
-// fetch returns the leaves of c from one index up to another, without the latter.
-func (a *Auditor) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) ([]merkle.Leaf, error) {
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	start := from - from%256
-	leaves := make([]merkle.Leaf, to-start)
-	var work sync.WaitGroup
-	for i := range int64(fetchers) {
-		work.Go(func() {
-			for at := start + 256*i; at < to && ctx.Err() == nil; at += 256 * fetchers {
-				tile, err := a.config.Registry.Leaves(ctx, c, at/256)
-				if copy(leaves[at-start:], tile); err != nil {
-					fail(err)
-				}
-			}
-		})
-	}
-	work.Wait()
-	return leaves[from-start:], context.Cause(ctx)
-}
-
-// policies returns the history of the policy if leaves have an erase, which its recovery window decides on.
-// Without an answer, the shortest window that any policy may have is demanded.
-func (a *Auditor) policies(ctx context.Context, origin string, leaves []merkle.Leaf) []proof.Entry {
-	if !slices.ContainsFunc(leaves, func(l merkle.Leaf) bool { return l.Type() == merkle.TypeErase }) {
-		return nil
-	}
-	country, _ := proof.SplitOrigin(origin)
-	// The sender of a checkpoint must not get the shorter window by hanging up. The client has a time-out.
-	b, err := a.config.Registry.SubjectBundle(context.WithoutCancel(ctx), merkle.PolicyKey(string(country)), false)
-	if err != nil || b.Policy == nil {
-		return nil
-	}
-	return b.Policy.Entries
+	return l, l.checkEvidence()
 }
 
 // checkSeal checks that c ends in a seal whose time is near that at which c was seen.

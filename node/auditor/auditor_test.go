@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
@@ -33,10 +34,14 @@ func newWorld(t testing.TB) *world {
 	w := &world{TB: t, Registry: rogue.New(), node: rogue.NewNode()}
 	w.Auditor = New(Config{
 		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + w.Key()))), Now: time.Now,
-		Registry: rogue.Must(client.New(w.node.URL, client.Options{Timeout: 2 * time.Minute})),
+		Nodes: []*client.Client{clientOf(w.node)},
 	})
 	t.Cleanup(func() { w.restart(); w.node.Close() })
 	return w
+}
+
+func clientOf(n *rogue.Node) *client.Client {
+	return rogue.Must(client.New(n.URL, client.Options{Timeout: 2 * time.Minute}))
 }
 
 func (w *world) restart() { w.Auditor = rogue.Must(New(w.config), w.Close()) }
@@ -136,6 +141,36 @@ func TestWhatTheLogHasNotSignedIsNoLie(t *testing.T) {
 	w.audits(w.Seal(), registry.Invalid, "damaged")
 	rogue.Must(0, os.Remove(w.file(auditedFile)))
 	w.audits(w.Seal(), nil, "")
+}
+
+func TestOneHonestNodeIsEnough(t *testing.T) {
+	t.Parallel()
+	w, bad := newWorld(t), rogue.NewNode()
+	defer bad.Close()
+	w.config.Nodes = []*client.Client{clientOf(bad), clientOf(w.node)}
+	for _, shown := range []http.Handler{w.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
+		bad.Show(shown)
+		w.restart()
+		v := w.Seal()
+		if w.audits(v, nil, ""); w.Progress().Audited != v.Size {
+			t.Errorf("%+v: expected size %d", w.Progress(), v.Size)
+		}
+	}
+}
+
+func TestAPolicyIsNotForgottenWhenItIsWithheld(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.Deactivate()
+	w.audits(w.Seal(), nil, "")
+	w.Skew = time.Minute
+	w.Erase()
+	v := w.Seal()
+	w.audits(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
+			v.ServeHTTP(out, r)
+		}
+	}), registry.Unverifiable, "final only after 72h")
 }
 
 func TestAWrongClockIsNotApproved(t *testing.T) {

@@ -39,7 +39,7 @@ const (
 
 // open reads what was judged before.
 func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
-	if err := cmp.Or(l.checkRecord(), files.RemoveTemporary(string(l.dir))); err != nil {
+	if err := cmp.Or(l.checkEvidence(), files.RemoveTemporary(string(l.dir))); err != nil {
 		return err
 	}
 	text, err := os.ReadFile(l.dir.File(auditedFile))
@@ -87,9 +87,9 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 	return err
 }
 
-// checkRecord returns an error if the log has lied before. The witness that shares the directory may have
+// checkEvidence returns an error if the log has lied before. The witness that shares the directory may have
 // found that out.
-func (l *ledger) checkRecord() error {
+func (l *ledger) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := l.dir.Evidence(claim); kept && l.ended == nil {
 			l.ended = &Finding{"the log " + l.target.Origin + " was found to lie", path, true}
@@ -127,6 +127,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 		return err
 	}
 	if err != nil {
+		policies, _ := l.replay.Policies()
 		e := audit.Evidence{Claim: audit.Rule, Checkpoints: []string{l.target.Note}, Prefix: p, Policies: policies}
 		return &audit.Lie{Origin: l.target.Origin, Detail: err.Error(), Evidence: e}
 	}

@@ -140,9 +140,8 @@ type Config struct {
 	Witnesses  *proof.Trust
 	QuorumWait time.Duration
 
-	// MaxUnsealed is how many entries may pile up while a checkpoint waits for witnesses. All of them enter
-	// the map in the next seal, and writes wait for that. So the next seal then takes the place of the one
-	// that waits.
+	// MaxUnsealed ends that wait early: if so many entries pile up, the checkpoint is given up for the next
+	// seal. All of them enter the map in that seal, and writes wait for this.
 	MaxUnsealed uint64
 
 	// Version is the version of this node's software. Other nodes show it to operators.

@@ -19,13 +19,16 @@ type cosigning struct {
 	office    *office
 	witnesses *notary.Witnesses // nil if none is configured
 
-	consulted   *leadership // under which a quorum has said what it saw
-	since       time.Time   // from when on the log has waited for a quorum; zero if it does not
+	asking, consulted *leadership // under which the witnesses are asked what they saw, and a quorum has said it
+	inherited         int64       // size of the first seal under asking
+
+	since       time.Time // from when on the log has waited for a quorum; zero if it does not
 	unwitnessed atomic.Uint64
 }
 
 const (
 	consultWait = 10 * time.Second
+	leastWait   = 3 * time.Second // or a busy registry would give up before any distant witness answers
 	waitingPoll = 50 * time.Millisecond
 )
 
@@ -50,11 +53,17 @@ func (g *cosigning) consult(ctx context.Context, t *leadership, c proof.Checkpoi
 		return nil
 	}
 	log := g.data.State.Log()
-	q := notary.Consultation{Next: c, Keys: append([]string{key}, g.data.State.Policy().Checkpoint...), Log: log}
+	if g.asking != t {
+		g.asking, g.inherited = t, c.Size
+		if log.Published() == nil {
+			g.cfg.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
+		}
+	}
+	q := notary.Consultation{Next: c, Inherited: g.inherited, Keys: append([]string{key}, g.data.State.Policy().Checkpoint...), Log: log}
 	if last := log.Published(); last != nil && last.Origin == c.Origin {
 		q.Published, q.Keys = last.Note, append(q.Keys, last.Key)
 	}
-	ctx, cancel := g.patience(ctx, t, c, time.Now().Add(consultWait))
+	ctx, cancel := g.patience(ctx, t, c, consultWait)
 	defer cancel()
 	if err := g.witnesses.Consult(ctx, q); err != nil {
 		return err
@@ -72,7 +81,7 @@ func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoin
 	if g.since.IsZero() {
 		g.since = time.Now()
 	}
-	waiting, cancel := g.patience(ctx, t, c, g.since.Add(g.cfg.QuorumWait))
+	waiting, cancel := g.patience(ctx, t, c, max(g.cfg.QuorumWait-time.Since(g.since), min(leastWait, g.cfg.QuorumWait)))
 	defer cancel()
 	cosigned, quorum := g.witnesses.Ask(ctx, c, g.data.State.Log()).Wait(waiting)
 	if !quorum && !errors.Is(waiting.Err(), context.DeadlineExceeded) {
@@ -86,13 +95,16 @@ func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoin
 	return cosigned, nil
 }
 
-// patience returns a context for a wait on behalf of c. It ends at a deadline, when this node no longer
-// leads, or when MaxUnsealed entries follow c.
-func (g *cosigning) patience(ctx context.Context, t *leadership, c proof.Checkpoint, deadline time.Time) (context.Context, func()) {
-	ctx, cancel := context.WithDeadline(ctx, deadline)
+// patience returns a context for a wait on behalf of c. It ends at the limit, or when this node no longer
+// leads. After leastWait, it also ends when MaxUnsealed entries follow c.
+func (g *cosigning) patience(ctx context.Context, t *leadership, c proof.Checkpoint, limit time.Duration) (context.Context, func()) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	g.loops.Go(func() {
 		defer cancel()
-		for ctx.Err() == nil && g.Err() == nil && g.office.leading() == t && g.data.State.NextPosition() < uint64(c.Size)+g.cfg.MaxUnsealed {
+		for began := time.Now(); ctx.Err() == nil && g.Err() == nil && g.office.leading() == t; {
+			if limit > leastWait && time.Since(began) > leastWait && g.data.State.NextPosition() >= uint64(c.Size)+g.cfg.MaxUnsealed {
+				return
+			}
 			select {
 			case <-time.After(waitingPoll):
 			case <-ctx.Done():

@@ -84,11 +84,11 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.MaxUnsealed = 20 })
 	ws.publishes(t, n)
 	ws.servers[0].Answer(neverAnswers)
-	published := n.st.Log().Published().Size
+	published, signed := n.st.Log().Published().Size, ws.signed.count()
 	eventually(t, "seals take the place of those that wait", func() bool {
 		_, op := create()
 		n.mustSubmit(t, op)
-		return ws.signed.count() > 6
+		return ws.signed.count() > signed+1
 	})
 	if p := n.st.Log().Published(); p.Size != published {
 		t.Errorf("published before its time: %s", p.Note)
@@ -121,14 +121,16 @@ func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
 		t.Error("signed without a word from the witness")
 	}
 	ws.servers[0].Show(ws.honest[0])
-	ws.publishes(t, n)
+	if !ws.publishes(t, n) {
+		t.Fatal("no quorum")
+	}
 
 	// All files are lost, the guard too. The log begins again under the old origin, and grows past the old
 	// size.
 	again := &neighbours{module: module{Signer: ws.Signer}, trust: ws.trust}
 	n = start(t, t.TempDir(), again.plug)
 	eventually(t, "the operator is told of the loss", func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
-	for range 2 {
+	for range 3 { // each seal follows the attempt to publish the one before
 		for range 10 {
 			_, op := create()
 			n.mustSubmit(t, op)

@@ -16,6 +16,7 @@ import (
 // Consultation is the question that a new leader puts to the witnesses.
 type Consultation struct {
 	Next      proof.Checkpoint // is to be signed
+	Inherited int64            // size of this leader's first seal; no earlier leader has signed more
 	Published string           // the last signed checkpoint of the same origin; empty if there is none
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
@@ -51,7 +52,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
 		}
 	}
-	// A leader that was deposed without knowing it also finds such a checkpoint. Its log has it later.
+	// Check again each time: a deposed leader may receive these entries later.
 	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin && !q.holds(*c) {
 		return fmt.Errorf("%w, of size %d: were the nodes' files put back from a copy? "+
 			"Go on with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
@@ -71,14 +72,10 @@ func (q Consultation) holds(c proof.Checkpoint) bool {
 
 func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
 	signed, err := ws.client(w).Latest(ctx, q.Next.Origin)
-	if signed == "" && q.Published != "" && err == nil { // a witness need not show checkpoints, but must tell its size
-		_, err = ws.client(w).Add(ctx, wire.AddCheckpoint{Checkpoint: q.Published})
-		size, told := errors.AsType[wire.WitnessSize](err)
-		if told && int64(size) <= q.Next.Size || errors.Is(err, registry.Forbidden) { // as an auditor refuses an old seal
-			return nil
-		}
+	if shows := signed != "" && err == nil; !shows && !errors.Is(err, registry.Unavailable) {
+		return ws.askSize(ctx, w, q)
 	}
-	if signed == "" || err != nil {
+	if err != nil {
 		return err
 	}
 	c, err := proof.ParseCheckpoint(signed)
@@ -93,4 +90,19 @@ func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultatio
 		}
 	}
 	return fmt.Errorf("it shows another log, of size %d", c.Size)
+}
+
+// askSize consults a witness that shows no checkpoint. It must tell its size if it is sent an old one.
+func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultation) error {
+	if q.Published == "" {
+		return nil
+	}
+	_, err := ws.client(w).Add(ctx, wire.AddCheckpoint{Checkpoint: q.Published})
+	if size, told := errors.AsType[wire.WitnessSize](err); told && int64(size) <= q.Inherited {
+		return nil
+	}
+	if errors.Is(err, registry.Unverifiable) { // an auditor that has cosigned nothing refuses an old seal
+		return nil
+	}
+	return err
 }

@@ -163,8 +163,11 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	if err != nil {
 		return s, err
 	}
+	// With an empty line in its answer, a witness could sign another text. So its line is checked again
+	// alone.
+	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
-	if s.line, s.at, ok = w.Cosignature(c.Note + lines); !ok {
+	if s.line, s.at, ok = w.Cosignature(c.Note + line); !ok {
 		return s, errors.New("its answer has no cosignature of this checkpoint by its key in the trust file")
 	}
 	a.size = c.Size

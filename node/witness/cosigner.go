@@ -66,8 +66,15 @@ func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
 // checkOnlyName refuses a key that a trust file knows under another name. A cosignature does not cover the
 // name. So what an auditor's key cosigns as a witness, anybody could pass off as audited.
 func (c *Cosigner) checkOnlyName(trust *proof.Trust) error {
+	var keys []string
+	for _, log := range trust.Logs() {
+		keys = append(keys, log.Keys...)
+	}
 	for _, w := range trust.Witnesses("") {
-		parts := strings.SplitN(w.Key, "+", 3)
+		keys = append(keys, w.Key)
+	}
+	for _, key := range keys {
+		parts := strings.SplitN(key, "+", 3)
 		raw, _ := base64.StdEncoding.DecodeString(parts[2])
 		if parts[0] != c.verifier.Name() && bytes.Equal(raw[1:], c.key.Public().Ed25519()) {
 			return registry.Errorf(registry.Invalid, "the trust file knows this key as %s, not as %s: "+

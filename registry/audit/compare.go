@@ -101,7 +101,8 @@ func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 	case off < 0:
 		return e.proves(c, "has a clock that is fast, if that of %s is right: its seal at size %d was cosigned %s before its time", by, c.Size, off.Abs())
 	case off > 0:
-		return e.proves(c, "has a clock that is slow, or an old seal was cosigned afresh: %s cosigned size %d only %s after its time", by, c.Size, off)
+		return e.proves(c, "has a clock that is slow, or an old seal was cosigned afresh, if the clock of %s is right: "+
+			"its seal at size %d was cosigned %s after its time", by, c.Size, off)
 	}
 	return nil
 }

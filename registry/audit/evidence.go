@@ -72,7 +72,7 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 	var e Evidence
 	err := jws.DecodeJSON(bytes.TrimSpace(line), &e)
 	if err != nil {
-		return nil, registry.Errorf(registry.Unverifiable, "expected evidence, which begins with a line of JSON: %v", err)
+		return nil, registry.Errorf(registry.Unverifiable, "expected evidence, which begins with a line of JSON; this file begins with %.40q", line)
 	}
 	switch checkpoints, seals := len(e.Checkpoints), len(e.Seals); {
 	case e.Claim == Fork && checkpoints == 2:

@@ -23,9 +23,11 @@ type Replay struct {
 	seal     merkle.Leaf // the last one
 	subjects merkle.WholeMap[past]
 
-	window   time.Duration              // of recovery: the longest that is known to have been in force
-	policies [][32]byte                 // commitments of the policy's leaves
-	windows  map[[32]byte]time.Duration // of the policies that Learn was given, by commitment
+	policies [][32]byte               // commitments of the policy's leaves
+	offered  map[[32]byte]proof.Entry // by Learn
+	policy   []proof.Entry            // the one that window is from, if any
+	learned  int                      // how many policies there are up to the newest that is known
+	window   time.Duration            // of recovery; no policy may shorten it
 }
 
 // past is what the rules need to know of a subject beside its opening.
@@ -65,7 +67,9 @@ var ErrUnknownType = errors.New("this release has no rules for its type: upgrade
 func NewReplay(origin string) *Replay {
 	r := &Replay{origin: origin}
 	r.country, r.epoch = proof.SplitOrigin(origin)
-	r.Learn(nil)
+	if r.window = registry.DefaultRecoveryWindow; r.country.UserAssigned() {
+		r.window = time.Second
+	}
 	return r
 }
 
@@ -75,22 +79,33 @@ func (r *Replay) Subjects() int { return r.subjects.Len() }
 // Last returns the last leaf that was judged.
 func (r *Replay) Last() merkle.Leaf { return r.last }
 
-// Learn tells r what policies say, in the place of those of an earlier call. They need not be trusted: a
-// policy counts only from the leaf on that commits to it. Without them, r demands the shortest recovery
-// window that any policy may have.
+// Learn tells r what policies say. They need not be trusted: a policy counts only from the leaf on that
+// commits to it. Without any, r demands the shortest recovery window that a policy may have.
 func (r *Replay) Learn(policies []proof.Entry) {
-	r.windows = map[[32]byte]time.Duration{}
-	if r.window = registry.DefaultRecoveryWindow; r.country.UserAssigned() {
-		r.window = time.Second
-	}
+	r.offered = map[[32]byte]proof.Entry{}
 	for _, e := range policies {
-		if p, err := registry.ParseSignedPolicy([]byte(e.JWS)); err == nil {
-			r.windows[sha256.Sum256(append(e.Salt[:], e.JWS...))] = p.Window()
-		}
+		r.offered[sha256.Sum256(append(e.Salt[:], e.JWS...))] = e
 	}
-	for _, commitment := range r.policies {
-		r.window = max(r.window, r.windows[commitment])
+	for i := r.learned; i < len(r.policies); i++ {
+		r.learn(i)
 	}
+}
+
+func (r *Replay) learn(i int) {
+	e := r.offered[r.policies[i]]
+	p, err := registry.ParseSignedPolicy([]byte(e.JWS))
+	if err != nil {
+		return
+	}
+	if r.learned = i + 1; p.Window() > r.window {
+		r.window, r.policy = p.Window(), []proof.Entry{e}
+	}
+}
+
+// Policies returns what another Replay must learn to judge as r does. complete is false if r has not learned
+// the newest policy.
+func (r *Replay) Policies() (_ []proof.Entry, complete bool) {
+	return r.policy, r.learned == len(r.policies)
 }
 
 // Add judges the next leaf. Any error but ErrUnknownType says which rule the log has broken.
@@ -158,7 +173,8 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 	case p.class == policy && l.Subject() != merkle.PolicyKey(string(r.country)):
 		err = fmt.Errorf("its subject is not the policy of country %s", r.country)
 	case p.class == policy:
-		r.policies, r.window = append(r.policies, l.Commitment()), max(r.window, r.windows[l.Commitment()])
+		r.policies = append(r.policies, l.Commitment())
+		r.learn(len(r.policies) - 1)
 		err = p.count(l)
 	case p.early && l.Seq() <= opening.Count: // level 1 could lose the count of a strand
 	default:

@@ -21,7 +21,8 @@ type Witness struct {
 }
 
 // Add asks for a cosignature, and returns the lines of the answer. The error is a wire.WitnessSize, or of
-// kind Unavailable if the witness does not answer, or of kind Forbidden if it refuses.
+// kind Unavailable if the witness does not answer, Unverifiable if it finds fault with the checkpoint, or
+// Forbidden for any other refusal.
 func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
 	if size, wrong := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63); status == http.StatusConflict && wrong == nil {
@@ -31,7 +32,7 @@ func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) 
 }
 
 // Latest returns the last checkpoint of a log that the witness has cosigned, or "" if it shows none. The
-// error's kind is Unavailable or Forbidden.
+// error's kind is one of those of Add.
 func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
 	if status == http.StatusNotFound {
@@ -60,6 +61,8 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		return 0, "", registry.Errorf(kind, "the answer of %s is longer than %d bytes", w.URL, proof.MaxCheckpoint)
 	case res.StatusCode == http.StatusOK:
 		return res.StatusCode, string(text), nil
+	case res.StatusCode == http.StatusUnprocessableEntity:
+		kind = registry.Unverifiable
 	case res.StatusCode >= 500 || res.StatusCode == http.StatusTooManyRequests:
 		kind = registry.Unavailable
 	}

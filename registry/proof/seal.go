@@ -96,6 +96,9 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	if o == nil {
 		return nil, wrong("the checkpoint is of the log %.80q, which the trust file does not name", name)
 	}
+	if len(text) > MaxCheckpoint { // it would be of no use as evidence
+		return nil, wrong("the checkpoint of %s has %d bytes: expected at most %d", name, len(text), MaxCheckpoint)
+	}
 	n, err := note.Open([]byte(text), o.known)
 	var invalid *note.InvalidSignatureError
 	switch {
@@ -135,7 +138,7 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 		return err
 	}
 	c.Quorum, c.Time = trust.quorum, seal
-	if !complete.IsZero() && complete.Before(seal) {
+	if !complete.IsZero() && complete.Unix() < seal.Unix() { // a cosignature has whole seconds
 		c.Time = complete
 	}
 	if age := now.Sub(c.Time); age > MaxAge {

@@ -22,6 +22,7 @@ const MaxCheckpoint = 128 << 10
 type Log struct {
 	Origin  string
 	Country registry.Country // empty for a log that is no registry's
+	Keys    []string         // note verifier keys
 	URLs    []string         // where it is served, if the file says so
 }
 
@@ -29,7 +30,7 @@ type Log struct {
 func (t *Trust) Logs() []Log {
 	logs := make([]Log, len(t.origins))
 	for i, name := range t.origins {
-		logs[i] = Log{name, t.logs[name].country, slices.Clone(t.logs[name].urls)}
+		logs[i] = Log{name, t.logs[name].country, slices.Clone(t.logs[name].keys), slices.Clone(t.logs[name].urls)}
 	}
 	return logs
 }

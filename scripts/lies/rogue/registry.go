@@ -25,6 +25,7 @@ const Country = registry.Country("xz")
 // that the provider has accepted. It is not safe for concurrent use.
 type Registry struct {
 	Origin       string
+	LogKey       jws.PrivateKey
 	Epoch        uint64
 	Skew         time.Duration // how far its clock is ahead
 	Vault, Alice registry.ID
@@ -32,7 +33,6 @@ type Registry struct {
 
 	key      jws.PrivateKey // signs everything but checkpoints
 	listed   jws.PrivateKey // in the records
-	logKey   jws.PrivateKey
 	now      registry.Millis
 	leaves   []merkle.Leaf
 	subjects map[merkle.Key]subject
@@ -59,7 +59,7 @@ func NewKey() jws.PrivateKey { return Must(jws.GenerateKey(jws.Ed25519)) }
 func New() *Registry {
 	r := &Registry{
 		Origin: proof.Origin("rogue.example", Country, 0), Epoch: 1, Skew: -7 * 24 * time.Hour,
-		key: NewKey(), listed: NewKey(), logKey: NewKey(), subjects: map[merkle.Key]subject{},
+		key: NewKey(), listed: NewKey(), LogKey: NewKey(), subjects: map[merkle.Key]subject{},
 	}
 	p := registry.DefaultPolicy(Country)
 	p.Accreditation, p.Iat = []jws.Multikey{r.key.Public().Multikey()}, r.tick().Unix()
@@ -89,7 +89,7 @@ func (r *Registry) Fork() *Registry {
 
 // Key returns the key of the log, as a trust file has it.
 func (r *Registry) Key() string {
-	return Must(note.NewEd25519VerifierKey(r.Origin, r.logKey.Public().Ed25519()))
+	return Must(note.NewEd25519VerifierKey(r.Origin, r.LogKey.Public().Ed25519()))
 }
 
 func (r *Registry) tick() registry.Millis {
@@ -182,6 +182,12 @@ func (r *Registry) Accept(accepted bool) {
 		t = merkle.TypeAccepted
 	}
 	r.enter(t, k, r.subjects[k].opening.Count, Must(c.Sign(r.listed, "sign-1")).Compact())
+}
+
+// RepeatAcceptance logs the provider's first acceptance once more.
+func (r *Registry) RepeatAcceptance() {
+	k := merkle.StrandKey(string(r.Alice), r.Strand.Text)
+	r.enter(merkle.TypeAccepted, k, r.subjects[k].opening.Count, r.subjects[k].entries[0].JWS)
 }
 
 // Grow adds the leaves of n new passports that nobody asks for.

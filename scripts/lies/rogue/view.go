@@ -59,7 +59,7 @@ func (r *Registry) Sign(text string) string {
 		note.Verifier
 		jws.Signer
 	}
-	return string(Must(note.Sign(&note.Note{Text: text}, signer{Must(note.NewVerifier(r.Key())), r.logKey})))
+	return string(Must(note.Sign(&note.Note{Text: text}, signer{Must(note.NewVerifier(r.Key())), r.LogKey})))
 }
 
 // Tile implements merkle.Tiles.

@@ -28,7 +28,7 @@ comes back later must not be started again with its old data.
      highest term is furthest, and among equal terms the highest entry. Then stop them all.
   2. Recover on the one that is furthest, and start it: it leads alone.
   3. Give each other node an empty data directory, start it, and dcann cluster join it.
-  4. The log has a new origin now: give your users the output of dcann trust.
+  4. The log has a new origin now: give witnesses and users the new log line of the trust file.
 
 Do it on one node only: two that are recovered are two registries. So the command first asks
 the other nodes that this one knows, for a few seconds. It changes nothing when a majority of
@@ -58,7 +58,7 @@ this node instead. --force does not ask.`,
 			without = "without " + strings.Join(done.Without, ", ")
 		}
 		a.Say("%s goes on alone, %s, from index %d: start it, then join others to it with empty data directories", config.Name, without, done.Last)
-		a.Say("the registry will sign its log under a new origin: give its users the output of dcann trust once it runs")
+		a.Say("the registry will sign its log under a new origin: its witnesses and users need the new log line, from the leader's log or dcann trust")
 		return nil
 	}
 	cli.Required(c, "config")

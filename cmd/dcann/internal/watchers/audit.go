@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -75,18 +76,32 @@ const (
 	reportEvery = time.Minute
 )
 
-func (a *auditing) run(parent context.Context, trust *proof.Trust, url string) error {
-	transport, err := a.Transport()
+// nodes returns a client for each of the URLs, which have commas between them.
+func (a *auditing) nodes(urls string) (nodes []*client.Client, err error) {
+	// A long log takes more requests than a node allows in a second.
+	o := client.Options{Timeout: a.Timeout, Retry: max(a.Retry, 1500*time.Millisecond)}
+	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
+		o.Timeout = min(a.Timeout, 3*time.Second)
+	}
+	if o.Transport, err = a.Transport(); err != nil {
+		return nil, err
+	}
+	for url := range strings.SplitSeq(urls, ",") {
+		node, err := client.New(url, o)
+		if err != nil {
+			return nil, cli.Usage(err)
+		}
+		nodes = append(nodes, node)
+	}
+	return nodes, nil
+}
+
+func (a *auditing) run(parent context.Context, trust *proof.Trust, urls string) error {
+	nodes, err := a.nodes(urls)
 	if err != nil {
 		return err
 	}
-	// A long log takes more requests than a node allows in a second.
-	reg, err := client.New(url, client.Options{Transport: transport, Timeout: a.Timeout, Retry: max(a.Retry, 3*time.Second)})
-	if err != nil {
-		return cli.Usage(err)
-	}
-	defer reg.Close()
-	a.auditor = auditor.New(auditor.Config{Data: a.service.Data, Trust: trust, Registry: reg, Now: a.Now})
+	a.auditor = auditor.New(auditor.Config{Data: a.service.Data, Trust: trust, Nodes: nodes, Now: a.Now})
 	service, w, err := a.open(witness.Config{Trust: trust, Approve: a.auditor.Audit})
 	if err != nil {
 		return err

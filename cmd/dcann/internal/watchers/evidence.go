@@ -19,7 +19,10 @@ func NewEvidenceCommand(s *cli.Session, read ReadTrust) *cobra.Command {
 		Short: "check offline that a log has lied",
 		Long: `Checks a file that a resolver, a witness or an auditor has kept, against the keys in the trust
 file (--trust). It needs nothing but these two files, and need not believe whoever sent the
-evidence: only what the log has signed counts.
+evidence: only signatures count.
+
+The claim "clock" is weaker than the others. It rests on the clocks of the witnesses that it
+names, and anybody can bring an old checkpoint to a witness that has seen no newer one.
 
 The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
 		Example: `  dcann evidence --trust trust.txt fork.evidence`,
