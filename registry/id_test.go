@@ -23,7 +23,7 @@ func TestUnparsedID(t *testing.T) {
 		if id.Country() != "" || id.Create() != "" {
 			t.Errorf("%q: %q, %q", id, id.Country(), id.Create())
 		}
-		wantKind(t, CheckHome(id, "fr"), Misdirected)
+		wantKind(t, Home(nil).Check(id, "fr"), Misdirected)
 	}
 	if provider().Subject() != sha256.Sum256([]byte(provider())) {
 		t.Error("the subject of an identifier is not its SHA-256")

@@ -60,6 +60,7 @@ type Standing struct {
 
 // Env is what Check needs beside the operation and the lineage.
 type Env struct {
+	Home   Home
 	Now    Millis // the entry's registry time
 	Clock  Millis // the leader's clock, which iat is compared with; 0 means Now
 	Policy *Policy
@@ -99,7 +100,7 @@ func (v Verified) Undone() []Standing { return v.undone }
 // The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature
 // or Quota (with RetryAfter). An error of env.RecordAt is returned as it is.
 func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
-	if err := CheckHome(op.ID, env.Policy.Country); err != nil {
+	if err := env.Home.Check(op.ID, env.Policy.Country); err != nil {
 		return Verified{}, err
 	}
 	if op.Act == Create {
@@ -125,14 +126,6 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 		return Verified{}, err
 	}
 	return v, nil
-}
-
-// CheckHome refuses an identifier of another country. The error's kind is Misdirected.
-func CheckHome(id ID, here Country) error {
-	if c := id.Country(); c != here {
-		return &Error{Kind: Misdirected, Country: c, Detail: fmt.Sprintf("%s belongs to country %s: this is the registry of %s", id, c, here)}
-	}
-	return nil
 }
 
 // Hopeless returns an error if op is a create that no registry can ever accept: it is not signed by a

@@ -43,6 +43,7 @@ func (a Accreditation) Standing(inForce, named *Record) OrgStatus {
 
 // StatusEnv is what Accreditation.Check needs beside the statement.
 type StatusEnv struct {
+	Home    Home
 	Now     Millis // the entry's registry time
 	Clock   Millis // the leader's clock; 0 means Now
 	Policy  *Policy
@@ -57,7 +58,7 @@ type StatusEnv struct {
 // among the known statements first. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden,
 // BadSignature or Invalid. Another error of env.Named is returned as it is.
 func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, error) {
-	if err := CheckHome(s.Sub, env.Policy.Country); err != nil {
+	if err := env.Home.Check(s.Sub, env.Policy.Country); err != nil {
 		return a, err
 	}
 	next := Accreditation{Status: s.Status, Epoch: s.Epoch, Iat: s.Iat, Reason: s.Reason, Seq: a.Seq}

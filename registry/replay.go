@@ -16,6 +16,7 @@ import (
 //
 // A Replay is not safe for concurrent use.
 type Replay struct {
+	home          Home
 	policy        *Policy
 	past          bool
 	lineage       *Lineage // nil before the create
@@ -63,6 +64,9 @@ func ReplayPast(country Country, p Policy) *Replay {
 	return r
 }
 
+// SetHome says where records live, for everything that comes later.
+func (r *Replay) SetHome(h Home) { r.home = h }
+
 // SetPolicy puts p in force for everything that comes later.
 func (r *Replay) SetPolicy(p *Policy) {
 	if r.past {
@@ -101,7 +105,7 @@ func (r *Replay) Parse(raw []byte) (*Operation, error) {
 // never fall from call to call. After an error nothing has changed. The error's kind is one that
 // Lineage.Check lists.
 func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
-	if err := CheckHome(op.ID, r.policy.Country); err != nil {
+	if err := r.home.Check(op.ID, r.policy.Country); err != nil {
 		return Outcome{}, err
 	}
 	if first, ok := r.known[op.Name]; ok {
@@ -134,7 +138,8 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 	}
 	held = r.heldAt(now)
 	v, err = r.lineage.Check(op, Env{
-		Now: now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt,
+		Home: r.home,
+		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt,
 		Held: func(d Digest) (Disclosure, bool) { found, ok := held[d]; return found, ok && !r.past },
 	})
 	return v, held, err

@@ -5,14 +5,14 @@ import "slices"
 // ApplyStatus judges s by the rules of DESIGN 6 and puts it in force. After an error nothing has changed. The
 // error's kind is one that Accreditation.Check lists.
 func (r *Replay) ApplyStatus(s *StatusStatement, now Millis) (Outcome, error) {
-	if err := CheckHome(s.Sub, r.policy.Country); err != nil {
+	if err := r.home.Check(s.Sub, r.policy.Country); err != nil {
 		return Outcome{}, err
 	}
 	if first, ok := r.known[s.Name]; ok {
 		first.Known = true
 		return first, nil
 	}
-	env := StatusEnv{Now: now, Policy: r.policy, Lineage: r.lineage, InForce: r.InForce(), Named: r.named}
+	env := StatusEnv{Home: r.home, Now: now, Policy: r.policy, Lineage: r.lineage, InForce: r.InForce(), Named: r.named}
 	next, err := r.accreditation.Check(s, env)
 	if err != nil {
 		return Outcome{}, err
@@ -39,10 +39,11 @@ func (r *Replay) named(name OpID) (uint64, *Record, error) {
 // provider that signed a; it must not be nil. After an error nothing has changed. The error's kind is one
 // that AcceptanceState.Check lists.
 func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (Outcome, error) {
-	if err := CheckHome(a.Sub, r.policy.Country); err != nil {
+	if err := r.home.Check(a.Sub, r.policy.Country); err != nil {
 		return Outcome{}, err
 	}
-	env := AcceptanceEnv{Now: now, Policy: r.policy, Passport: r.lineage, Provider: provider.lineage, ProviderRecord: provider.InForce()}
+	env := AcceptanceEnv{Home: r.home, Now: now, Policy: r.policy, Passport: r.lineage, Provider: provider.lineage,
+		ProviderRecord: provider.InForce()}
 	env.Signature = a.Verify(env.ProviderRecord)
 	if first, ok := r.known[a.Name]; ok && env.Signature == nil {
 		first.Known = true

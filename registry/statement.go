@@ -157,6 +157,7 @@ type AcceptanceState struct {
 // AcceptanceEnv is what AcceptanceState.Check needs beside the statement. Provider and ProviderRecord are nil
 // if the provider is not known here.
 type AcceptanceEnv struct {
+	Home           Home
 	Now            Millis // the entry's registry time
 	Clock          Millis // the leader's clock; 0 means Now
 	Policy         *Policy
@@ -207,7 +208,7 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 }
 
 func (a *Acceptance) checkPassport(env AcceptanceEnv) error {
-	if err := CheckHome(a.Sub, env.Policy.Country); err != nil {
+	if err := env.Home.Check(a.Sub, env.Policy.Country); err != nil {
 		return err
 	}
 	switch {

@@ -2,6 +2,8 @@ package api
 
 import (
 	"context"
+	"io"
+	"io/fs"
 	"net/netip"
 	"time"
 
@@ -17,6 +19,9 @@ import (
 type Config struct {
 	// LogWarning returns what /readyz says about the published log besides, or "". It may be nil.
 	LogWarning func(state.Log) string
+
+	// ZoneFile opens a file of the root zone, or returns fs.ErrNotExist. Default: there is none.
+	ZoneFile func(ctx context.Context, name string) (io.ReadCloser, error)
 
 	// Version is the version of the software, for /.well-known/dcann-registry. Default "dev".
 	Version string
@@ -103,6 +108,9 @@ type Cluster interface {
 func (c Config) withDefaults() Config {
 	if c.Version == "" {
 		c.Version = "dev"
+	}
+	if c.ZoneFile == nil {
+		c.ZoneFile = func(context.Context, string) (io.ReadCloser, error) { return nil, fs.ErrNotExist }
 	}
 	if c.Clock == nil {
 		c.Clock = clock.Machine{}

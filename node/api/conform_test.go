@@ -229,6 +229,8 @@ func template(path string) string {
 		return wire.PathRecords + "{did}" + wire.SuffixBundle
 	case strings.HasPrefix(path, wire.PathSubjects) && strings.HasSuffix(path, wire.SuffixBundle):
 		return wire.PathSubjects + "{subject}" + wire.SuffixBundle
+	case strings.HasPrefix(path, wire.PathZone) && path != wire.PathZone:
+		return wire.PathZone + "{file}"
 	case strings.HasPrefix(path, wire.PathTiles):
 		return wire.PathTiles + "{tile}"
 	case strings.HasPrefix(path, wire.PathRecords) && path != wire.PathRecords:

@@ -190,6 +190,9 @@ func appendEventObject(dst []byte, e *state.JournalEntry) ([]byte, error) {
 	if len(e.Object) == 0 {
 		return dst, nil
 	}
+	if e.Type == registry.EntryZone {
+		return append(appendName(dst, "zone"), e.Object...), nil
+	}
 	msg, err := jws.Parse(e.Object, registry.MaxOperation)
 	if err != nil {
 		return dst, err

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
@@ -74,6 +75,12 @@ func newServer(t testing.TB, with setting) *fixture {
 	f.establish(with.policy)
 
 	config := Config{Version: "test", Heartbeat: 50 * time.Millisecond}
+	config.ZoneFile = func(_ context.Context, name string) (io.ReadCloser, error) {
+		if name != "timestamp.json" {
+			return nil, fs.ErrNotExist
+		}
+		return io.NopCloser(strings.NewReader("{}")), nil
+	}
 	if with.api != nil {
 		with.api(&config)
 	}

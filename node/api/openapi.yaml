@@ -316,6 +316,32 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
+  /zone/{file}:
+    get:
+      tags: [proofs]
+      operationId: getZoneFile
+      summary: A file of the root zone (TUF) that this node has followed
+      parameters:
+        - name: file
+          in: path
+          required: true
+          description: Such as `timestamp.json` or `1.root.json`; federation/doc.go lists them
+          schema: {$ref: "#/components/schemas/ZoneFile"}
+      responses:
+        "200":
+          description: The file. Verify it against a root that you have pinned
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+          content:
+            application/json: {schema: {type: object}}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /tile/{tile}:
     get:
       tags: [proofs]
@@ -1874,6 +1900,25 @@ components:
             op: {$ref: "#/components/schemas/OpID", description: The name of the statement}
             statement: {$ref: "#/components/schemas/SignedPolicy"}
         - type: object
+          title: Zone
+          description: A version of the root zone that the registry follows from now on
+          additionalProperties: false
+          required: [position, cursor, type, time, subject, seq, zone]
+          properties:
+            position: {$ref: "#/components/schemas/Count"}
+            cursor: {$ref: "#/components/schemas/Cursor"}
+            type: {type: string, const: zone}
+            time: {$ref: "#/components/schemas/Time"}
+            subject: {$ref: "#/components/schemas/Hash"}
+            seq: {$ref: "#/components/schemas/Count"}
+            zone:
+              type: object
+              additionalProperties: false
+              required: [root, targets]
+              properties:
+                root: {$ref: "#/components/schemas/RoleVersion"}
+                targets: {$ref: "#/components/schemas/RoleVersion"}
+        - type: object
           title: Seal
           description: It commits to all entries of the journal before it. Only with `seals=true`
           additionalProperties: false
@@ -1886,6 +1931,14 @@ components:
             root: {$ref: "#/components/schemas/Hash", description: Of the map of all subjects}
             epoch: {$ref: "#/components/schemas/Count", description: "Of the log: the incarnation of the journal"}
     Hash: {type: string, pattern: "^[0-9a-f]{64}$", description: SHA-256}
+    RoleVersion:
+      type: object
+      additionalProperties: false
+      required: [version, sha256]
+      properties:
+        version: {$ref: "#/components/schemas/Count"}
+        sha256: {$ref: "#/components/schemas/Hash", description: Of the canonical JSON that the board has signed}
+    ZoneFile: {type: string, pattern: "^(timestamp|[0-9]{1,19}[.](root|targets|snapshot)|[0-9a-f]{64}[.]countries)[.]json$"}
     TilePath: {type: string, pattern: "^(entries|[0-9]{1,2})/(x[0-9]{3}/)*[0-9]{3}([.]p/[0-9]{1,3})?$"}
     Bytes32: {type: string, pattern: "^[A-Za-z0-9_-]{43}$", description: 32 bytes in base64url}
     MapProof: {type: string, pattern: "^[A-Za-z0-9_-]+$", description: "base64url; see registry/merkle/doc.go"}
@@ -1928,6 +1981,8 @@ components:
           properties:
             key: {$ref: "#/components/schemas/Bytes32"}
             map: {$ref: "#/components/schemas/MapProof"}
+            chain: {$ref: "#/components/schemas/Bytes32"}
+            last: {$ref: "#/components/schemas/ProvedEntry", description: "Only of the root zone: its text is the member zone of an event"}
     ProvedHistory:
       type: object
       additionalProperties: false

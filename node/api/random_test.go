@@ -73,7 +73,7 @@ type request struct {
 
 func (r *request) target() string {
 	value := url.PathEscape(r.path)
-	path := strings.NewReplacer("{did}", value, "{subject}", value, "{tile}", value).Replace(r.op.path)
+	path := strings.NewReplacer("{did}", value, "{subject}", value, "{tile}", value, "{file}", value).Replace(r.op.path)
 	for i, q := range r.query {
 		value := strings.ReplaceAll(url.QueryEscape(q[1]), "+", "%20")
 		path += string("?&"[min(i, 1)]) + url.QueryEscape(q[0]) + "=" + value

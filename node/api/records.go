@@ -76,11 +76,7 @@ func (s *Server) checkHome(id registry.ID) error {
 	if p == nil {
 		return s.noPolicy()
 	}
-	if home := s.state.Home(id); home != p.Country {
-		return &registry.Error{Kind: registry.Misdirected, Country: home,
-			Detail: string(id) + " belongs to country " + string(home) + ": this is the registry of " + string(p.Country)}
-	}
-	return nil
+	return s.state.Home().Check(id, p.Country)
 }
 
 // idParam returns the identifier in the path. The error's kind is Invalid.

@@ -131,6 +131,7 @@ func (s *Server) register() {
 	s.route(get, wire.PathSubjects+":subject"+wire.SuffixBundle, s.subjectBundle).vary = valueVaryCoding
 	s.route(get, wire.PathCheckpoint, s.checkpoint)
 	s.route(get, wire.PathTiles+"*", s.tile)
+	s.route(get, wire.PathZone+":file", s.zoneFile)
 	s.route(post, wire.PathResolve, s.resolveBatch).vary = valueVaryCoding
 	for _, how := range wire.Submissions {
 		s.route(post, how.Path, s.submission(how))

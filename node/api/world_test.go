@@ -86,6 +86,7 @@ func (w *world) know() {
 		"service":     {"strand-1", "strand-2", "endpoint.1", "endpoint.2", "grant-1", "#strand-1"},
 		"relativeRef": {"", "a/b?c=d#e", "../x", "https://elsewhere.example/", "%2e%2e/"},
 		"ifNoneMatch": {"*", `"x", W/"y"`},
+		"ZoneFile":    {"timestamp.json", "2.root.json"},
 		"TilePath":    {"0/000.p/1", "entries/000.p/2", "0/999", "1/x001/000"}, "Hash": {fmt.Sprintf("%x", w.holder.id.Subject())},
 	}
 	for _, p := range w.parties {

@@ -20,7 +20,8 @@ func trustIn(r *rogue.Registry) *proof.Trust {
 
 // accusation is a file that claims that the view breaks a rule.
 func accusation(v rogue.View, policies ...proof.Entry) []byte {
-	file := Evidence{Claim: Rule, Checkpoints: []string{v.Note}, Prefix: proof.Prefix{Size: v.Size, Root: v.Root}, Policies: policies}.Line()
+	file := Evidence{Claim: Rule, Checkpoints: []string{v.Note}, Prefix: proof.Prefix{Size: v.Size, Root: v.Root},
+		Policies: policies}.Line()
 	for _, l := range v.Leaves {
 		file = append(file, l.Bytes()...)
 	}
@@ -80,7 +81,8 @@ func TestEachRule(t *testing.T) {
 	r := rogue.New()
 	v := r.Seal()
 	expect(t, r, accusation(v.With(v.Leaves[:v.Size-1])), "does not end in a seal")
-	expect(t, r, accusation(v.With(append(v.Leaves, rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))))), "ms before")
+	expect(t, r, accusation(v.With(append(v.Leaves,
+		rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))))), "ms before")
 }
 
 // accusations returns files against an honest log, made of what it has signed and of what a stranger can

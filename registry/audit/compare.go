@@ -73,9 +73,11 @@ func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	case a.Origin != b.Origin:
 		return errTwoLogs
 	case a.Epoch != b.Epoch:
-		return Evidence{Claim: Restart, Seals: seals}.proves(a, "was restarted under its old origin: it has signed the epochs %d and %d", a.Epoch, b.Epoch)
+		return Evidence{Claim: Restart, Seals: seals}.proves(a,
+			"was restarted under its old origin: it has signed the epochs %d and %d", a.Epoch, b.Epoch)
 	case b.Size < a.Size && b.Time.After(a.Time):
-		return Evidence{Claim: Shrink, Seals: seals}.proves(a, "has shrunk: it has signed size %d, and %s later size %d", a.Size, b.Time.Sub(a.Time), b.Size)
+		return Evidence{Claim: Shrink, Seals: seals}.proves(a, "has shrunk: it has signed size %d, and %s later size %d",
+			a.Size, b.Time.Sub(a.Time), b.Size)
 	}
 	return nil
 }
@@ -99,7 +101,8 @@ func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 	e, by := Evidence{Claim: Clock, Seals: []proof.Sealed{s}}, strings.Join(names, " and ")
 	switch {
 	case off < 0:
-		return e.proves(c, "has a clock that is fast, if that of %s is right: its seal at size %d was cosigned %s before its time", by, c.Size, off.Abs())
+		return e.proves(c, "has a clock that is fast, if that of %s is right: its seal at size %d was cosigned %s before its time",
+			by, c.Size, off.Abs())
 	case off > 0:
 		return e.proves(c, "has a clock that is slow, or an old seal was cosigned afresh, if the clock of %s is right: "+
 			"its seal at size %d was cosigned %s after its time", by, c.Size, off)

@@ -72,7 +72,8 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 	var e Evidence
 	err := jws.DecodeJSON(bytes.TrimSpace(line), &e)
 	if err != nil {
-		return nil, registry.Errorf(registry.Unverifiable, "expected evidence, which begins with a line of JSON; this file begins with %.40q", line)
+		return nil, registry.Errorf(registry.Unverifiable,
+			"expected evidence, which begins with a line of JSON; this file begins with %.40q", line)
 	}
 	switch checkpoints, seals := len(e.Checkpoints), len(e.Seals); {
 	case e.Claim == Fork && checkpoints == 2:
@@ -124,8 +125,8 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 	r.Learn(e.Policies)
 	err = ReadLeaves(leaves, e.Prefix.Size, func(run []merkle.Leaf) error {
 		log, _ = log.Append(run...)
-		for i := 0; i < len(run) && broken == nil; i++ {
-			broken = r.Add(run[i])
+		if broken == nil {
+			broken = r.Add(run...)
 		}
 		return nil
 	})

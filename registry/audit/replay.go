@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -46,6 +47,7 @@ const (
 	record
 	strand
 	policy
+	zone
 )
 
 func classOf(t merkle.Type) class {
@@ -56,6 +58,8 @@ func classOf(t merkle.Type) class {
 		return strand
 	case t == merkle.TypePolicy:
 		return policy
+	case t == merkle.TypeZone:
+		return zone
 	}
 	return unknown
 }
@@ -108,18 +112,34 @@ func (r *Replay) Policies() (_ []proof.Entry, complete bool) {
 	return r.policy, r.learned == len(r.policies)
 }
 
-// Add judges the next leaf. Any error but ErrUnknownType says which rule the log has broken.
-func (r *Replay) Add(l merkle.Leaf) error {
+// Add judges the next leaves. Any error but ErrUnknownType says which rule the log has broken.
+func (r *Replay) Add(leaves ...merkle.Leaf) error { return r.each(leaves, r.addWithRoot) }
+
+// AddAgain is Add for leaves that were judged before. It leaves out the roots of the map, which take most of
+// the time.
+func (r *Replay) AddAgain(leaves ...merkle.Leaf) error { return r.each(leaves, r.add) }
+
+func (r *Replay) each(leaves []merkle.Leaf, add func(merkle.Leaf) error) error {
+	for some := range slices.Chunk(leaves, merkle.PrefetchLeaves) {
+		r.subjects.Prefetch(some)
+		for _, l := range some {
+			if err := add(l); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Replay) addWithRoot(l merkle.Leaf) error {
 	if root, _, ok := l.Seal(); ok && root != r.subjects.Root() {
 		return fmt.Errorf("leaf %d of the log %s seals a wrong map: it names the root %s, and the leaves before it come to %s",
 			r.size, r.origin, root, r.subjects.Root())
 	}
-	return r.AddAgain(l)
+	return r.add(l)
 }
 
-// AddAgain is Add for a leaf that was judged before. It leaves out the root of the map, which takes most of
-// the time.
-func (r *Replay) AddAgain(l merkle.Leaf) (err error) {
+func (r *Replay) add(l merkle.Leaf) (err error) {
 	switch {
 	case l.Time() < r.last.Time():
 		err = fmt.Errorf("its time is %d ms before that of the leaf before", r.last.Time()-l.Time())
@@ -172,6 +192,8 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 		err = r.judgeRecord(l, *opening, p)
 	case p.class == policy && l.Subject() != merkle.PolicyKey(string(r.country)):
 		err = fmt.Errorf("its subject is not the policy of country %s", r.country)
+	case p.class == zone && l.Subject() != merkle.ZoneKey():
+		err = errors.New("its subject is not the root zone")
 	case p.class == policy:
 		r.policies = append(r.policies, l.Commitment())
 		r.learn(len(r.policies) - 1)

@@ -66,5 +66,6 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 	case res.StatusCode >= 500 || res.StatusCode == http.StatusTooManyRequests:
 		kind = registry.Unavailable
 	}
-	return res.StatusCode, string(text), registry.Errorf(kind, "%s answered with status %d: %.300q", w.URL, res.StatusCode, bytes.TrimSpace(text))
+	return res.StatusCode, string(text), registry.Errorf(kind, "%s answered with status %d: %.300q",
+		w.URL, res.StatusCode, bytes.TrimSpace(text))
 }

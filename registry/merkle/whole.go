@@ -10,6 +10,7 @@ type WholeMap[T any] struct {
 	subjects slab[entry[T]]
 	nodes    slab[branch]
 	top      link // has no meaning while there is no subject
+	fetched  byte // keeps the compiler from dropping the reads of Prefetch
 }
 
 type entry[T any] struct {
@@ -32,7 +33,7 @@ type link int32
 
 // slab is a list that grows without moving its items.
 type slab[T any] struct {
-	pages []*[slabPage]T
+	pages [][]T
 	n     link
 }
 
@@ -42,7 +43,7 @@ func (s *slab[T]) at(i link) *T { return &s.pages[i/slabPage][i%slabPage] }
 
 func (s *slab[T]) add(item T) link {
 	if s.n%slabPage == 0 {
-		s.pages = append(s.pages, new([slabPage]T))
+		s.pages = append(s.pages, make([]T, slabPage))
 	}
 	*s.at(s.n) = item
 	s.n++
@@ -77,6 +78,43 @@ func (m *WholeMap[T]) Edit(k Key) (*Opening, *T) {
 		*place, e = m.nodes.add(b), m.subjects.at(added)
 	}
 	return &e.opening, &e.note
+}
+
+// PrefetchLeaves is how many leaves Prefetch takes at a time.
+const PrefetchLeaves = 32
+
+// Prefetch reads what Edit and Root will need for the subjects of some leaves, and changes no result. In a
+// large map, each step of a path waits for main memory. Prefetch walks all paths side by side, so these waits
+// overlap.
+func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
+	var places [PrefetchLeaves]link
+	for i := range places {
+		places[i] = m.top
+	}
+	var next [2 * PrefetchLeaves]*Hash
+	for more := m.Len() > 1; more; {
+		n := 0
+		for i := range leaves {
+			if places[i] < 0 {
+				continue
+			}
+			b := m.nodes.at(places[i])
+			places[i] = b.below[(*Key)(leaves[i].b[atSubject:]).bit(int(b.bit))]
+			next[n], next[n+1], n = m.address(b.below[0]), m.address(b.below[1]), n+2
+		}
+		for _, h := range next[:n] {
+			m.fetched += h[0] + h[len(h)-1]
+		}
+		more = n > 0
+	}
+}
+
+// address returns where a branch or a subject is, without reading it.
+func (m *WholeMap[T]) address(l link) *Hash {
+	if l < 0 {
+		return (*Hash)(&m.subjects.at(^l).key)
+	}
+	return &m.nodes.at(l).hash
 }
 
 // Root returns the root of the map. It hashes only what was edited since the last call.

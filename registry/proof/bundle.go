@@ -76,6 +76,10 @@ type Placement struct {
 type Lookup struct {
 	Key Bytes32 `json:"key"`
 	Map Bytes   `json:"map"`
+
+	// Only for the root zone, as in a Placement. The text of the entry is a registry.ZoneVersion.
+	Chain *Bytes32 `json:"chain,omitzero"`
+	Last  *Entry   `json:"last,omitzero"`
 }
 
 // ParseBundle reads a page. The error's kind is Unverifiable.

@@ -46,6 +46,7 @@
 //	providers  the histories of the providers of the strands; mostly without entries
 //	strands    the strands of the record that the asker may see
 //	subject    {"key","map"}: what the map says of any subject, for someone who can compute its key
+//	           (that of the root zone also has chain and last, as a strand has)
 //
 // All but v, log and seal are optional. A history has these members:
 //

@@ -159,9 +159,11 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 	}
 	var counted []cosignature
 	var others string
+	var missing []string
 	for _, w := range t.witnesses {
 		sig := signedBy(sigs, w.verifier)
 		if sig == nil {
+			missing = append(missing, w.Name)
 			continue
 		}
 		at, err := formats.CoSigV1Timestamp(*sig)
@@ -177,6 +179,9 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 		if signed[s.witness] = true; t.has(t.quorum, signed) {
 			return s.time, nil
 		}
+	}
+	if missing != nil {
+		others += "; there is none of " + strings.Join(missing, ", ")
 	}
 	return time.Time{}, wrong("the checkpoint has %d good cosignatures: expected the quorum %q%s", len(counted), t.quorum, others)
 }

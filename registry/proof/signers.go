@@ -56,11 +56,13 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 		return Checkpoint{}, bad("expected a checkpoint: origin, size and root on a line each, an empty line, and signatures")
 	}
 	if !t.Names(name) {
-		return Checkpoint{}, registry.Errorf(registry.NotFound, "the checkpoint is of the log %.80q, which the trust file does not name", name)
+		return Checkpoint{}, registry.Errorf(registry.NotFound,
+			"the checkpoint is of the log %.80q, which the trust file does not name", name)
 	}
 	n, err := note.Open([]byte(signed), note.VerifierList(t.logs[name].logs...))
 	if err != nil {
-		return Checkpoint{}, registry.Errorf(registry.Forbidden, "checkpoint of %s: expected the signature of a trusted key: %v", name, err)
+		return Checkpoint{}, registry.Errorf(registry.Forbidden, "checkpoint of %s: expected the signature of a trusted key: %v",
+			name, err)
 	}
 	text := n.Text + "\n"
 	for _, s := range n.Sigs {
@@ -83,7 +85,8 @@ type Witness struct {
 
 // Witnesses returns the witnesses that count for a log: all but those of the log's own operator.
 func (t *Trust) Witnesses(origin string) []Witness {
-	return slices.DeleteFunc(slices.Clone(t.witnesses), func(w Witness) bool { return operator(w.verifier.Name()) == operator(origin) })
+	return slices.DeleteFunc(slices.Clone(t.witnesses),
+		func(w Witness) bool { return operator(w.verifier.Name()) == operator(origin) })
 }
 
 // IsQuorum reports whether the witnesses with these names are enough.

@@ -115,12 +115,7 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 	if a.Accepted {
 		typ = merkle.TypeAccepted
 	}
-	count := proved.Opening.Count
-	leaf, err := leafOf(typ, proved.Key, count-1, p.Last, p.Last.Salt)
-	if err != nil {
-		return err
-	}
-	if (merkle.Opening{Count: count - 1, Chain: merkle.Hash(*p.Chain)}).Next(leaf) != proved.Opening {
+	if !proved.endsIn(typ, p.Last, *p.Chain) {
 		return wrong("the statement of its provider is not the last one in the log")
 	}
 	if provider == nil {
@@ -129,7 +124,7 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 	stands, err := signed(a, p.Last.Time, provider)
 	s.Lapsed = a.Accepted && !stands
 	if stands {
-		s.Accepted = &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: p.Last.Time, Count: count}
+		s.Accepted = &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: p.Last.Time, Count: proved.Opening.Count}
 	}
 	return err
 }

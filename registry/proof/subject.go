@@ -99,6 +99,13 @@ func (s *Subject) add(t merkle.Type, seq uint64, e *Entry, salt Bytes32) error {
 	return err
 }
 
+// endsIn reports whether e is the last entry of the subject. chain is that of the entries before.
+func (s *Subject) endsIn(t merkle.Type, e *Entry, chain Bytes32) bool {
+	before := merkle.Opening{Count: s.Opening.Count - 1, Chain: merkle.Hash(chain)}
+	leaf, err := leafOf(t, s.Key, before.Count, e, e.Salt)
+	return err == nil && before.Next(leaf) == s.Opening
+}
+
 func leafOf(t merkle.Type, k merkle.Key, seq uint64, e *Entry, salt Bytes32) (merkle.Leaf, error) {
 	return merkle.NewLeaf(t, k, seq, int64(e.Time), sha256.Sum256(append(salt[:], e.JWS...)))
 }

@@ -18,7 +18,7 @@ import (
 const MaxTrust = 64 << 10
 
 // Trust says whose signatures a client demands: one of the logs, and a quorum of witnesses (DESIGN 13). It is
-// immutable and safe for concurrent use.
+// immutable and safe for concurrent use. The zero Trust trusts nobody.
 type Trust struct {
 	logs      map[string]*origin // by name, which is the log's origin
 	origins   []string           // the names of logs, in the order of the file
@@ -50,12 +50,12 @@ const none = "none"
 // error's kind is Invalid. If a line is wrong, the message names it.
 func ParseTrust(text []byte) (*Trust, error) { return parseTrust(text, false) }
 
-// ParseLogs is ParseTrust for a witness, which also cosigns logs that are no registries. It takes any origin,
-// and needs no line with a quorum. Verify refuses all bundles under a file without one.
+// ParseLogs is ParseTrust for a witness, which also cosigns logs that are no registries. It takes any origin
+// and any size, and needs no line with a quorum. Verify refuses all bundles under a file without one.
 func ParseLogs(text []byte) (*Trust, error) { return parseTrust(text, true) }
 
 func parseTrust(text []byte, anyLog bool) (*Trust, error) {
-	if len(text) > MaxTrust {
+	if len(text) > MaxTrust && !anyLog {
 		return nil, registry.Errorf(registry.Invalid, "trust file of %d bytes: expected at most %d", len(text), MaxTrust)
 	}
 	p := trustParser{
@@ -92,6 +92,11 @@ func TrustOnly(key string) ([]byte, error) {
 	}
 	_, err := ParseTrust(text)
 	return text, err
+}
+
+// CheckWitnessKey returns an error of kind Invalid if key cannot stand in a line "witness".
+func CheckWitnessKey(key string) error {
+	return (&trustParser{keys: map[string]string{}}).witness("of this name", key, "")
 }
 
 type trustParser struct {

@@ -15,6 +15,8 @@ type Answer struct {
 	Strands []Strand // of the record, as far as the registry shows them
 	Version *Version // set instead of Strands if the bundle names a version of the record
 
+	Zone registry.ZoneVersion // that the registry follows, if the bundle is about the zone's subject
+
 	subjects map[merkle.Key]*Subject
 }
 
@@ -80,7 +82,7 @@ func (v *verifier) all(b *Bundle) error {
 		}
 	}
 	if b.Subject != nil {
-		if _, err := v.lookUp("the subject", merkle.Key(b.Subject.Key), b.Subject.Map); err != nil {
+		if err := v.subject(b.Subject); err != nil {
 			return err
 		}
 	}
@@ -90,7 +92,8 @@ func (v *verifier) all(b *Bundle) error {
 			return err
 		}
 		if s.Opening.Standing == merkle.Moved {
-			return because{wrong("the log says that %s has moved to another country, and this release cannot follow it", b.Record.ID), ErrMoved}
+			return because{wrong("the log says that %s has moved to another country, and this release cannot follow it",
+				b.Record.ID), ErrMoved}
 		}
 		if s.history == nil && s.Status() != "" && s.Status() != registry.Erased {
 			return missing(b.Record, s)
@@ -102,6 +105,25 @@ func (v *verifier) all(b *Bundle) error {
 		}
 	}
 	return v.strands(b)
+}
+
+func (v *verifier) subject(l *Lookup) error {
+	s, err := v.lookUp("the subject", merkle.Key(l.Key), l.Map)
+	if err != nil {
+		return err
+	}
+	switch zone := s.Key == merkle.ZoneKey() && s.Opening.Count > 0; {
+	case zone != (l.Last != nil) || zone != (l.Chain != nil):
+		return wrong("the subject: expected its last entry if it is the root zone, and only then")
+	case !zone:
+		return nil
+	case !s.endsIn(merkle.TypeZone, l.Last, *l.Chain):
+		return wrong("the version of the root zone is not the last one in the log")
+	}
+	if v.answer.Zone, err = registry.ParseZoneVersion(l.Last.JWS); err != nil {
+		return wrong("%v", err)
+	}
+	return nil
 }
 
 func missing(h *History, s *Subject) error {
@@ -119,7 +141,8 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	}
 	before := v.known(k)
 	if before != nil && opening.Count < before.Opening.Count {
-		hidden := wrong("%s has %d entries in the map, and %d were proved before: the registry hides a change", what, opening.Count, before.Opening.Count)
+		hidden := wrong("%s has %d entries in the map, and %d were proved before: the registry hides a change",
+			what, opening.Count, before.Opening.Count)
 		return nil, because{hidden, ErrFewer}
 	}
 	if before != nil && before.origin == v.answer.Origin && opening.Count == before.Opening.Count && opening != before.Opening {

@@ -8,10 +8,10 @@ import "github.com/dcann/dcann/registry"
 // Without a good signature it does not look for a known acceptance. Otherwise anyone could guess what a
 // provider has signed and learn from the answer which passport has the granted strand.
 func judgeAcceptance(g grounds, acc *registry.Acceptance) (verdict, error) {
-	if err := registry.CheckHome(acc.Sub, g.policy.Country); err != nil {
+	if err := g.home.Check(acc.Sub, g.policy.Country); err != nil {
 		return verdict{}, err
 	}
-	env := registry.AcceptanceEnv{Now: g.now, Clock: g.clock, Policy: g.policy}
+	env := registry.AcceptanceEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy}
 	var err error
 	if g.issuer != nil {
 		env.Provider = g.issuer.lineage

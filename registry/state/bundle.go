@@ -34,15 +34,18 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 
 // SubjectBundle returns the proof of what the published map says of any subject. It has no signed object:
 // everybody can read subjects in the log, and an acceptance names its passport. Only the policy comes with
-// its history, since that is public. The error's kind is Unavailable.
+// its history, and the root zone with its last entry: both are public. The error's kind is Unavailable.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
+		p.step = ctx.Err
 		if country := l.s.Policy().Country; subject == merkle.PolicyKey(string(country)) {
-			p.step = ctx.Err
 			return p.policies(country, 0)
 		}
-		_, proved, err := p.lookUp(subject)
+		opening, proved, err := p.lookUp(subject)
 		p.bundle.Subject = &proof.Lookup{Key: proof.Bytes32(subject), Map: proved}
+		if err == nil && subject == merkle.ZoneKey() && opening.Count > 0 {
+			return p.zone(opening.Count)
+		}
 		return err
 	})
 }
@@ -51,6 +54,7 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 // the sealed map counts. No older rows are held for it, since they would hold up erasure.
 type prover struct {
 	committed
+	home   registry.Home
 	under  *Publication
 	bundle *proof.Bundle
 	bytes  int // of the entries in bundle
@@ -82,6 +86,7 @@ func (l Log) proveUnder(under *Publication, fill func(*prover) error) (*proof.Bu
 	snap := l.s.snapshot()
 	defer snap.close()
 	p := &prover{committed: committed{snap.Snapshot}, under: under, bundle: &proof.Bundle{V: 1, Log: under.sealProof, Seal: under.seal}}
+	p.home = l.s.home
 	var row checkpointRow
 	if err := p.row(checkpointKey(under.Epoch), &row); err != nil {
 		return nil, err
@@ -154,7 +159,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 		return registry.Errorf(registry.Unavailable, "%s was erased after the published checkpoint: try again", id)
 	}
 	if q.From < opening.Count {
-		if err := p.policies(id.Country(), q.PolicyFrom); err != nil {
+		if err := p.policies(p.home.Of(id), q.PolicyFrom); err != nil {
 			return err
 		}
 		if err := p.history(rec, q.From, opening.Count); err != nil || h.More {
@@ -337,7 +342,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	b, provider := p.bundle, d.Strand.Provider
 	b.Strands = append(b.Strands, placed)
 	listed := provider == rec.id || slices.ContainsFunc(b.Providers, func(h proof.History) bool { return h.ID == provider })
-	if listed || provider.Country() != rec.id.Country() {
+	if listed || p.home.Of(provider) != p.home.Of(rec.id) {
 		return nil
 	}
 	_, proved, err = p.lookUp(merkle.RecordKey(string(provider)))

@@ -135,10 +135,7 @@ func audited(s *Store) error {
 	r := audit.NewReplay(p.Origin)
 	r.Learn(b.Policy.Entries)
 	leaves, err := readLeaves(s.db, 0, uint64(p.Size))
-	for _, l := range leaves {
-		err = cmp.Or(err, r.Add(l))
-	}
-	return cmp.Or(err, r.End())
+	return cmp.Or(err, r.Add(leaves...), r.End())
 }
 
 // Nothing that happens after a checkpoint changes its bundles: not later seals, and not a restart.

@@ -55,7 +55,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	if err := allow(additions, o, p.counters.Level); err != nil {
 		return Proposal{}, nil, err
 	}
-	g := grounds{moment: p.at(now), policy: p.policy, counters: p.counters, proposing: true}
+	g := grounds{home: s.home, moment: p.at(now), policy: p.policy, counters: p.counters, proposing: true}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create { // mostly finds no row
 		r := &prober{db: s.db}
 		defer r.close()

@@ -75,18 +75,26 @@ func (j *journalRow) name() {
 	case j.object == nil:
 	case j.entry.Type == registry.EntryPolicy:
 		j.entry.Subject = registry.SubjectKey(merkle.PolicyKey(string(j.object.ref[:2])))
+	case j.entry.Type == registry.EntryZone:
+		j.entry.Subject = registry.SubjectKey(merkle.ZoneKey())
 	default:
 		j.entry.ID = j.object.ref.id()
 		j.entry.Subject = j.entry.ID.Subject()
 	}
 }
 
-// join adds the subject and the signed object to the entry of an organisation or a policy. Both are public.
+// join adds the subject and the signed object to the entry of an organisation, a policy or the zone. They are
+// public.
 func (j *journalRow) join(r reader) error {
 	o := j.object
 	if j.name(); j.entry.Type == registry.EntryPolicy {
 		message, err := policyMessage(r, o.seq)
 		j.entry.Object = []byte(message.Compact())
+		return err
+	}
+	if j.entry.Type == registry.EntryZone {
+		row, err := loadZone(r, o.seq)
+		j.entry.Object = []byte(row.Text)
 		return err
 	}
 	if o.statement {

@@ -35,7 +35,7 @@ type JournalEntry struct {
 	Salt       *[32]byte       // nil for an erasure or a seal, and once the subject is erased
 	Commitment [32]byte        // SHA-256(salt ‖ compact JWS)
 	ID         registry.ID     // of an organisation; empty for any other subject
-	Object     []byte          // compact JWS without disclosures; only for organisations and policies
+	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
 
 	Incarnation uint64 // number of the present incarnation when the entry was read
 }

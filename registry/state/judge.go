@@ -26,7 +26,7 @@ type moment struct {
 // judgeOperation makes the checks of DESIGN 6 in their order, from status 421 on. The error's kind is one
 // that Lineage.Check lists.
 func judgeOperation(g grounds, op *registry.Operation) (verdict, error) {
-	if err := registry.CheckHome(op.ID, g.policy.Country); err != nil {
+	if err := g.home.Check(op.ID, g.policy.Country); err != nil {
 		return verdict{}, err
 	}
 	rec, err := loadRecord(g, op.ID)
@@ -36,7 +36,7 @@ func judgeOperation(g grounds, op *registry.Operation) (verdict, error) {
 	if known, err := knownOperation(g, rec, op); known != nil || err != nil {
 		return verdict{known: known}, err
 	}
-	env := registry.Env{Now: g.now, Clock: g.clock, Policy: g.policy}
+	env := registry.Env{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy}
 	var lineage *registry.Lineage
 	var failed error // error of the store in a callback that cannot return it
 	if rec != nil {

@@ -148,3 +148,8 @@ func after(prefix []byte) []byte {
 	}
 	return nil
 }
+
+// keyZones has the number of the versions of the root zone that were logged, and zoneKey each of them.
+var keyZones = []byte("mzones")
+
+func zoneKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mfollowed"), seq) }

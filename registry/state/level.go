@@ -13,10 +13,13 @@ import (
 // a member, a rule or a table.
 const (
 	firstLevel = 1
-	MaxLevel   = 4 // the newest level that this release knows
+	MaxLevel   = 5 // the newest level that this release knows
 
 	// LogLevel brings the log: policies are entries of the journal, and seals too. Checkpoints are published.
 	LogLevel = 4
+
+	// zoneLevel brings entries for the versions of the root zone.
+	zoneLevel = 5
 )
 
 // CommandType says what a command does.
@@ -31,9 +34,10 @@ const (
 	LevelCommand      CommandType = 5 // Bytes: the level, 4 bytes big-endian
 	TickCommand       CommandType = 6 // Bytes: none; makes an entry, so that due work is done
 
-	IncarnationCommand CommandType = 7 // Bytes: position 8 and Raft index 8 where histories part
-	SealCommand        CommandType = 8 // Bytes: none; seals all journal entries before it
-	CheckpointCommand  CommandType = 9 // Bytes: the note verifier key, a line feed, the signed checkpoint
+	IncarnationCommand CommandType = 7  // Bytes: position 8 and Raft index 8 where histories part
+	SealCommand        CommandType = 8  // Bytes: none; seals all journal entries before it
+	CheckpointCommand  CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
+	ZoneCommand        CommandType = 10 // Bytes: the text of a registry.ZoneVersion
 )
 
 // String returns the name of what the command carries.
@@ -62,6 +66,7 @@ var commands = []commandRow{
 	{command: IncarnationCommand, name: "incarnation", level: 2, apply: (*applier).incarnation},
 	{command: SealCommand, name: "seal", level: LogLevel, apply: (*applier).seal},
 	{command: CheckpointCommand, name: "checkpoint", level: LogLevel, apply: (*applier).checkpoint},
+	{command: ZoneCommand, name: "zone version", level: zoneLevel, apply: (*applier).zone},
 }
 
 // addition is something that signed objects may contain only from a certain level on. A release that does not

@@ -7,6 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/registry"
 )
 
 // The defaults of Options. With 10 million passports, filters and index blocks take about 80 MiB of the
@@ -22,6 +24,13 @@ const (
 // default.
 type Options struct {
 	FS vfs.FS // nil: the operating system's
+
+	// Home says where records live. Apply asks it, so it must give the same answer on all nodes for the same
+	// entry.
+	Home registry.Home
+
+	// Foreign has the providers that live elsewhere. Only reads ask it. nil: their countries are unreachable.
+	Foreign ForeignProviders
 
 	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.
 	CacheBytes int64

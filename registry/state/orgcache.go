@@ -30,13 +30,26 @@ type organisation struct {
 	seen   seen
 }
 
-// provider returns an organisation, from the cache if possible, and adds it to the stamp. Organisations of
-// other countries are not reachable until federation.
+// ForeignProviders returns what is known of a provider of another country. It does no I/O, and is safe for
+// concurrent use. Its owner calls Store.ForeignChanged after an answer has changed.
+type ForeignProviders func(registry.ID) registry.ProviderView
+
+// ForeignChanged makes all stamps stale that cover a provider of another country.
+func (s *Store) ForeignChanged(id registry.ID) {
+	ref, _ := refOf(id)
+	s.versions.bump(slotOf(ref))
+}
+
+// provider returns an organisation, from the cache if possible, and adds it to the stamp.
 func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
-	if policy := s.Policy(); policy == nil || id.Country() != policy.Country {
-		return new(organisation), nil
-	}
 	ref, ok := refOf(id)
+	if policy := s.Policy(); policy == nil || s.home.Of(id) != policy.Country {
+		if s.foreign == nil {
+			return new(organisation), nil
+		}
+		st.include(s.versions.look(slotOf(ref)))
+		return &organisation{ProviderView: s.foreign(id)}, nil
+	}
 	if !ok {
 		return &organisation{ProviderView: registry.ProviderView{Reachable: true}}, nil
 	}

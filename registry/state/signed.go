@@ -33,7 +33,7 @@ func signed[T registry.Signed](row commandRow, parse, replay func([]byte) (T, er
 		if err != nil {
 			return Result{}, c.unreadable(err)
 		}
-		g := grounds{reader: a.w, moment: a.at(), policy: a.shown.policy, counters: a.counters}
+		g := grounds{home: a.home, reader: a.w, moment: a.at(), policy: a.shown.policy, counters: a.counters}
 		if g.issuer, err = loadIssuer(g, o); err != nil {
 			return Result{}, err
 		}
@@ -51,6 +51,7 @@ func signed[T registry.Signed](row commandRow, parse, replay func([]byte) (T, er
 type grounds struct {
 	reader
 	moment
+	home     registry.Home
 	policy   *registry.Policy // in force; nil before the first one
 	counters countersRow
 

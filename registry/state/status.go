@@ -5,7 +5,7 @@ import "github.com/dcann/dcann/registry"
 // judgeStatus judges a registry's statement about an organisation. Accreditation.Check lists the kinds of
 // error.
 func judgeStatus(g grounds, st *registry.StatusStatement) (verdict, error) {
-	if err := registry.CheckHome(st.Sub, g.policy.Country); err != nil {
+	if err := g.home.Check(st.Sub, g.policy.Country); err != nil {
 		return verdict{}, err
 	}
 	if known, err := knownStatement(g, st.Name); known != nil || err != nil {
@@ -15,7 +15,7 @@ func judgeStatus(g grounds, st *registry.StatusStatement) (verdict, error) {
 	if err != nil {
 		return verdict{}, err
 	}
-	env := registry.StatusEnv{Now: g.now, Clock: g.clock, Policy: g.policy}
+	env := registry.StatusEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy}
 	var acc registry.Accreditation
 	var failed error
 	if org != nil && org.lineage.Kind == registry.Organisation {

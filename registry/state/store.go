@@ -17,6 +17,9 @@ import (
 // Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal
 // wait for ApplyBatch.
 type Store struct {
+	home    registry.Home
+	foreign ForeignProviders
+
 	db       *pebble.DB
 	disk     *disk
 	readOnly bool
@@ -68,6 +71,7 @@ func Open(dir string, o Options) (*Store, error) {
 		return nil, fmt.Errorf("open the state in %s: %w", dir, plain(err))
 	}
 	s := &Store{db: db, disk: d, readOnly: o.ReadOnly, versions: newVersionTable(), orgs: newOrganisationCache(), chunk: logChunk}
+	s.home, s.foreign = o.Home, o.Foreign
 	s.growth.tell(true, true, true)
 	if err := s.load(); err != nil {
 		d.close()
@@ -245,8 +249,8 @@ func (s *Store) ErasureIndex() uint64 { return s.shown.Load().applied.Erasure }
 // comes, the leader proposes a tick.
 func (s *Store) DueTick(now registry.Millis) bool { return s.shown.Load().firstDue < now }
 
-// Home returns the country that is responsible for a record now. Records cannot move until federation.
-func (s *Store) Home(id registry.ID) registry.Country { return id.Country() }
+// Home says which country is responsible for a record now.
+func (s *Store) Home() registry.Home { return s.home }
 
 // Checkpoint writes a copy of the present state to dir, which must not exist. Open can open the copy. The
 // state is flushed first. If dir is on the same file system, and that has hard links, the data files are

@@ -32,6 +32,9 @@ type Event struct {
 	Operation string        `json:"operation,omitzero"` // the SD-JWT of an operation
 	Statement string        `json:"statement,omitzero"` // the JWS of a status or policy
 
+	// Only for a version of the root zone that the registry follows (DESIGN 14).
+	Zone registry.ZoneVersion `json:"zone,omitzero"`
+
 	// Only for seals (DESIGN 11).
 	Root  string `json:"root,omitzero"`  // of the map of all entries before, as 64 hexadecimal digits
 	Epoch uint64 `json:"epoch,omitzero"` // of the log

@@ -15,6 +15,7 @@ const (
 	SuffixOperations  = "/operations"       // after PathRecords + DID: the history
 	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
 	SuffixBundle      = "/bundle"           // after a record or a subject: its proof
+	PathZone          = "/zone/"            // + the name of a file of the root zone
 	PathCheckpoint    = "/checkpoint"
 	PathTiles         = "/tile/" // + level and index, as C2SP tlog-tiles says
 	PathResolve       = "/v1/resolve"

@@ -1,0 +1,47 @@
+package api
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// zoneFile answers GET /zone/… with a file of the root zone that this node has followed (DESIGN 14).
+func (s *Server) zoneFile(c echo.Context) error {
+	r := c.Request()
+	if _, err := query(r); err != nil {
+		return err
+	}
+	from := s.limits.source(r)
+	if err := s.limits.pages.take(from, 1); err != nil { // each answer holds an open file
+		return err
+	}
+	defer s.limits.pages.give(from, 1)
+	f, err := s.config.ZoneFile(r.Context(), c.Param("file"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return registry.Errorf(registry.NotFound, "this node has no such file of the root zone, or follows none")
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := untagged(r); err != nil {
+		return err
+	}
+	w := newStream(c, s.config.WriteTimeout)
+	common(w.header())
+	w.header()["Content-Type"], w.header()["Cache-Control"] = valueJSON, valueNoStore
+	for piece := make([]byte, requestBytes/2); ; {
+		n, err := f.Read(piece)
+		if err == io.EOF || w.write(piece[:n]) != nil { // the client may have gone
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package registry
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// ZoneVersion names what the board has signed of the root zone. A registry logs each that it follows (DESIGN
+// 11, 14). So it shows if countries were given different zones.
+type ZoneVersion struct {
+	Root    RoleVersion `json:"root"`
+	Targets RoleVersion `json:"targets"`
+}
+
+// RoleVersion names one file of the zone.
+type RoleVersion struct {
+	Version int64  `json:"version"` // from 1
+	SHA256  string `json:"sha256"`  // of the canonical JSON that was signed, in hexadecimal
+}
+
+// Text returns the one valid JSON form, to which the leaf commits.
+func (z ZoneVersion) Text() string {
+	return fmt.Sprintf(`{"root":{"version":%d,"sha256":"%s"},"targets":{"version":%d,"sha256":"%s"}}`,
+		z.Root.Version, z.Root.SHA256, z.Targets.Version, z.Targets.SHA256)
+}
+
+// ParseZoneVersion reads what Text returns. The error's kind is Invalid.
+func ParseZoneVersion(text string) (z ZoneVersion, err error) {
+	if len(text) > 256 || jws.DecodeJSON([]byte(text), &z) != nil || z.Text() != text || !z.Root.valid() || !z.Targets.valid() {
+		return ZoneVersion{}, invalid("zone version %.80q: expected version and SHA-256 of root and targets", text)
+	}
+	return z, nil
+}
+
+func (r RoleVersion) valid() bool {
+	return r.Version > 0 && len(r.SHA256) == 64 && strings.Trim(r.SHA256, "0123456789abcdef") == ""
+}
+
+// Contradicts reports whether the two have different files of one version.
+func (z ZoneVersion) Contradicts(o ZoneVersion) bool {
+	return z.Root.Version == o.Root.Version && z.Root != o.Root || z.Targets.Version == o.Targets.Version && z.Targets != o.Targets
+}
+
+// After reports whether z has a higher version than o of one file, and a lower one of neither.
+func (z ZoneVersion) After(o ZoneVersion) bool {
+	return z != o && !z.Contradicts(o) && z.Root.Version >= o.Root.Version && z.Targets.Version >= o.Targets.Version
+}
