@@ -115,8 +115,10 @@ const usual = `{"kind":"passport","status":"active","head":"bciq","seq":0,"creat
 
 // coders are safe for concurrent use. They check that a stored answer is whole.
 var coders = sync.OnceValues(func() (*zstd.Encoder, *zstd.Decoder) {
-	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderDictRaw(1, []byte(usual)), zstd.WithWindowSize(1<<16), zstd.WithEncoderConcurrency(2))
-	decoder, other := zstd.NewReader(nil, zstd.WithDecoderDictRaw(1, []byte(usual)), zstd.WithDecoderMaxMemory(proof.MaxBundle), zstd.WithDecoderConcurrency(0))
+	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderDictRaw(1, []byte(usual)), zstd.WithWindowSize(1<<16),
+		zstd.WithEncoderConcurrency(2))
+	decoder, other := zstd.NewReader(nil, zstd.WithDecoderDictRaw(1, []byte(usual)), zstd.WithDecoderMaxMemory(proof.MaxBundle),
+		zstd.WithDecoderConcurrency(0))
 	if err = cmp.Or(err, other); err != nil {
 		panic(err) // the options are constants
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"errors"
-	"sync"
 
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/wire"
@@ -72,57 +71,4 @@ func (s shelves) swap(shelf Shelf, k Key, before []byte, v any) (done bool, err 
 		})
 	}
 	return done, cacheError(shelf, k, err)
-}
-
-// Memory is a Cache in memory. A passport with one strand takes about 1 KB, of which a quarter stays when its
-// answer is dropped.
-type Memory struct {
-	answers int
-
-	mu      sync.RWMutex
-	shelves map[Shelf]map[shortKey]string
-}
-
-// shortKey is the beginning of a Key. That is enough to tell keys apart.
-type shortKey [24]byte
-
-// NewMemory returns a Memory that keeps so many answers at most. To make room, it drops one at random.
-func NewMemory(answers int) *Memory {
-	return &Memory{answers: answers, shelves: map[Shelf]map[shortKey]string{}}
-}
-
-// Get implements Cache.
-func (m *Memory) Get(s Shelf, k Key) ([]byte, error) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	return m.get(s, shortKey(k[:])), nil
-}
-
-func (m *Memory) get(s Shelf, k shortKey) []byte {
-	if value, ok := m.shelves[s][k]; ok {
-		return []byte(value)
-	}
-	return nil
-}
-
-// Update implements Cache.
-func (m *Memory) Update(s Shelf, key Key, change func([]byte) []byte) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.shelves[s] == nil {
-		m.shelves[s] = map[shortKey]string{}
-	}
-	shelf, k := m.shelves[s], shortKey(key[:])
-	if value := change(m.get(s, k)); value != nil {
-		shelf[k] = string(value)
-	} else {
-		delete(shelf, k)
-	}
-	if s == Answers && len(shelf) > m.answers {
-		for some := range shelf {
-			delete(shelf, some)
-			break
-		}
-	}
-	return nil
 }

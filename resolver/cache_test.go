@@ -1,8 +1,10 @@
 package resolver
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -60,5 +62,21 @@ func TestADamagedCacheForgetsNothingInSilence(t *testing.T) {
 		w.fails(w.Alice, CacheFailed, filepath.Base(path))
 		rogue.Must(0, os.Remove(path))
 		w.leadsTo(endpoint)
+	}
+}
+
+// So many keys share buckets.
+func TestMemoryIsAMap(t *testing.T) {
+	t.Parallel()
+	m, model := NewMemory(5000), map[Key][]byte{}
+	for i := range 30_000 {
+		k, value := keyOf(strconv.Itoa(i%4999)), bytes.Repeat([]byte{byte(i)}, i%7)
+		if len(value) == 0 {
+			value = nil
+		}
+		if got := rogue.Must(m.Get(Answers, k)); !bytes.Equal(got, model[k]) {
+			t.Fatalf("step %d: %x: expected %x", i, got, model[k])
+		}
+		model[k] = rogue.Must(value, m.Update(Answers, k, func([]byte) []byte { return value }))
 	}
 }

@@ -120,7 +120,7 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 
 // askWitness returns the zero Checkpoint if the witness has none.
 func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, err error) {
-	signed, err := client.Witness{URL: w.URL, Transport: l.options.Transport}.Latest(ctx, origin)
+	signed, err := client.Witness{URL: w.URL, Transport: l.transport}.Latest(ctx, origin)
 	if err != nil || signed == "" {
 		return c, err
 	}

@@ -2,7 +2,6 @@ package resolver
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/hex"
 	"errors"
 	"io/fs"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/lockedfile"
 
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -42,7 +42,7 @@ func (d Dir) Get(s Shelf, k Key) ([]byte, error) {
 func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	path := d.Path(s, k)
 	dir := filepath.Dir(path)
-	if err := makeDir(dir); err != nil {
+	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return err
 	}
 	lock, err := lockedfile.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o600)
@@ -62,46 +62,14 @@ func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
 		return nil
 	case value == nil:
 		return os.Remove(path)
+	case s == Answers: // a reader notices one that is not whole, and fetches it again
+		return os.WriteFile(path, value, 0o600)
 	default:
-		return replace(path, value, s != Answers)
+		return durable.WriteFile(path, value, 0o600)
 	}
 }
 
 const lockFile = ".lock"
-
-// replace writes a file in a locked directory. Readers see the old content or the new.
-func replace(path string, value []byte, durably bool) error {
-	tmp := filepath.Join(filepath.Dir(path), ".new")
-	err := os.WriteFile(tmp, value, 0o600)
-	if err == nil && durably {
-		err = flush(tmp, os.O_WRONLY)
-	}
-	if err == nil {
-		err = os.Rename(tmp, path)
-	}
-	if err == nil && durably {
-		_ = flush(filepath.Dir(path), os.O_RDONLY) // not every system can sync a directory
-	}
-	return err
-}
-
-func flush(path string, mode int) error {
-	f, err := os.OpenFile(path, mode, 0)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
-}
-
-// makeDir makes a directory and those above it, and syncs the name of each new one.
-func makeDir(dir string) error {
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
-		return err
-	}
-	err := cmp.Or(makeDir(filepath.Dir(dir)), os.MkdirAll(dir, 0o700))
-	_ = flush(filepath.Dir(dir), os.O_RDONLY)
-	return err
-}
 
 // sweep deletes the old answers in a locked directory. The time of its lock file says when that was last
 // done.

@@ -16,6 +16,7 @@ type Kind string
 const (
 	Invalid      Kind = "invalid"      // the text is no identifier
 	Untrusted    Kind = "untrusted"    // the Trust has no registry for its country
+	Suspended    Kind = "suspended"    // the root zone has suspended its country, or that has left
 	Unreachable  Kind = "unreachable"  // no node has answered, or no witness at the first time; try again
 	Absent       Kind = "absent"       // proved: there never was such a record
 	Gone         Kind = "gone"         // proved: it is deactivated or erased

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -18,6 +19,9 @@ import (
 // lookup is one try to resolve at one node.
 type lookup struct {
 	*Resolver
+	country   registry.Country
+	zone      *Zone
+	transport http.RoundTripper
 	signers   *proof.Trust
 	node      *client.Client
 	restarted string // see Proof.Restarted
@@ -31,7 +35,9 @@ var errBehind = fmt.Errorf("it shows less than was proved before: %w", proof.Err
 
 // resolve proves a record, and the providers of its strands.
 func (l *lookup) resolve(ctx context.Context, id registry.ID) (*answer, error) {
-	l.histories = map[merkle.Key]*proof.Subject{}
+	if err := l.checkZone(ctx); err != nil {
+		return nil, err
+	}
 	b, a, err := l.prove(ctx, id)
 	if err != nil {
 		return nil, err
@@ -50,7 +56,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID) (*answer, error) {
 		return nil, errBehind
 	}
 	found := &answer{Result: resultOf(id, a), fetched: l.options.Now()}
-	found.Proof.Restarted = l.restarted
+	found.Proof = l.proofOf(a)
 	for _, s := range a.Strands {
 		found.strands = append(found.strands, merkle.StrandKey(string(id), s.Text))
 	}
@@ -124,6 +130,9 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if err != nil {
 		return nil, err
 	}
+	if country, _ := proof.SplitOrigin(claimed.Origin); country != l.country {
+		return nil, errorf(Unverifiable, "the bundle is from the log %.80q: expected one of country %s", claimed.Origin, l.country)
+	}
 	if err := l.cache.checkEvidence(claimed.Origin, l.signers); err != nil {
 		return nil, err
 	}
@@ -147,13 +156,14 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if err := l.follow(ctx, b.Sealed(), a.Checkpoint); err != nil {
 		return nil, l.cache.keepEvidence(err, l.signers)
 	}
-	if err := l.cache.keepCounts(b.Record.ID, a); err != nil {
+	id := cmp.Or(b.Record, new(proof.History)).ID
+	if err := cmp.Or(l.cache.keepCounts(id, a), l.checkPolicy(a)); err != nil {
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {
 		return nil, errorf(Stale, "the answer is %s old: expected a seal of the last %s", age.Round(time.Second), l.options.MaxAge)
 	}
-	if s := a.Record(b.Record.ID); s.Standing() != "" {
+	if s := a.Record(id); s != nil && s.Standing() != "" {
 		l.histories[s.Key] = s
 	}
 	return a, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -54,6 +55,7 @@ type Resolver struct {
 	cache   shelves
 	held    held
 	first   sync.Map // by country: the URL of the node that gave the last good answer
+	zones   sync.Map // by country: followed
 }
 
 // New returns a Resolver. It does no I/O.
@@ -87,30 +89,47 @@ func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
 	if err != nil {
 		return nil, classify(err)
 	}
-	if a := r.cached(id, home.Signers, r.options.Refresh); a != nil {
-		return a.outcome()
+	a := r.cached(id, home, r.options.Refresh)
+	if a == nil {
+		if a, err = r.fetch(ctx, id, home); err != nil {
+			return nil, err
+		}
 	}
-	a, failure := r.ask(ctx, id, home)
+	a.Proof.ZoneStale = home.Zone != nil && home.Zone.Stale
+	return a.outcome()
+}
+
+// fetch asks the nodes, and caches the answer. If none can be reached, a cached one that is young enough will
+// do.
+func (r *Resolver) fetch(ctx context.Context, id registry.ID, home Registry) (a *answer, _ error) {
+	refused, failure := r.ask(ctx, id.Country(), home, func(ctx context.Context, l *lookup) (err error) {
+		a, err = l.resolve(ctx, id)
+		return err
+	})
 	switch {
 	case failure == nil:
-		return a.outcome()
+		if a.Refused = refused; r.options.Refresh > 0 {
+			r.cache.keepAnswer(a, home.Signers)
+		}
+		return a, nil
 	case failure.Kind != Unreachable:
 		r.cache.dropAnswer(id)
 	default:
-		if a := r.cached(id, home.Signers, r.options.MaxAge); a != nil {
-			return a.outcome()
+		if a := r.cached(id, home, r.options.MaxAge); a != nil {
+			return a, nil
 		}
 	}
 	return nil, failure
 }
 
 // cached returns the answer that was fetched at most so long ago, or nil if there is none that still holds.
-func (r *Resolver) cached(id registry.ID, signers *proof.Trust, within time.Duration) *answer {
-	if r.options.Refresh < 0 {
+func (r *Resolver) cached(id registry.ID, home Registry, within time.Duration) *answer {
+	if r.options.Refresh < 0 || r.compareZones(id.Country(), home.Zone) != nil {
 		return nil
 	}
-	a, now := r.cache.answer(id, signers), r.options.Now()
-	if a == nil || now.Sub(a.fetched) >= within || now.Before(a.fetched) || now.Sub(a.Proof.AsOf.Millis().Time()) > r.options.MaxAge {
+	a, now := r.cache.answer(id, home.Signers), r.options.Now()
+	if a == nil || now.Sub(a.fetched) >= within || now.Before(a.fetched) ||
+		now.Sub(a.Proof.AsOf.Millis().Time()) > r.options.MaxAge {
 		return nil
 	}
 	return a
@@ -119,17 +138,21 @@ func (r *Resolver) cached(id registry.ID, signers *proof.Trust, within time.Dura
 // gravity orders the failures of nodes after which the next node is asked.
 var gravity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
-func (r *Resolver) ask(ctx context.Context, id registry.ID, home Registry) (*answer, *Error) {
-	last, _ := r.first.Load(id.Country())
+// question is what is asked of one node.
+type question func(context.Context, *lookup) error
+
+// ask puts a question to one node after the other. refused has the wrong answers before the good one.
+func (r *Resolver) ask(ctx context.Context, country registry.Country, home Registry, q question) (refused []error, worst *Error) {
+	last, _ := r.first.Load(country)
 	first := max(0, slices.IndexFunc(home.Nodes, func(url string) bool { return url == last }))
-	worst := errorf(Unreachable, "no node of country %s is known", id.Country())
-	var refused []error
+	worst = errorf(Unreachable, "no node of country %s is known", country)
 	for _, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
-		a, err := r.askNode(ctx, id, home.Signers, url)
+		l := &lookup{Resolver: r, country: country, signers: home.Signers, zone: home.Zone,
+			transport: cmp.Or(home.Transport, r.options.Transport)}
+		err := l.askNode(ctx, url, q)
 		if err == nil {
-			r.first.Store(id.Country(), url)
-			a.Refused = refused
-			return a, nil
+			r.first.Store(country, url)
+			return refused, nil
 		}
 		e := classify(err)
 		if e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock || gravity[e.Kind] == 0 {
@@ -148,21 +171,19 @@ func (r *Resolver) ask(ctx context.Context, id registry.ID, home Registry) (*ans
 	return nil, worst
 }
 
-// askNode asks one node, and caches its answer. A node that is behind is asked again, to catch up first.
-func (r *Resolver) askNode(ctx context.Context, id registry.ID, signers *proof.Trust, url string) (a *answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, r.options.Timeout)
+// askNode puts a question to one node. A node that is behind is asked again, to catch up first.
+func (l *lookup) askNode(ctx context.Context, url string, q question) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
 	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
-		l := lookup{Resolver: r, signers: signers}
-		if l.node, err = client.New(url, client.Options{Transport: r.options.Transport, Timeout: r.options.Timeout, Consistency: how}); err != nil {
-			return nil, errorf(Invalid, "%v", err)
+		if l.node, err = client.New(url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
+			Consistency: how}); err != nil {
+			return errorf(Invalid, "%v", err)
 		}
-		if a, err = l.resolve(ctx, id); !errors.Is(err, errBehind) {
+		l.histories = map[merkle.Key]*proof.Subject{}
+		if err = q(ctx, l); !errors.Is(err, errBehind) {
 			break
 		}
 	}
-	if err == nil && r.options.Refresh > 0 {
-		r.cache.keepAnswer(a, signers)
-	}
-	return a, err
+	return err
 }

@@ -175,7 +175,8 @@ func TestHostileNodes(t *testing.T) {
 		"a checkpoint too long for evidence": {altered(wire.TypeJSON, func(_ *world, b *proof.Bundle) {
 			b.Log += strings.Repeat("— x "+strings.Repeat("A", 50_000)+"\n", 3)
 		}), Unverifiable, "expected at most"},
-		"a page that repeats": {altered(wire.TypeJSON, func(_ *world, b *proof.Bundle) { b.Record.More = true }), Unverifiable, "repeats"},
+		"a page that repeats": {altered(wire.TypeJSON,
+			func(_ *world, b *proof.Bundle) { b.Record.More = true }), Unverifiable, "repeats"},
 		"a redirect":          {func(w *world) { w.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) }, Unverifiable, "302"},
 		"404 without a proof": {func(w *world) { w.node.Fail(registry.NotFound) }, Unverifiable, "only says"},
 		"410 without a proof": {func(w *world) { w.node.Fail(registry.Gone) }, Unverifiable, "only says"},
@@ -216,7 +217,8 @@ func TestOnlyAQuorumCounts(t *testing.T) {
 	one, _ := w.addWitness("one")
 	two, _ := w.addWitness("two")
 	auditor, _ := w.addWitness("auditor")
-	w.trustFile = strings.Replace(w.trustFile, "quorum none", "group witnesses 2 one two\ngroup both all witnesses auditor\nquorum both", 1)
+	w.trustFile = strings.Replace(w.trustFile, "quorum none",
+		"group witnesses 2 one two\ngroup both all witnesses auditor\nquorum both", 1)
 	w.restart()
 	v := w.Seal()
 	by := func(c *witness.Cosigner, later time.Duration) string {

@@ -43,6 +43,10 @@ type Proof struct {
 	// Restarted is the origin of an earlier log of the same registry that this resolver has seen. The
 	// registry was restored since, and may have lost changes that this resolver never saw.
 	Restarted string `json:"restarted,omitzero"`
+
+	// ZoneStale says that the root zone was not confirmed for over a day. Its board may have decided
+	// otherwise since.
+	ZoneStale bool `json:"zoneStale,omitzero"`
 }
 
 // Keys returns the keys that the record lists, retired ones too.
@@ -61,9 +65,14 @@ func (r *Result) content() (c content) {
 	return c
 }
 
+func (l *lookup) proofOf(a *proof.Answer) Proof {
+	return Proof{Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum,
+		Restarted: l.restarted}
+}
+
 func resultOf(id registry.ID, a *proof.Answer) Result {
 	s, asOf := a.Record(id), registry.MillisOf(a.Time)
-	r := Result{ID: id, Status: s.Status(), Proof: Proof{Origin: a.Origin, Size: a.Size, AsOf: wire.Time(asOf), Quorum: a.Quorum}}
+	r := Result{ID: id, Status: s.Status()}
 	history := s.History()
 	if history == nil {
 		return r
@@ -96,7 +105,9 @@ func (r *Result) outcome() (*Result, error) {
 	case registry.Active:
 		return r, nil
 	case "":
-		return nil, &Error{Kind: Absent, Result: r, Detail: fmt.Sprintf("the log %s proves that %s does not exist, as of %s", r.Proof.Origin, r.ID, r.Proof.AsOf)}
+		return nil, &Error{Kind: Absent, Result: r, Detail: fmt.Sprintf("the log %s proves that %s does not exist, as of %s",
+			r.Proof.Origin, r.ID, r.Proof.AsOf)}
 	}
-	return nil, &Error{Kind: Gone, Result: r, Detail: fmt.Sprintf("the log %s proves that %s is %s, as of %s", r.Proof.Origin, r.ID, r.Status, r.Proof.AsOf)}
+	return nil, &Error{Kind: Gone, Result: r, Detail: fmt.Sprintf("the log %s proves that %s is %s, as of %s",
+		r.Proof.Origin, r.ID, r.Status, r.Proof.AsOf)}
 }

@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 )
 
 // Trust says whom a resolver asks, and whose signatures it demands. It must be safe for concurrent use.
+// [Pinned] returns one, and a federation.Follower is one.
 type Trust interface {
 	// Registry is called for every Resolve, so it must be fast. An *Error is passed on as it is.
 	Registry(ctx context.Context, country registry.Country) (Registry, error)
@@ -20,6 +22,9 @@ type Trust interface {
 type Registry struct {
 	Nodes   []string // base URLs, at least one; none of them needs to be honest
 	Signers *proof.Trust
+
+	Zone      *Zone             // nil without a root zone
+	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
 }
 
 // Pinned returns the Trust of one trust file (C2SP tlog-policy; package proof has an example). nodes are the
@@ -32,7 +37,7 @@ func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	}
 	p := pinned{}
 	for _, log := range signers.Logs() {
-		r, urls := Registry{p[log.Country].Nodes, signers}, nodes
+		r, urls := Registry{Nodes: p[log.Country].Nodes, Signers: signers}, nodes
 		if len(urls) == 0 {
 			urls = strings.FieldsFunc(strings.Join(log.URLs, ","), func(c rune) bool { return c == ',' })
 		}
@@ -48,7 +53,8 @@ func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	}
 	for country, r := range p {
 		if len(r.Nodes) == 0 {
-			return nil, errorf(Invalid, "no node of country %s is known: name one, or end its line in the trust file with an address", country)
+			return nil, errorf(Invalid, "no node of country %s is known: name one, or end its line in the trust file with an address",
+				country)
 		}
 	}
 	return p, nil
@@ -62,4 +68,36 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 		return r, errorf(Untrusted, "the trust file names no log of country %s", country)
 	}
 	return r, nil
+}
+
+// Demanding returns a Trust that takes the signers from a trust file, for the countries that the file has a
+// log of. So a company can demand other witnesses than the root zone does. All else is as in t.
+func Demanding(t Trust, signers *proof.Trust) Trust { return demanding{t, signers, signers.Logs()} }
+
+type demanding struct {
+	Trust
+	signers *proof.Trust
+	logs    []proof.Log
+}
+
+func (d demanding) Registry(ctx context.Context, country registry.Country) (Registry, error) {
+	r, err := d.Trust.Registry(ctx, country)
+	if err != nil {
+		return r, err
+	}
+	admitted := r.Signers
+	for _, log := range d.logs {
+		if log.Country != country {
+			continue
+		}
+		if r.Signers = d.signers; slices.ContainsFunc(log.Keys, func(key string) bool { return !hasKey(admitted, key) }) {
+			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
+				log.Origin)
+		}
+	}
+	return r, nil
+}
+
+func hasKey(t *proof.Trust, key string) bool {
+	return slices.ContainsFunc(t.Logs(), func(log proof.Log) bool { return slices.Contains(log.Keys, key) })
 }

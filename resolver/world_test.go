@@ -30,7 +30,8 @@ type world struct {
 func newWorld(t *testing.T, cache Cache) *world {
 	w := &world{T: t, Registry: rogue.New(), node: newNode(t)}
 	w.trustFile = "log " + w.Key() + "\nquorum none\n"
-	w.options = Options{Cache: cache, Timeout: 2 * time.Minute, Now: func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }}
+	w.options = Options{Cache: cache, Timeout: 2 * time.Minute,
+		Now: func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }}
 	w.publish()
 	w.restart()
 	return w

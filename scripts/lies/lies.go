@@ -137,8 +137,9 @@ var lies = []lie{
 			backup.Grow(300)
 			return backup.Seal()
 		},
-		refuses: map[party]string{witness: "status 422", auditor: "", company: "restarted under its old origin", newcomer: "has forked"},
-		proves:  []party{company, witness, auditor, newcomer}, proved: "restarted under its old origin",
+		refuses: map[party]string{witness: "status 422", auditor: "", company: "restarted under its old origin",
+			newcomer: "has forked"},
+		proves: []party{company, witness, auditor, newcomer}, proved: "restarted under its old origin",
 	},
 	{
 		name: "a fork shown to newcomers only",

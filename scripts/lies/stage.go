@@ -61,7 +61,8 @@ var readyLine = regexp.MustCompile(`msg=ready http=(\S+) key="?([^"\s]+)`)
 func (s *stage) start(p party, args ...string) {
 	s.demand(p, "none")
 	s.check(os.WriteFile(s.path(p, ".pem"), rogue.Must(rogue.NewKey().PEM()), 0o600))
-	c := s.command(p, append(args, "--data", s.path(p, ""), "--key", s.path(p, ".pem"), "--name", string(p)+".example", "--http", "127.0.0.1:0")...)
+	c := s.command(p, append(args, "--data", s.path(p, ""), "--key", s.path(p, ".pem"), "--name", string(p)+".example", "--http",
+		"127.0.0.1:0")...)
 	log := rogue.Must(c.StderrPipe())
 	if s.check(c.Start()); c.Process == nil {
 		return
@@ -128,5 +129,6 @@ func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
 
 // evidence returns the files of evidence that a party has kept.
 func (s *stage) evidence(p party) []string {
-	return slices.Concat(rogue.Must(filepath.Glob(s.path(p, "/*/*.evidence"))), rogue.Must(filepath.Glob(s.path(p, "/resolver/evidence/[0-9a-f]*"))))
+	return slices.Concat(rogue.Must(filepath.Glob(s.path(p, "/*/*.evidence"))),
+		rogue.Must(filepath.Glob(s.path(p, "/resolver/evidence/[0-9a-f]*"))))
 }

@@ -1,6 +1,7 @@
 package rogue
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -21,6 +22,8 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case path == wire.PathCheckpoint:
 		typ, body = wire.TypeCheckpoint, []byte(v.Note)
+	case strings.HasPrefix(path, fmt.Sprintf("%s%x", wire.PathSubjects, merkle.ZoneKey())):
+		body = v.ZoneBundle().JSON()
 	case strings.HasSuffix(path, wire.SuffixBundle):
 		var q proof.Query
 		q.From, _ = strconv.ParseUint(r.FormValue(wire.ParamFrom), 10, 64)

@@ -62,10 +62,11 @@ func New() *Registry {
 		key: NewKey(), listed: NewKey(), LogKey: NewKey(), subjects: map[merkle.Key]subject{},
 	}
 	p := registry.DefaultPolicy(Country)
-	p.Accreditation, p.Iat = []jws.Multikey{r.key.Public().Multikey()}, r.tick().Unix()
+	p.Accreditation, p.Iat = r.Accreditation(), r.tick().Unix()
 	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(Country)), 0, Must(p.Sign(r.key)).Compact())
 
-	r.Vault = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country, Record: r.vault("https://vault.example/")})
+	r.Vault = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country,
+		Record: r.vault("https://vault.example/")})
 	k := merkle.RecordKey(string(r.Vault))
 	created := &r.subjects[k].entries[0]
 	created.Standing = new(r.Append(merkle.TypePending, k, 0, created.JWS))
@@ -188,6 +189,14 @@ func (r *Registry) Accept(accepted bool) {
 func (r *Registry) RepeatAcceptance() {
 	k := merkle.StrandKey(string(r.Alice), r.Strand.Text)
 	r.enter(merkle.TypeAccepted, k, r.subjects[k].opening.Count, r.subjects[k].entries[0].JWS)
+}
+
+// Accreditation returns the keys of the policy.
+func (r *Registry) Accreditation() []jws.Multikey { return []jws.Multikey{r.key.Public().Multikey()} }
+
+// Follow logs a version of the root zone.
+func (r *Registry) Follow(z registry.ZoneVersion) {
+	r.enter(merkle.TypeZone, merkle.ZoneKey(), r.subjects[merkle.ZoneKey()].opening.Count, z.Text())
 }
 
 // Grow adds the leaves of n new passports that nobody asks for.

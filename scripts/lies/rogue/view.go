@@ -48,7 +48,8 @@ func (v View) With(leaves []merkle.Leaf) View {
 	for _, p := range pieces {
 		v.tiles[merkle.Tile{Level: p.Level, Index: p.Index}] = p.Hashes
 	}
-	v.Checkpoint = proof.Checkpoint{Origin: v.of.Origin, Size: v.log.Size(), Root: v.log.Root(), Epoch: v.seal.Epoch, Time: v.seal.Time.Time()}
+	v.Checkpoint = proof.Checkpoint{Origin: v.of.Origin, Size: v.log.Size(), Root: v.log.Root(), Epoch: v.seal.Epoch,
+		Time: v.seal.Time.Time()}
 	v.Note = v.of.Sign(v.Text())
 	return v
 }
@@ -106,8 +107,19 @@ func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	case standing == merkle.Active && id == r.Alice:
 		k := merkle.StrandKey(string(id), r.Strand.Text)
 		s := r.subjects[k]
-		b.Strands = []proof.Placement{{Disclosure: r.Strand.Text, Map: v.prove(k), Chain: new(proof.Bytes32(s.before.Chain)), Last: &s.entries[len(s.entries)-1]}}
+		b.Strands = []proof.Placement{{Disclosure: r.Strand.Text, Map: v.prove(k), Chain: new(proof.Bytes32(s.before.Chain)),
+			Last: &s.entries[len(s.entries)-1]}}
 		b.Providers = []proof.History{{ID: r.Vault, Map: v.prove(merkle.RecordKey(string(r.Vault)))}}
+	}
+	return b
+}
+
+// ZoneBundle returns the proof of the root zone that the registry follows.
+func (v View) ZoneBundle() *proof.Bundle {
+	k := merkle.ZoneKey()
+	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
+	if s := v.of.subjects[k]; len(s.entries) > 0 {
+		b.Subject.Chain, b.Subject.Last = new(proof.Bytes32(s.before.Chain)), &s.entries[len(s.entries)-1]
 	}
 	return b
 }

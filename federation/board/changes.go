@@ -1,0 +1,96 @@
+package board
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+)
+
+// Changes says in words all that the proposal would change, one thing a line. p has passed Check.
+func (p *Proposal) Changes(base *federation.Zone) []string {
+	var before []string
+	after := facts(p.Countries)
+	if base != nil {
+		before = facts(base.Countries)
+	}
+	what := "the countries"
+	if p.Board != nil {
+		if what, after = "the board and the countries", append(p.Board.facts(), after...); base != nil {
+			before = append(Of(base).facts(), before...)
+		}
+	}
+	lines := []string{fmt.Sprintf("version %d of the zone: %s are signed until %s",
+		p.Version, what, p.Expires.UTC().Format(time.DateOnly))}
+	if base != nil {
+		confirmed := base.Timestamp().Expires.Add(-federation.TimestampValidity)
+		lines = append(lines, fmt.Sprintf("compared with the zone of %s, under root %d",
+			confirmed.Format(time.RFC3339), base.Version.Root.Version))
+	}
+	for _, fact := range before {
+		if !slices.Contains(after, fact) {
+			lines = append(lines, "no longer: "+fact)
+		}
+	}
+	for _, fact := range after {
+		if !slices.Contains(before, fact) {
+			lines = append(lines, "from now:  "+fact)
+		}
+	}
+	_, signed := p.drafts(base)
+	for _, key := range slices.Sorted(maps.Keys(signed)) {
+		if !signed[key] {
+			lines = append(lines, fmt.Sprintf("WARNING: the signature of %.80q does not count: was the proposal changed after it?", key))
+		}
+	}
+	return lines
+}
+
+type sentences []string
+
+func (s *sentences) add(format string, args ...any) { *s = append(*s, fmt.Sprintf(format, args...)) }
+
+func (b *Board) facts() (s sentences) {
+	s.add("%d of %d members decide", b.Threshold, len(b.Members))
+	for _, name := range slices.Sorted(maps.Keys(b.Members)) {
+		s.add("%s is a member, with the key %s", name, b.Members[name])
+	}
+	s.add("the online key is %s", b.Online)
+	return s
+}
+
+// facts returns everything that countries.json says.
+func facts(cs federation.Countries) (s sentences) {
+	if cs.Test {
+		s.add("this is the zone of a test network")
+	}
+	s.add("clients demand the cosignatures of %d other countries and %d auditors", cs.Quorum.Witnesses, cs.Quorum.Auditors)
+	for _, a := range cs.Auditors {
+		s.add("the auditor %s answers at %s", a.Key, a.URL)
+	}
+	for _, c := range cs.Countries {
+		for i, p := range append(slices.Clip(c.History), c.Status) {
+			s.add("%s is %s (its status no. %d)", c.Code, p, i+1)
+		}
+		s.add("%s is run by %q, contact %q", c.Code, c.Operator, c.Contact)
+		s.add("%s answers at %s", c.Code, strings.Join(c.Endpoints, ", "))
+		for _, l := range c.Logs {
+			s.add("%s signs its log with %s, by decision %q", c.Code, l.Key, l.Decision)
+		}
+		for _, key := range c.Accreditation {
+			s.add("%s accredits with %s", c.Code, key)
+		}
+		if c.Cosigner.Key != "" {
+			s.add("%s witnesses other countries with %s at %s", c.Code, c.Cosigner.Key, c.Cosigner.URL)
+		}
+		n := len(cs.Witnesses(&c))
+		s.add("%s needs the cosignatures of %d of its %d witnesses", c.Code, min(cs.Quorum.Witnesses, n), n)
+		if len(c.WitnessedBy) > 0 {
+			s.add("%s is witnessed only by %s", c.Code, c.WitnessedBy)
+		}
+	}
+	return s
+}

@@ -1,0 +1,228 @@
+// Package board writes the root zone (DESIGN 14). Somebody makes a [Proposal], members sign it on machines
+// without a network, and it is published when enough have. In between, the online key keeps the zone fresh.
+//
+// A proposal has no TUF metadata, only the facts from which each signer makes that again. So nothing is
+// signed that [Proposal.Changes] does not show. Start reading at Proposal; publish.go writes the files.
+package board
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Proposal is the next version of a zone. It travels as one file of JSON. In all its methods, base is the
+// zone that it follows, and nil for the first.
+type Proposal struct {
+	Version   int64                `json:"version"`        // of targets
+	Expires   time.Time            `json:"expires"`        // of what the board signs
+	Board     *Board               `json:"board,omitzero"` // nil if the root stays
+	Countries federation.Countries `json:"countries"`
+
+	Signatures map[jws.Multikey]Signatures `json:"signatures"`
+}
+
+// Signatures are those of one member.
+type Signatures struct {
+	Root    []byte `json:"root,omitzero"`
+	Targets []byte `json:"targets,omitzero"`
+}
+
+// Propose returns a proposal that changes nothing yet. The first one needs a Board.
+func Propose(base *federation.Zone, now time.Time) *Proposal {
+	p := &Proposal{Version: 1, Expires: now.UTC().Truncate(time.Second).Add(federation.BoardValidity),
+		Countries: federation.Countries{V: 1}}
+	if base != nil {
+		p.Version, p.Countries = base.Version.Targets.Version+1, base.Countries
+		p.Countries.Countries, p.Countries.Auditors = slices.Clone(p.Countries.Countries), slices.Clone(p.Countries.Auditors)
+	}
+	return p
+}
+
+// MaxProposal is the maximum size of a proposal, in bytes.
+const MaxProposal = 2 * federation.MaxCountries
+
+// ParseProposal reads what JSON returns. It does not Check it. The error's kind is Invalid.
+func ParseProposal(text []byte) (*Proposal, error) {
+	p := new(Proposal)
+	if err := json.Unmarshal(text, p, json.RejectUnknownMembers(true)); err != nil {
+		return nil, invalid("expected a proposal, as dcann zone propose writes it: %v", err)
+	}
+	return p, nil
+}
+
+// JSON returns the file of the proposal.
+func (p *Proposal) JSON() ([]byte, error) { return encode(p) }
+
+func encode(v any) ([]byte, error) {
+	text, err := json.Marshal(v, json.Deterministic(true), jsontext.WithIndent(" "))
+	return append(text, '\n'), err
+}
+
+// SetCountry admits a country, or replaces its entry. Status and history of c are ignored. why is the period
+// with which a new country begins, and has the decision for each new log.
+func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
+	all := &p.Countries.Countries
+	if why.Status = federation.Active; p.Countries.Find(c.Code) == nil {
+		*all = append(*all, federation.Country{Code: c.Code, Status: why})
+		slices.SortFunc(*all, func(a, b federation.Country) int { return cmp.Compare(a.Code, b.Code) })
+	}
+	old := p.Countries.Find(c.Code)
+	c.Status, c.History, c.Logs = old.Status, old.History, slices.Clone(c.Logs)
+	for i, l := range c.Logs {
+		c.Logs[i].Decision = why.Decision
+		if j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key }); j >= 0 {
+			c.Logs[i] = old.Logs[j]
+		}
+	}
+	*old = c
+}
+
+// SetStatus begins a new period of a country. The error's kind is Invalid.
+func (p *Proposal) SetStatus(code registry.Country, next federation.Period) error {
+	c := p.Countries.Find(code)
+	if c == nil {
+		return invalid("the zone has no country %.8q", code)
+	}
+	c.Status, c.History = next, append(slices.Clip(c.History), c.Status)
+	return nil
+}
+
+// Check returns an error if followers would refuse the proposal. Its kind is Conflict if the proposal does
+// not follow base, and otherwise Invalid.
+func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
+	switch next, left := Propose(base, now).Version, p.Expires.Sub(now); {
+	case p.Version != next:
+		return registry.Errorf(registry.Conflict, "the proposal is for version %d of the zone, and the next is %d: "+
+			"get the newest files of the zone, or propose again", p.Version, next)
+	case left < federation.BoardValidity/2 || left > federation.BoardValidity+time.Hour:
+		return invalid("the proposal expires at %s: expected 6 to 12 months from now; is this machine's clock right?",
+			p.Expires.Format(time.RFC3339))
+	case p.Board == nil && (base == nil || !base.Roles[0].Expires.After(now)):
+		return invalid("the proposal has no board, and there is no root that is still valid: propose with --renew")
+	}
+	for _, c := range p.Countries.Countries {
+		if c.Status.Since.After(now.Add(time.Hour)) { // no status could follow it
+			return invalid("the status of country %.8q begins at %s: expected no time in the future",
+				c.Code, c.Status.Since.Format(time.RFC3339))
+		}
+	}
+	text, err := encode(p.Countries)
+	if err != nil {
+		return invalid("%v", err)
+	}
+	if _, err = federation.ParseCountries(text); err == nil && base != nil {
+		err = p.Countries.CheckFollows(base.Countries)
+	}
+	if err == nil && p.Board != nil {
+		err = p.Board.check(p.Countries.Test)
+	}
+	return err
+}
+
+// drafts are the files of a proposal.
+type drafts struct {
+	root      *metadata.Metadata[metadata.RootType] // nil if it stays
+	targets   *metadata.Metadata[metadata.TargetsType]
+	countries federation.File
+}
+
+// drafts returns the files with the good signatures, and the members who made them. p has passed Check.
+func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
+	expires := p.Expires.UTC().Truncate(time.Second)
+	text, _ := encode(p.Countries)
+	sum := sha256.Sum256(text)
+	d.countries = federation.File{Name: federation.TargetFile(sum[:]), Text: text}
+	d.targets = metadata.Targets(expires)
+	d.targets.Signed.Version = p.Version
+	d.targets.Signed.Targets[federation.Target] = &metadata.TargetFiles{Length: int64(len(text)),
+		Hashes: metadata.Hashes{"sha256": sum[:]}}
+	if p.Board != nil {
+		if d.root = p.Board.root(expires); base != nil {
+			d.root.Signed.Version = base.Version.Root.Version + 1
+		}
+	}
+	under := d.root
+	if under == nil {
+		under = base.Root
+	}
+	d.targets.Signed.UnrecognizedFields = map[string]any{federation.RootMember: federation.Digest(under.Signed)}
+	signed = map[jws.Multikey]bool{}
+	for _, key := range slices.Sorted(maps.Keys(p.Signatures)) {
+		s := p.Signatures[key]
+		signed[key] = p.isMember(base, key) && attach(d.targets, key, s.Targets) && (d.root == nil || attach(d.root, key, s.Root))
+	}
+	return d, signed
+}
+
+// Digest names all that the members sign. p has passed Check.
+func (p *Proposal) Digest(base *federation.Zone) string {
+	d, _ := p.drafts(base)
+	return federation.Digest(d.targets.Signed)
+}
+
+// boards returns those that must sign: the present one, and the new one if there is a new root.
+func (p *Proposal) boards(base *federation.Zone) (all []*Board) {
+	if base != nil {
+		all = append(all, Of(base))
+	}
+	if p.Board != nil && (base == nil || p.Board.Threshold != all[0].Threshold || !maps.Equal(p.Board.Members, all[0].Members)) {
+		all = append(all, p.Board)
+	}
+	return all
+}
+
+func (p *Proposal) isMember(base *federation.Zone, key jws.Multikey) bool {
+	return slices.ContainsFunc(p.boards(base), func(b *Board) bool { return slices.Contains(slices.Collect(maps.Values(b.Members)), key) })
+}
+
+// Sign adds the signatures of a member. The error is one of Check, or of kind Forbidden for another key.
+func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (err error) {
+	if err := p.Check(base, now); err != nil {
+		return err
+	}
+	public := key.Public().Multikey()
+	if !p.isMember(base, public) {
+		return registry.Errorf(registry.Forbidden, "the key %s is that of no member of the board", public)
+	}
+	var s Signatures
+	d, _ := p.drafts(base)
+	if s.Targets, err = key.Sign(canonical(d.targets)); err == nil && d.root != nil {
+		s.Root, err = key.Sign(canonical(d.root))
+	}
+	if p.Signatures == nil {
+		p.Signatures = map[jws.Multikey]Signatures{}
+	}
+	p.Signatures[public] = s
+	return err
+}
+
+// Missing says in words whose signatures are still needed. It is empty if there are enough. p has passed
+// Check.
+func (p *Proposal) Missing(base *federation.Zone) (missing []string) {
+	_, signed := p.drafts(base)
+	for i, b := range p.boards(base) {
+		others := slices.DeleteFunc(slices.Sorted(maps.Keys(b.Members)), func(name string) bool { return signed[b.Members[name]] })
+		if need := b.Threshold - len(b.Members) + len(others); need > 0 {
+			missing = append(missing, fmt.Sprintf("%d more of %s must sign: %s",
+				need, []string{"the board", "the new board"}[i], strings.Join(others, ", ")))
+		}
+	}
+	return missing
+}
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}

@@ -1,0 +1,155 @@
+package board
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Published returns the zone in the board's directory, whatever the time is. root is trusted; if it is nil,
+// the directory's first one is. The error is ErrNoZone before the first Publish.
+func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
+	ctx := context.Background()
+	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s: %w", d, ErrNoZone)
+	}
+	if root == nil {
+		if root, err = federation.Read(ctx, d, federation.RoleFile(metadata.ROOT, 1)); err != nil {
+			return nil, err
+		}
+	}
+	roots, err := federation.Roots(ctx, root, d)
+	if err != nil {
+		return nil, err
+	}
+	return federation.OpenOwn(roots, d)
+}
+
+// ErrNoZone says that a directory has no zone. Its kind is Invalid.
+var ErrNoZone = invalid("there is no timestamp.json: copy it back from the keeper or from any node; dcann zone init begins a new zone")
+
+// Publish writes a proposal that has enough signatures, and has the online key vouch for it. If it is cut
+// off, call it again. The error is one of Proposal.Check, or of kind Forbidden for too few signatures or
+// another online key.
+func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) error {
+	if _, err := Published(d, nil); err != nil && p.Version > 1 { // before a mistyped directory is made
+		return err
+	}
+	unlock, err := d.Lock(0o755)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	base, err := Published(d, nil)
+	if err != nil && !errors.Is(err, ErrNoZone) {
+		return err
+	}
+	if err := p.Check(base, now); err != nil {
+		return err
+	}
+	if missing := p.Missing(base); missing != nil {
+		return registry.Errorf(registry.Forbidden, "too few signatures: %s (dcann zone sign)", strings.Join(missing, "; "))
+	}
+	made, _ := p.drafts(base)
+	signed, board := []federation.File{fileOf(federation.RoleFile(metadata.TARGETS, p.Version), made.targets)}, p.Board
+	if board != nil {
+		signed = append(signed, fileOf(federation.RoleFile(metadata.ROOT, made.root.Signed.Version), made.root))
+	} else {
+		board = Of(base)
+	}
+	for i, f := range signed {
+		switch old, err := federation.Read(context.Background(), d, f.Name); {
+		case err != nil:
+		case bytes.HasSuffix(old, f.Text[bytes.Index(f.Text, []byte(`"signed":`)):]): // the same, maybe by other members
+			signed[i].Text = old
+		default:
+			return registry.Errorf(registry.Conflict, "%s has another %s already, which followers may have: publish its proposal again",
+				d, f.Name)
+		}
+	}
+	fresh, err := vouch(base, board, signed[0].Text, p.Version, online, now)
+	if err != nil {
+		return err
+	}
+	return d.Write(slices.Concat([]federation.File{made.countries}, signed, fresh)...)
+}
+
+// vouch returns a new snapshot and a new timestamp for a version of targets.
+func vouch(base *federation.Zone, b *Board, targets []byte, version int64, online jws.Signer, now time.Time) ([]federation.File, error) {
+	if key := online.Public().Multikey(); key != b.Online {
+		return nil, registry.Errorf(registry.Forbidden, "the key is %s: expected the zone's online key, %s", key, b.Online)
+	}
+	now = now.UTC().Truncate(time.Second)
+	next := now.Unix()
+	// Rise above the last version, unless a wrong clock has put that so far ahead that followers refuse it.
+	if base != nil && base.Timestamp().Version < now.Add(time.Hour).Unix() {
+		next = max(next, base.Timestamp().Version+1)
+	}
+	about := func(text []byte, version int64) *metadata.MetaFiles {
+		sum := sha256.Sum256(text)
+		return &metadata.MetaFiles{Version: version, Length: int64(len(text)), Hashes: metadata.Hashes{"sha256": sum[:]}}
+	}
+	snapshot, timestamp := metadata.Snapshot(now.Add(federation.SnapshotValidity)), metadata.Timestamp(now.Add(federation.TimestampValidity))
+	snapshot.Signed.Version, snapshot.Signed.Meta["targets.json"] = next, about(targets, version)
+	first, err := signedFile(federation.RoleFile(metadata.SNAPSHOT, next), snapshot, online)
+	timestamp.Signed.Version, timestamp.Signed.Meta["snapshot.json"] = next, about(first.Text, next)
+	second, other := signedFile(federation.TimestampFile, timestamp, online)
+	return []federation.File{first, second}, cmp.Or(err, other)
+}
+
+func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.Signer) (federation.File, error) {
+	signature, err := key.Sign(canonical(m))
+	if err == nil && !attach(m, key.Public().Multikey(), signature) {
+		err = errors.New("the online key has made a wrong signature")
+	}
+	return fileOf(name, m), err
+}
+
+// Keep signs snapshot and timestamp again. It can change nothing else. memory follows d, and has a directory
+// of its own: so Keep does not vouch for files that were put back from an older copy. The error's kind is
+// Unverifiable for those, and Forbidden for another online key.
+func Keep(ctx context.Context, d federation.Dir, memory *federation.Follower, online jws.Signer, now time.Time) error {
+	unlock, err := d.Lock(0o755)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	z, err := Published(d, nil)
+	if err = cmp.Or(err, memory.Load()); err != nil {
+		return err
+	}
+	if err := z.CheckBoardFollows(memory.Zone()); err != nil {
+		return fmt.Errorf("%s: %w: copy the newer files back from %s", d, err, memory.Dir())
+	}
+	for _, r := range z.Roles[:2] { // root and targets
+		if !r.Expires.After(now) {
+			return registry.Errorf(registry.Unverifiable, "%s", r.Warning(now))
+		}
+	}
+	version := z.Version.Targets.Version
+	targets, err := federation.Read(ctx, d, federation.RoleFile(metadata.TARGETS, version))
+	if err != nil {
+		return err
+	}
+	fresh, err := vouch(z, Of(z), targets, version, online, now)
+	if err == nil {
+		err = d.Write(fresh...)
+	}
+	if err != nil {
+		return err
+	}
+	return memory.RefreshFrom(ctx, d)
+}

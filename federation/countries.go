@@ -1,0 +1,180 @@
+package federation
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Countries is the content of countries.json.
+type Countries struct {
+	V int `json:"v"` // 1
+
+	// Test makes this the zone of a test network. It has only user-assigned countries (DESIGN 3), and allows
+	// http, private addresses and a quorum of nobody. Any other zone has none of these. It never changes.
+	Test bool `json:"test,omitzero"`
+
+	Countries []Country  `json:"countries"` // by ascending code; none is ever deleted
+	Auditors  []Cosigner `json:"auditors"`  // at most 8; each may audit any country
+	Quorum    Quorum     `json:"quorum"`
+}
+
+// Quorum says how many cosignatures a client demands by default.
+type Quorum struct {
+	// Witnesses is how many other countries must cosign, or all of a country's witnesses if it has fewer. It
+	// must be more than half of them: otherwise two halves could each cosign a branch.
+	Witnesses int `json:"witnesses"`
+	Auditors  int `json:"auditors"`
+}
+
+// Country is the registry of one country.
+type Country struct {
+	Code     registry.Country `json:"code"`
+	Operator string           `json:"operator"`
+	Contact  string           `json:"contact"`
+	Status   Period           `json:"status,omitzero"`
+	History  []Period         `json:"history,omitempty"` // the periods before, oldest first
+
+	Endpoints     []string       `json:"endpoints"` // base URLs of 1 to 16 nodes
+	Logs          []Log          `json:"logs"`      // 1 to 16
+	Accreditation []jws.Multikey `json:"accreditationKeys"`
+	Cosigner      Cosigner       `json:"cosigner,omitzero"` // with which it witnesses other countries
+
+	// WitnessedBy are the countries whose cosignatures count for this one, at most 24. Default: all others.
+	WitnessedBy []registry.Country `json:"witnessedBy,omitempty"`
+}
+
+// Period is a status from its start on, as the service history of ETSI TS 119 602 has it.
+type Period struct {
+	Status   Status    `json:"status"`
+	Since    time.Time `json:"since"`
+	Reason   string    `json:"reason"`
+	Decision string    `json:"decision"` // of the board: the number of its minutes, or their address
+}
+
+// Status says whether a country belongs to the network.
+type Status string
+
+// The statuses.
+const (
+	Active    Status = "active"
+	Suspended Status = "suspended"
+	Leaving   Status = "leaving" // still resolved
+	Left      Status = "left"
+)
+
+// Serves reports whether the country is resolved, and counts as a witness.
+func (c Country) Serves() bool { return c.Status.Status == Active || c.Status.Status == Leaving }
+
+// LogLines returns the lines "log" of a trust file for the country, without addresses.
+func (c Country) LogLines() (text string) {
+	for _, l := range c.Logs {
+		text += "log " + l.Key + "\n"
+	}
+	return text
+}
+
+// Log is one key of a log. A restore, a new key and a new operator each take a decision.
+type Log struct {
+	Key      string `json:"key"` // note verifier key; its name is the origin
+	Decision string `json:"decision,omitzero"`
+}
+
+// Cosigner is a witness or an auditor.
+type Cosigner struct {
+	Key string `json:"key"` // note verifier key
+	URL string `json:"url"`
+}
+
+// Name returns the name in the key.
+func (c Cosigner) Name() string { name, _, _ := strings.Cut(c.Key, "+"); return name }
+
+// MaxCountries is the maximum size of countries.json, in bytes.
+const MaxCountries = 4 << 20
+
+// ParseCountries reads and validates countries.json. The error's kind is Invalid.
+func ParseCountries(text []byte) (cs Countries, err error) {
+	if len(text) > MaxCountries {
+		return cs, invalid("countries.json has %d bytes: expected at most %d", len(text), MaxCountries)
+	}
+	if err := json.Unmarshal(text, &cs, json.RejectUnknownMembers(true)); err != nil {
+		return cs, invalid("countries.json: %v", err)
+	}
+	return cs, cs.Validate()
+}
+
+// Find returns the entry of a country, or nil.
+func (cs Countries) Find(code registry.Country) *Country {
+	i, found := slices.BinarySearchFunc(cs.Countries, code,
+		func(c Country, code registry.Country) int { return cmp.Compare(c.Code, code) })
+	if !found {
+		return nil
+	}
+	return &cs.Countries[i]
+}
+
+// Witnesses returns the countries whose cosignatures count for c.
+func (cs Countries) Witnesses(c *Country) (all []*Country) {
+	for i := range cs.Countries {
+		w := &cs.Countries[i]
+		if w.Code != c.Code && w.Cosigner.Key != "" && w.Serves() &&
+			(len(c.WitnessedBy) == 0 || slices.Contains(c.WitnessedBy, w.Code)) {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+// TrustFile returns what a client demands of a country by default (C2SP tlog-policy).
+func (cs Countries) TrustFile(c *Country) []byte {
+	// A resolver drops its cached answers when this file changes. So the accreditation keys are in it too.
+	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
+	for _, l := range c.Logs {
+		text = fmt.Appendf(text, "log %s %s\n", l.Key, c.Endpoints[0])
+	}
+	var countries, auditors, groups []string
+	for _, w := range cs.Witnesses(c) {
+		countries = append(countries, string(w.Code))
+		text = fmt.Appendf(text, "witness %s %s %s\n", w.Code, w.Cosigner.Key, w.Cosigner.URL)
+	}
+	for _, a := range cs.Auditors {
+		auditors = append(auditors, "auditor:"+a.Name())
+		text = fmt.Appendf(text, "witness auditor:%s %s %s\n", a.Name(), a.Key, a.URL)
+	}
+	group := func(name string, need int, members []string) {
+		if need = min(need, len(members)); need > 0 {
+			groups, text = append(groups, name), fmt.Appendf(text, "group %s %d %s\n", name, need, strings.Join(members, " "))
+		}
+	}
+	group("countries", cs.Quorum.Witnesses, countries)
+	if group("auditors", cs.Quorum.Auditors, auditors); len(groups) == 0 {
+		return append(text, "quorum none\n"...)
+	}
+	return fmt.Appendf(text, "group zone all %s\nquorum zone\n", strings.Join(groups, " "))
+}
+
+// Witnessed returns the logs that a cosigner is to cosign, as a file for proof.ParseLogs. That is empty if no
+// country has this key for its cosigner.
+func (cs Countries) Witnessed(key string) (text []byte) {
+	for i := range cs.Countries {
+		if c := &cs.Countries[i]; slices.ContainsFunc(cs.Witnesses(c), func(w *Country) bool { return w.Cosigner.Key == key }) {
+			text = append(text, c.LogLines()...)
+		}
+	}
+	return text
+}
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}
+
+func (p Period) String() string {
+	return fmt.Sprintf("%s since %s by decision %q: %q", p.Status, p.Since.UTC().Format(time.RFC3339), p.Decision, p.Reason)
+}

@@ -1,0 +1,156 @@
+package federation_test
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// public returns the first proposal of a zone that is no test network.
+func public(w *world, codes ...registry.Country) *board.Proposal {
+	p := w.founding()
+	p.Countries.Auditors = []federation.Cosigner{cosigner("auditor.example", rogue.NewKey())}
+	p.Countries.Quorum = federation.Quorum{Witnesses: 2, Auditors: 1}
+	for _, code := range codes {
+		p.SetCountry(country(code), w.period(""))
+	}
+	return p
+}
+
+func TestRulesForAZone(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	type P = *board.Proposal
+	type C = *federation.Country
+	shared := rogue.NewKey()
+	for want, change := range map[string]func(p P, de, fr C){
+		"the accreditation of country de already": func(_ P, de, fr C) { fr.Accreditation = de.Accreditation },
+		"the cosigner of country de already":      func(_ P, de, fr C) { de.Cosigner, fr.Cosigner = cosigner("a", shared), cosigner("b", shared) },
+		"the cosigner of auditor 1 already": func(p P, de, _ C) {
+			p.Countries.Auditors[0], de.Cosigner = cosigner("a", shared), cosigner("b", shared)
+		},
+		"the log of country de already": func(_ P, de, fr C) {
+			de.Logs[0].Key, fr.Accreditation[0] = rogue.Must(notary.VerifierKey("a/de", shared.Public())), shared.Public().Multikey()
+		},
+		"host de.example belongs to":       func(_ P, _, fr C) { fr.Cosigner = cosigner("de.example/other", shared) },
+		`log "fr.example/fr": decision ""`: func(_ P, _, fr C) { fr.Logs[0].Decision = "" },
+		"origin is HOST/fr":                func(_ P, de, fr C) { fr.Logs = de.Logs },
+		`address "http://fr.example"`:      func(_ P, _, fr C) { fr.Endpoints[0] = "http://fr.example" },
+		`address "https://a/ b"`:           func(_ P, _, fr C) { fr.Cosigner.URL = "https://a/ b" },
+		"expected NAME+HASH+KEY":           func(_ P, _, fr C) { fr.Cosigner.Key += "\n" },
+		"0 endpoints":                      func(_ P, _, fr C) { fr.Endpoints = nil },
+		"expected a line":                  func(_ P, _, fr C) { fr.Operator = "\x1b[2K" },
+		`status "gone"`:                    func(_ P, _, fr C) { fr.Status.Status = "gone" },
+		"each once":                        func(_ P, de, fr C) { fr.Code = de.Code },
+		`witnessedBy "fr"`:                 func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"fr"} },
+		"at least the quorum":              func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"de", "de"} },
+		"no time in the future":            func(_ P, _, fr C) { fr.Status.Since = w.now.AddDate(9, 0, 0) },
+		"user-assigned":                    func(p P, _, _ C) { p.SetCountry(country("aa"), w.period("")) },
+		"1 of its 3 witnesses":             func(p P, _, _ C) { p.Countries.Quorum.Witnesses = 1 },
+		"at least one of each":             func(p P, _, _ C) { p.Countries.Quorum.Auditors = 0 },
+		"1 of 3 members":                   func(p P, _, _ C) { p.Board.Threshold = 1 },
+		"3 of 3 members":                   func(p P, _, _ C) { p.Board.Threshold = 3 },
+		"the online key have the same key": func(p P, _, _ C) { p.Board.Online = p.Board.Members["ben"] },
+	} {
+		p := public(w, "fr", "de", "ee", "it")
+		w.must(p.Check(nil, w.now))
+		change(p, p.Countries.Find("de"), p.Countries.Find("fr"))
+		w.refuses(p.Check(nil, w.now), registry.Invalid, want)
+	}
+	p := w.propose()
+	p.Countries.Countries = nil
+	w.refuses(p.Check(w.published(), w.now), registry.Invalid, "xz is missing")
+}
+
+func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	p := public(w, "fr", "de", "ee", "it", "pl")
+	w.must(cmp.Or(p.SetStatus("pl", w.period(federation.Suspended)), p.Check(nil, w.now)))
+	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
+	for names, want := range map[string]bool{"de it A": true, "de ee it": false, "de fr A": false, "de pl A": false} {
+		signed := map[string]bool{}
+		for name := range strings.FieldsSeq(strings.Replace(names, "A", "auditor:auditor.example", 1)) {
+			signed[name] = true
+		}
+		if trust.IsQuorum(signed) != want {
+			t.Errorf("%s are a quorum: expected %t", names, want)
+		}
+	}
+}
+
+// Whatever is changed in the file of a proposal, a member sees it, and earlier signatures no longer count.
+func TestNothingIsSignedUnseen(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	p := public(w, "fr", "de")
+	w.must(cmp.Or(p.Sign(nil, w.keys["anna"], w.now), p.Sign(nil, w.keys["ben"], w.now)))
+	text, valid := rogue.Must(p.JSON()), 0
+	for _, end := range regexp.MustCompile(`\w"?,?\n`).FindAllIndex(text[:bytes.Index(text, []byte(`"signatures"`))], -1) {
+		changed := bytes.Clone(text)
+		changed[end[0]]++
+		if q, err := board.ParseProposal(changed); err == nil && q.Check(nil, w.now) == nil {
+			counts := q.Missing(nil) == nil
+			q.Signatures = nil
+			if valid++; counts || slices.Equal(q.Changes(nil), p.Changes(nil)) {
+				t.Errorf("unnoticed: …%s", changed[end[0]-30:end[1]])
+			}
+		}
+	}
+	if valid < 15 || p.Missing(nil) != nil {
+		t.Errorf("%d changes were tried; %v", valid, p.Missing(nil))
+	}
+}
+
+// The name in a public zone leads to this machine.
+func TestNoRequestReachesAPrivateAddress(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	p := public(w, "fr")
+	p.Countries.Find("fr").Endpoints = []string{strings.Replace(w.node.URL, "http://127.0.0.1", "https://localhost", 1)}
+	w.dir = federation.Dir(t.TempDir())
+	w.must(w.publish(p, "anna", "ben"))
+	w.root = w.read("1.root.json")
+	f := w.follow(t.TempDir())
+	w.must(f.Refresh(t.Context()))
+	_, _, err := resolver.New(f, resolver.Options{Timeout: time.Minute}).Inspect(t.Context(), "fr")
+	w.refuses(err, resolver.Unreachable, "prohibited IP")
+	if _, err := (&http.Client{Transport: f.Transport()}).Get(w.node.URL); err == nil ||
+		!strings.Contains(err.Error(), "expected an https") {
+		t.Error(err)
+	}
+}
+
+// BenchmarkVerify verifies a zone of up to 250 countries from its files, as a newcomer does.
+func BenchmarkVerify(b *testing.B) {
+	w := newWorld(b)
+	var codes []registry.Country
+	for i := 0; i < 26*26 && len(codes) < 250; i++ {
+		if c, err := registry.ParseCountry(string([]byte{'a' + byte(i/26), 'a' + byte(i%26)})); err == nil && !c.UserAssigned() {
+			codes = append(codes, c)
+		}
+	}
+	p := public(w, codes...)
+	for i := range codes {
+		p.Countries.Countries[i].WitnessedBy = slices.Concat(codes, codes)[i+1:][:3]
+	}
+	w.dir = federation.Dir(b.TempDir())
+	w.must(w.publish(p, "anna", "ben"))
+	for b.Loop() {
+		rogue.Must(federation.Verify(b.Context(), w.read("1.root.json"), w.dir, w.now))
+	}
+	b.ReportMetric(float64(len(codes)), "countries")
+}

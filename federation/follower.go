@@ -1,0 +1,271 @@
+package federation
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// Config says which zone a Follower follows.
+type Config struct {
+	Root    []byte   // a root of the zone, from somebody trusted; required
+	Dir     Dir      // keeps every file that was followed; several processes may share it; required
+	Sources []string // URLs or directories of the zone; none of them needs to be honest
+
+	TLS *tls.Config      // for the sources and for the addresses in the zone; nil: the system's authorities
+	Now func() time.Time // nil: time.Now
+
+	Timeout time.Duration // for all files of one source; 0: DefaultTimeout
+}
+
+// Follower has the newest zone that it has verified, and never steps back. It is a resolver.Trust, and safe
+// for concurrent use.
+type Follower struct {
+	config        Config
+	open, guarded http.RoundTripper
+	zone          atomic.Pointer[Zone] // stored only under the lock of the directory
+	behind        chan struct{}        // holds a value when a registry was seen to follow a later zone
+	outdated      atomic.Bool          // the same, until the next Refresh
+}
+
+// NewFollower does no I/O: call Load or Refresh. The error's kind is Invalid.
+func NewFollower(c Config) (*Follower, error) {
+	if _, err := Roots(context.Background(), c.Root, files(nil)); err != nil {
+		return nil, invalid("%v", err)
+	}
+	if c.Now == nil {
+		c.Now = time.Now
+	}
+	open := client.NewTransport()
+	open.TLSClientConfig = c.TLS.Clone()
+	return &Follower{config: c, open: open, guarded: fetch.NewTransport(c.TLS), behind: make(chan struct{}, 1)}, nil
+}
+
+// Zone returns the zone, which may have expired. It is nil before the first was verified.
+func (f *Follower) Zone() *Zone { return f.zone.Load() }
+
+// Dir returns the directory with all files that were followed.
+func (f *Follower) Dir() Dir { return f.config.Dir }
+
+// Transport returns the transport for addresses that the zone names. Outside test networks it reaches only
+// public addresses, by HTTPS.
+func (f *Follower) Transport() http.RoundTripper {
+	if z := f.Zone(); z != nil && z.Test {
+		return f.open
+	}
+	return f.guarded
+}
+
+// Close closes the idle connections.
+func (f *Follower) Close() {
+	for _, t := range []http.RoundTripper{f.open, f.guarded} {
+		(&http.Client{Transport: t}).CloseIdleConnections()
+	}
+}
+
+// Load reads the zone that was followed before, if there is one. It asks nobody.
+func (f *Follower) Load() error { return f.locked(func([]byte) error { return nil }) }
+
+// locked locks the directory, loads the zone from it, and calls do with the newest root.
+func (f *Follower) locked(do func(root []byte) error) error {
+	d := f.config.Dir
+	unlock, err := d.Lock(0o700)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	roots, err := Roots(context.Background(), f.config.Root, d)
+	if _, none := Read(context.Background(), d, roots[0].Name); errors.Is(none, fs.ErrNotExist) {
+		_ = os.Remove(filepath.Join(string(d), TimestampFile)) // another root was pinned: begin again from there
+	}
+	if _, none := Read(context.Background(), d, TimestampFile); err == nil && !errors.Is(none, fs.ErrNotExist) {
+		var z *Zone
+		if z, err = OpenOwn(roots, d); err == nil && z.checkFollows(f.Zone(), f.config.Now()) == nil {
+			f.adopt(z)
+		}
+	}
+	if err != nil {
+		return invalid("the copy of the zone in %s is damaged, or does not fit the pinned root: %v: move it away to begin again",
+			d, err)
+	}
+	return do(roots[len(roots)-1].Text)
+}
+
+func (f *Follower) adopt(z *Zone) {
+	if old := f.Zone(); old != nil && old.Version == z.Version {
+		z.signers = old.signers
+	}
+	f.zone.Store(z)
+}
+
+// DefaultTimeout is the default of Config.Timeout.
+const DefaultTimeout = 10 * time.Second
+
+// otherSources is how many registries are asked if the configured sources have nothing fresh.
+const otherSources = 3
+
+// Refresh asks all sources. If none has a zone with a fresh timestamp, it also asks some of the zone's
+// registries. It returns nil if any of them had a good zone, unless another shows ErrSplit. The Follower
+// always keeps its last good zone.
+func (f *Follower) Refresh(ctx context.Context) error {
+	var errs []error
+	before, outdated := f.Zone(), f.outdated.Swap(false)
+	for _, place := range f.config.Sources {
+		errs = append(errs, f.RefreshFrom(ctx, SourceAt(place, f.open)))
+	}
+	z := f.Zone()
+	outdated = outdated && before != nil && before.Version == z.Version
+	if z != nil && (outdated || !slices.Contains(errs, nil) || z.Timestamp().Warning(f.config.Now()) != "") {
+		var others []string
+		for _, c := range z.Countries.Countries {
+			if c.Serves() {
+				others = append(others, c.Endpoints...)
+			}
+		}
+		for _, i := range rand.Perm(len(others))[:min(len(others), otherSources)] {
+			errs = append(errs, f.RefreshFrom(ctx, SourceAt(strings.TrimSuffix(others[i], "/")+wire.PathZone, f.Transport())))
+		}
+	}
+	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrSplit) }); i >= 0 {
+		return errs[i]
+	}
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	return cmp.Or(append(errs, invalid("no source of the zone is known"))...)
+}
+
+// RefreshFrom asks one source. The error's kind is Unavailable or Unverifiable, or Invalid if the Follower's
+// own files are damaged.
+func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
+	err := f.locked(func(root []byte) error {
+		ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
+		defer cancel()
+		roots, err := Roots(ctx, root, from)
+		// A good root stays even if nothing else is good: it may revoke the keys of whoever serves the rest.
+		if err = cmp.Or(f.config.Dir.Write(roots...), err); err != nil {
+			return err
+		}
+		z, err := Open(ctx, roots[len(roots)-1].Text, cached{f.Zone(), from})
+		if err != nil {
+			return err
+		}
+		if err := cmp.Or(z.checkFollows(f.Zone(), f.config.Now()), z.CheckTime(f.config.Now())); err != nil {
+			return err
+		}
+		if err = f.config.Dir.Write(z.files...); err == nil {
+			f.adopt(z)
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("the zone at %v: %w", from, err)
+	}
+	return nil
+}
+
+// files is a Source in memory.
+type files []File
+
+func (all files) Open(_ context.Context, name string) (io.ReadCloser, error) {
+	if i := slices.IndexFunc(all, func(f File) bool { return f.Name == name }); i >= 0 {
+		return io.NopCloser(bytes.NewReader(all[i].Text)), nil
+	}
+	return nil, fs.ErrNotExist
+}
+
+// cached does not fetch the countries again while their hash is the same.
+type cached struct {
+	held *Zone
+	Source
+}
+
+func (c cached) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if c.held != nil && c.held.files[0].Name == name {
+		return files(c.held.files).Open(ctx, name)
+	}
+	return c.Source.Open(ctx, name)
+}
+
+// DefaultRefresh is the usual time between two refreshes. A suspension takes effect that much later.
+const DefaultRefresh = time.Minute
+
+// Run refreshes until ctx is done, and calls report with each result. It refreshes sooner, but at most every
+// 5 s, while there is no zone, or when a registry is seen to follow a later one.
+func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
+	for {
+		err := f.Refresh(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if report(err); f.Zone() == nil {
+			f.Hurry()
+		}
+		due, rested := time.After(every), time.After(min(every, 5*time.Second))
+		select {
+		case <-due:
+		case <-f.behind:
+		case <-ctx.Done():
+		}
+		select {
+		case <-rested:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Hurry says that there may be a later zone, so that Run refreshes soon. It does not block.
+func (f *Follower) Hurry() {
+	f.outdated.Store(true)
+	select {
+	case f.behind <- struct{}{}:
+	default:
+	}
+}
+
+// Registry implements resolver.Trust. The error's kind is Untrusted for a country that the zone lacks,
+// Suspended for one that is suspended or has left, Stale if the zone has expired, and Unreachable if there is
+// none yet.
+func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolver.Registry, err error) {
+	z, now := f.Zone(), f.config.Now()
+	if z == nil {
+		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
+	}
+	for _, role := range z.Roles[:3] {
+		if !role.Expires.After(now) {
+			return r, &resolver.Error{Kind: resolver.Stale, Detail: role.Warning(now)}
+		}
+	}
+	c := z.Find(code)
+	if c == nil {
+		return r, &resolver.Error{Kind: resolver.Untrusted, Detail: fmt.Sprintf("the root zone has no country %s", code)}
+	}
+	if !c.Serves() {
+		return r, &resolver.Error{Kind: resolver.Suspended, Detail: fmt.Sprintf("country %s: %s", code, c.Status)}
+	}
+	r.Nodes, r.Transport = c.Endpoints, f.Transport()
+	r.Zone = &resolver.Zone{Version: z.Version, Accreditation: c.Accreditation, Stale: !z.Timestamp().Expires.After(now),
+		Behind: f.Hurry}
+	r.Signers, err = z.Signers(c)
+	return r, err
+}

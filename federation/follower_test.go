@@ -1,0 +1,252 @@
+package federation_test
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
+	t.Parallel()
+	targets := func(version int64, signers ...string) func(*world) {
+		return func(w *world) {
+			forge(w, "1.targets.json", federation.RoleFile("targets", version),
+				func(t *metadata.TargetsType) { t.Version = version }, signers...)
+			w.forgeSnapshot(version)
+		}
+	}
+	timestamp := func(change func(*metadata.TimestampType)) func(*world) {
+		return func(w *world) { w.forgeTimestamp(change) }
+	}
+	suspend := func(w *world) { w.setStatus(federation.Suspended); w.must(w.refresh()) }
+	for name, c := range map[string]struct {
+		attack func(*world)
+		want   string
+	}{
+		"targets with one signature too few": {targets(2, "anna", "online"), "got 1, want 2"},
+		"one signature twice":                {targets(2, "anna", "anna"), "multiple signatures"},
+		"an absurd version of targets":       {targets(1<<50, "anna", "ben"), "absurd version"},
+		"an absurd version of the timestamp": {timestamp(func(t *metadata.TimestampType) { t.Version = 1 << 50 }), "absurd version"},
+		"a timestamp for a year":             {timestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.AddDate(1, 0, 0) }), "at most 24 hours"},
+		"a timestamp without a snapshot":     {timestamp(func(t *metadata.TimestampType) { clear(t.Meta) }), "lacks a member"},
+		"a rolled-back timestamp":            {timestamp(func(t *metadata.TimestampType) { t.Version-- }), "timestamp was rolled back"},
+		"a frozen timestamp":                 {func(w *world) { w.now = w.now.Add(25 * time.Hour) }, "timestamp expired at"},
+		"an expired root":                    {func(w *world) { w.now = w.now.AddDate(0, 0, 366) }, "root expired at"},
+		"an oversized file":                  {func(w *world) { w.write(federation.TimestampFile, make([]byte, 1<<20)) }, "too long"},
+		"old targets under a new timestamp":  {func(w *world) { suspend(w); w.forgeSnapshot(1) }, "rolled back to root 1 and targets 1"},
+		"a root with one signature too few": {func(w *world) {
+			forge(w, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.Roles["root"].Threshold = 2, 1 }, "anna")
+		}, "got 1, want 2"},
+		"a timestamp for a minute":        {timestamp(func(t *metadata.TimestampType) { t.Expires = time.Unix(t.Version+60, 0).UTC() }), "valid for 24 hours"},
+		"the same targets in other bytes": {targets(1, "ben", "cleo"), "1.targets.json has changed"},
+		"a root that is left out": {func(w *world) {
+			p := w.propose()
+			p.Board = board.Of(w.published())
+			w.must(cmp.Or(w.publish(p, "anna", "ben"), os.Remove(filepath.Join(string(w.dir), "2.root.json"))))
+		}, "a root is missing"},
+		"two zones of one version": {func(w *world) {
+			restore := w.backup()
+			suspend(w)
+			restore()
+			w.setStatus(federation.Leaving)
+		}, "is split"},
+		"a suspension that is deleted": {func(w *world) { suspend(w); targets(3, "anna", "ben")(w) }, "history was rewritten"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			c.attack(w)
+			before := w.follower.Zone()
+			w.refuses(w.refresh(), registry.Unverifiable, c.want)
+			if z := w.follower.Zone(); z.Version != before.Version || z.Roles != before.Roles {
+				t.Errorf("the follower has %+v: expected %+v", z.Roles, before.Roles)
+			}
+		})
+	}
+}
+
+func TestLostKeysAreReplaced(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Version += 3000 })
+	w.must(w.refresh())
+	thiefs, stolen := w.backup(), w.keys["online"]
+	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Version -= 3000 })
+
+	p := w.propose()
+	p.Board = board.Of(w.published())
+	delete(w.keys, "online")
+	p.Board.Members["ben"], p.Board.Online = w.public("new"), w.public("online")
+	w.refuses(w.publish(p, "anna", "new"), registry.Forbidden, "1 more of the board must sign: ben, cleo")
+	w.refuses(w.publish(p, "anna", "ben"), registry.Forbidden, "1 more of the new board")
+	w.must(w.publish(p, "anna", "cleo"))
+	w.refuses(w.propose().Sign(w.published(), w.keys["ben"], w.now), registry.Forbidden, "no member")
+	w.refuses(board.Keep(t.Context(), w.dir, w.keeper, stolen, w.now), registry.Forbidden, "online key")
+	rotated, first := w.backup(), w.root
+	repinned := t.TempDir()
+	w.root = w.read("2.root.json")
+	w.must(cmp.Or(os.CopyFS(repinned, os.DirFS(string(w.follower.Dir()))), w.follow(repinned).Refresh(t.Context())))
+	w.root = first
+
+	// The follower gets no further than the new root. Still, the stolen key is of no use from then on.
+	w.must(os.Remove(filepath.Join(string(w.dir), "2.targets.json")))
+	w.refuses(w.refresh(), registry.Unavailable, "2.targets.json")
+	thiefs()
+	w.refuses(w.refresh(), registry.Unverifiable, "got 0, want 1")
+	rotated()
+	w.must(w.refresh())
+	if z := rogue.Must(federation.Verify(t.Context(), w.root, w.follower.Dir(), w.now)); z.Version.Root.Version != 2 {
+		t.Errorf("a newcomer finds %+v in the follower's copy", z.Roles)
+	}
+}
+
+func TestBothExpiriesWithAndWithoutTheKeeper(t *testing.T) {
+	t.Parallel()
+	for _, kept := range []bool{true, false} {
+		w := newWorld(t)
+		for hours := 5; hours < 8*24; hours += 5 {
+			if w.now = w.now.Add(5 * time.Hour); kept {
+				w.must(w.keep())
+			}
+			refusal := w.refresh()
+			r, err := w.follower.Registry(t.Context(), rogue.Country)
+			warns, stale, ended := len(w.follower.Zone().Warnings(w.now)) > 0, err != nil || r.Zone.Stale, errors.Is(err, resolver.Stale)
+			if warns != (!kept && hours > 12) || stale != (!kept && hours > 24) || stale != (refusal != nil) ||
+				ended != (!kept && hours > 7*24) {
+				t.Fatalf("kept: %t; after %d hours: warns %t, stale %t, %v, %v", kept, hours, warns, stale, refusal, err)
+			}
+		}
+	}
+}
+
+func TestTheBoardRenewsAZoneThatHasExpired(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.now = w.now.AddDate(1, 1, 0)
+	w.refuses(w.keep(), registry.Unverifiable, "propose --renew")
+	p := w.propose()
+	w.refuses(w.publish(p), registry.Invalid, "--renew")
+	p.Board = board.Of(w.published())
+	w.must(cmp.Or(w.publish(p, "ben", "cleo"), w.keep(), w.refresh()))
+}
+
+func TestTheKeeperAfterARollback(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	restore := w.backup()
+	for range 3 { // only its own files are lost: its versions rise all the same
+		w.now = w.now.Add(time.Hour)
+		w.must(cmp.Or(w.keep(), w.keep(), w.refresh()))
+		restore()
+	}
+	w.now = w.now.Add(time.Hour)
+	w.setStatus(federation.Suspended)
+	w.must(w.keep())
+	restore()
+	w.keeper = w.follow(string(w.keeper.Dir()))
+	w.refuses(w.keep(), registry.Unverifiable, "rolled back")
+}
+
+func TestTheKeeperAfterAWrongClock(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, days := range []int{30, -30} {
+		w.now = w.now.AddDate(0, 0, days).Add(time.Minute)
+		w.must(w.keep())
+	}
+	w.must(w.refresh())
+}
+
+func TestAPublishThatIsCutOff(t *testing.T) {
+	t.Parallel()
+	for _, unwritten := range [][]string{{}, {"2.root.json"}, {"2.root.json", "2.targets.json"}} {
+		w := newWorld(t)
+		old, p := w.read(federation.TimestampFile), w.propose()
+		p.Board = board.Of(w.published())
+		w.must(w.publish(p, "anna", "ben"))
+		w.write(federation.TimestampFile, old)
+		for _, name := range unwritten {
+			w.must(os.Remove(filepath.Join(string(w.dir), name)))
+		}
+		_ = w.keep() // its own copy may wait for the rest
+		if _ = w.refresh(); w.follower.Zone().Version.Root.Version != 1 {
+			t.Error("half of a decision is followed")
+		}
+		if other := w.propose(); len(unwritten) < 2 {
+			other.Countries.Quorum.Witnesses++
+			w.refuses(w.publish(other, "anna", "ben"), registry.Conflict, "another 2.targets.json")
+		}
+		w.must(cmp.Or(w.publish(p, "anna", "cleo"), w.keep(), w.refresh()))
+		w.refuses(w.publish(p), registry.Conflict, "the next is 3")
+	}
+}
+
+func TestRegistriesStandInForTheRootHost(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.setStatus(federation.Leaving)
+	mirror := filepath.Join(t.TempDir(), "zone")
+	w.must(os.Rename(string(w.dir), mirror))
+	w.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound))
+	w.refuses(w.follower.Refresh(t.Context()), registry.Unavailable, string(w.dir))
+	if n := w.node.Requests.Load(); n != 1 {
+		t.Errorf("%d requests: expected no redirect to be followed", n)
+	}
+	w.node.Show(http.FileServer(http.Dir(filepath.Dir(mirror))))
+	if w.must(w.follower.Refresh(t.Context())); w.follower.Zone().Version.Targets.Version != 2 {
+		t.Error(w.follower.Zone().Roles)
+	}
+}
+
+// altered is a source in which one file is replaced.
+type altered struct {
+	federation.Source
+	file federation.File
+}
+
+func (a altered) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if name == a.file.Name {
+		return io.NopCloser(bytes.NewReader(a.file.Text)), nil
+	}
+	return a.Source.Open(ctx, name)
+}
+
+func FuzzAnAlteredFileChangesNothing(f *testing.F) {
+	w := newWorld(f)
+	p := w.propose()
+	p.Board = board.Of(w.published())
+	w.must(w.publish(p, "anna", "ben"))
+	want := w.published()
+	var all []federation.File
+	for i, entry := range rogue.Must(os.ReadDir(string(w.dir)))[1:] { // without the lock
+		all = append(all, federation.File{Name: entry.Name(), Text: w.read(entry.Name())})
+		f.Add(uint8(i), uint16(300), uint8(1), []byte("0"))
+	}
+	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, put []byte) {
+		file := all[int(which)%len(all)]
+		i := int(at) % len(file.Text)
+		file.Text = slices.Concat(file.Text[:i], put, file.Text[min(i+int(cut), len(file.Text)):])
+		_, _ = federation.ParseCountries(file.Text)
+		z, err := federation.Verify(t.Context(), w.root, altered{w.dir, file}, w.now)
+		if err == nil && (z.Version != want.Version || !reflect.DeepEqual(z.Countries, want.Countries)) {
+			t.Errorf("accepted: %s", file.Text)
+		}
+	})
+}

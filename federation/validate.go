@@ -1,0 +1,196 @@
+package federation
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/mr-tron/base58"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Limits of the zone. All cosignatures of a country must fit into one checkpoint.
+const (
+	maxWitnesses = 24
+	maxAuditors  = 8
+	maxList      = 16 // of a country's endpoints, logs and keys
+	maxText      = 256
+)
+
+// Validate checks the rules of DESIGN 14 that need no earlier zone. The error's kind is Invalid.
+func (cs Countries) Validate() error {
+	switch q := cs.Quorum; {
+	case cs.V != 1:
+		return invalid("countries.json has version %d: expected 1", cs.V)
+	case q.Witnesses < 0 || q.Auditors < 0 || q.Auditors > len(cs.Auditors) || len(cs.Auditors) > maxAuditors:
+		return invalid("the quorum is %d countries and %d of %d auditors: expected no more auditors than there are, and at most %d",
+			q.Witnesses, q.Auditors, len(cs.Auditors), maxAuditors)
+	case !cs.Test && len(cs.Countries) > 0 && (q.Witnesses == 0 || q.Auditors == 0):
+		return invalid("the quorum is %d countries and %d auditors: expected at least one of each outside test networks",
+			q.Witnesses, q.Auditors)
+	}
+	v := validator{cs, map[string]string{}}
+	for i, a := range cs.Auditors {
+		if err := v.cosigner(a, fmt.Sprint("auditor ", i+1)); err != nil {
+			return invalid("auditor %.80q: %v", a.Name(), err)
+		}
+	}
+	for i := range cs.Countries {
+		c := &cs.Countries[i]
+		if i > 0 && c.Code <= cs.Countries[i-1].Code {
+			return invalid("country %.8q follows %s: expected each once, by ascending code", c.Code, cs.Countries[i-1].Code)
+		}
+		if err := cmp.Or(v.words(c), v.keys(c), v.quorum(c)); err != nil {
+			return invalid("country %.8q: %v", c.Code, err)
+		}
+	}
+	return nil
+}
+
+type validator struct {
+	Countries
+	owners map[string]string // of public keys, and of the hosts in their names
+}
+
+func (v validator) words(c *Country) error {
+	if _, err := registry.ParseCountry(string(c.Code)); err != nil {
+		return err
+	}
+	if c.Code.UserAssigned() != v.Test {
+		return errors.New("expected user-assigned codes, such as xa, in the zone of a test network, and only there")
+	}
+	err := cmp.Or(checkText("operator", c.Operator), checkText("contact", c.Contact))
+	var since time.Time
+	for _, p := range append(slices.Clip(c.History), c.Status) {
+		if !slices.Contains([]Status{Active, Suspended, Leaving, Left}, p.Status) || p.Since.IsZero() || p.Since.Before(since) {
+			return fmt.Errorf("status %.20q: expected active, suspended, leaving or left, with a start that is not before the last",
+				p.Status)
+		}
+		since, err = p.Since, cmp.Or(err, checkText("reason", p.Reason), checkText("decision", p.Decision))
+	}
+	for _, address := range c.Endpoints {
+		err = cmp.Or(err, v.address(address))
+	}
+	return err
+}
+
+func checkText(name, text string) error {
+	if strings.TrimSpace(text) == "" || len(text) > maxText ||
+		strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsPrint(c) }) {
+		return fmt.Errorf("%s %.40q: expected a line of 1 to %d bytes", name, text, maxText)
+	}
+	return nil
+}
+
+// isWord reports whether a text can stand in a line of a trust file.
+func isWord(text string) bool {
+	return len(text) <= maxText && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c > '~' })
+}
+
+func (v validator) address(address string) error {
+	u, err := url.Parse(address)
+	if err != nil || !isWord(address) || strings.ContainsAny(address, ",?#@") || u.Host == "" ||
+		u.Scheme != "https" && (u.Scheme != "http" || !v.Test) {
+		return fmt.Errorf("address %.80q: expected https://HOST and perhaps a path", address)
+	}
+	return nil
+}
+
+func (v validator) keys(c *Country) error {
+	if n, m, k := len(c.Endpoints), len(c.Logs), len(c.Accreditation); min(n, m, k) < 1 || max(n, m, k) > maxList {
+		return fmt.Errorf("%d endpoints, %d logs and %d accreditationKeys: expected 1 to %d of each", n, m, k, maxList)
+	}
+	owner := "country " + string(c.Code)
+	for _, l := range c.Logs {
+		origin, _, _ := strings.Cut(l.Key, "+")
+		if country, _ := proof.SplitOrigin(origin); country != c.Code {
+			return fmt.Errorf("log %.80q: expected a key whose origin is HOST/%s, as dcann trust prints it", l.Key, c.Code)
+		}
+		if err := cmp.Or(checkText("decision", l.Decision), v.noteKey(l.Key, owner, "log")); err != nil {
+			return fmt.Errorf("log %.80q: %w", origin, err)
+		}
+	}
+	_, err := proof.ParseTrust([]byte(c.LogLines() + "quorum none"))
+	for _, text := range c.Accreditation {
+		_, wrong := jws.ParseMultikey(string(text))
+		err = cmp.Or(err, wrong, v.claim("key", string(text), "the accreditation of "+owner))
+	}
+	if c.Cosigner != (Cosigner{}) {
+		err = cmp.Or(err, v.cosigner(c.Cosigner, owner))
+	}
+	return err
+}
+
+func (v validator) cosigner(c Cosigner, owner string) error {
+	return cmp.Or(v.noteKey(c.Key, owner, "cosigner"), proof.CheckWitnessKey(c.Key), v.address(c.URL))
+}
+
+// noteKey checks that a key has one owner and one use, and that its host has one owner. Otherwise one party
+// could count twice, or vouch for itself.
+func (v validator) noteKey(key, owner, use string) error {
+	parts := strings.SplitN(key, "+", 3)
+	raw, _ := base64.StdEncoding.DecodeString(parts[len(parts)-1])
+	if !isWord(key) || len(raw) != 1+ed25519.PublicKeySize {
+		return fmt.Errorf("key %.80q: expected NAME+HASH+KEY for Ed25519", key)
+	}
+	host, _, _ := strings.Cut(parts[0], "/")
+	return cmp.Or(v.claim("key", string(MultikeyOf(raw[1:])), "the "+use+" of "+owner), v.claim("host", host, owner))
+}
+
+// MultikeyOf returns an Ed25519 key as a Multikey. It does not check the key.
+func MultikeyOf(key ed25519.PublicKey) jws.Multikey {
+	return jws.Multikey("z" + base58.Encode(append([]byte{0xed, 0x01}, key...)))
+}
+
+func (v validator) claim(what, name, owner string) error {
+	if other, taken := v.owners[name]; taken && other != owner {
+		return fmt.Errorf("the %s %.80s belongs to %s already", what, name, other)
+	}
+	v.owners[name] = owner
+	return nil
+}
+
+func (v validator) quorum(c *Country) error {
+	for _, code := range c.WitnessedBy {
+		if w := v.Find(code); w == nil || w == c || w.Cosigner.Key == "" {
+			return fmt.Errorf("witnessedBy %.8q: expected another country of the zone that has a cosigner", code)
+		}
+	}
+	if n := len(slices.Compact(slices.Sorted(slices.Values(c.WitnessedBy)))); n > 0 && n < v.Quorum.Witnesses && c.Serves() {
+		return fmt.Errorf("witnessedBy has %d countries: expected at least the quorum, %d", n, v.Quorum.Witnesses)
+	}
+	if n, k := len(v.Witnesses(c)), v.Quorum.Witnesses; n > maxWitnesses || c.Serves() && k > 0 && 2*k <= n {
+		return fmt.Errorf("the quorum is %d of its %d witnesses: expected more than half, of at most %d: raise the quorum, or name fewer in witnessedBy", k, n, maxWitnesses)
+	}
+	return nil
+}
+
+// CheckFollows checks that cs keeps all countries of an earlier zone, and their histories. The error's kind
+// is Invalid.
+func (cs Countries) CheckFollows(earlier Countries) error {
+	if cs.Test != earlier.Test {
+		return invalid("a zone cannot begin or cease to be that of a test network")
+	}
+	for _, old := range earlier.Countries {
+		c := cs.Find(old.Code)
+		if c == nil {
+			return invalid("country %s is missing: a country that goes stays in the zone, with the status left", old.Code)
+		}
+		was, is := append(slices.Clip(old.History), old.Status), append(slices.Clip(c.History), c.Status)
+		if len(is) < len(was) || !slices.EqualFunc(was, is[:len(was)],
+			func(a, b Period) bool { a.Since, b.Since = a.Since.UTC(), b.Since.UTC(); return a == b }) {
+			return invalid("country %s: its history was rewritten: expected only new periods at its end", old.Code)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,304 @@
+package federation
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/secure-systems-lab/go-securesystemslib/cjson"
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+	"github.com/theupdateframework/go-tuf/v2/metadata/trustedmetadata"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// How long the files are valid (DESIGN 14).
+const (
+	BoardValidity     = 365 * 24 * time.Hour // of root and targets
+	SnapshotValidity  = 7 * 24 * time.Hour
+	TimestampValidity = 24 * time.Hour
+
+	// clockSlack is how far a signer's clock may be ahead.
+	clockSlack = time.Hour
+)
+
+// Zone is a root zone whose signatures are good. It may have expired. It must not be modified.
+type Zone struct {
+	Countries
+	Version registry.ZoneVersion
+	Root    *metadata.Metadata[metadata.RootType]
+	Roles   [4]Role // root, targets, snapshot, timestamp
+
+	files   []File    // all but the root; the timestamp is last
+	signers *sync.Map // *proof.Trust by country; shared with zones of the same Version
+}
+
+// Role is one signed file.
+type Role struct {
+	Name     string        `json:"name"`
+	Version  int64         `json:"version"`
+	Expires  time.Time     `json:"expires"`
+	Validity time.Duration `json:"-"`
+}
+
+// Warning says in plain words that more than half of the validity is over, and what helps. Before that it is
+// "".
+func (r Role) Warning(now time.Time) string {
+	left, remedy := r.Expires.Sub(now), "dcann zone keep does not run, or its files do not get here"
+	if r.Validity == BoardValidity {
+		remedy = "the board must sign again (dcann zone propose --renew)"
+	}
+	switch at := r.Expires.UTC().Format(time.RFC3339); {
+	case left <= 0:
+		return fmt.Sprintf("the zone's %s expired at %s: %s", r.Name, at, remedy)
+	case left < r.Validity/2:
+		return fmt.Sprintf("the zone's %s expires in %s, at %s: %s", r.Name, Countdown(left), at, remedy)
+	}
+	return ""
+}
+
+// Countdown returns a time that is left, in days or hours or minutes.
+func Countdown(left time.Duration) string {
+	switch {
+	case left >= 48*time.Hour:
+		return fmt.Sprintf("%d days", left/(24*time.Hour))
+	case left >= 2*time.Hour:
+		return fmt.Sprintf("%d hours", left/time.Hour)
+	}
+	return fmt.Sprintf("%d min", left/time.Minute)
+}
+
+// Timestamp returns the role of timestamp.json.
+func (z *Zone) Timestamp() Role { return z.Roles[3] }
+
+// Warnings returns those of all roles.
+func (z *Zone) Warnings(now time.Time) (all []string) {
+	for _, r := range z.Roles {
+		if w := r.Warning(now); w != "" {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+// Signers returns Countries.TrustFile, parsed. It is the same value for as long as the board changes nothing.
+func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
+	known, ok := z.signers.Load(c.Code)
+	if !ok {
+		trust, err := proof.ParseTrust(z.TrustFile(c))
+		if err != nil {
+			return nil, err
+		}
+		known, _ = z.signers.LoadOrStore(c.Code, trust)
+	}
+	return known.(*proof.Trust), nil
+}
+
+// maxRoots is how many new roots are taken at a time.
+const maxRoots = 1024
+
+// Roots returns a trusted root and those that follow it at a source, each signed by the previous board and
+// the new one. Beside an error, it returns the roots that were good.
+func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err error) {
+	defer malformed(&err)
+	t, err := trustedmetadata.New(trusted)
+	if err != nil {
+		return nil, invalid("expected a root of the zone, such as 1.root.json, signed by its own board: %v", err)
+	}
+	for text := trusted; len(chain) < maxRoots; {
+		chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text})
+		name := RoleFile(metadata.ROOT, t.Root.Signed.Version+1)
+		if text, err = Read(ctx, from, name); errors.Is(err, fs.ErrNotExist) {
+			return chain, nil
+		} else if err != nil {
+			return chain, err
+		}
+		if _, err := t.UpdateRoot(text); err != nil {
+			return chain, refused("%s: %v", name, err)
+		}
+	}
+	return chain, refused("more than %d roots", maxRoots)
+}
+
+// HasRoot reports whether the directory has this root, however its file is laid out.
+func (d Dir) HasRoot(root []byte) bool {
+	var err error
+	defer malformed(&err)
+	pinned, err := trustedmetadata.New(root)
+	if err != nil {
+		return false
+	}
+	text, _ := Read(context.Background(), d, RoleFile(metadata.ROOT, pinned.Root.Signed.Version))
+	own, err := trustedmetadata.New(text)
+	return err == nil && Digest(own.Root.Signed) == Digest(pinned.Root.Signed)
+}
+
+// malformed turns a panic into an error. go-tuf follows null members of a file without a check.
+func malformed(err *error) {
+	if p := recover(); p != nil {
+		*err = refused("a file of the zone lacks a member: %v", p)
+	}
+}
+
+// Open reads the zone under one trusted root, whatever the time is: see CheckTime. The error's kind is
+// Unavailable or Unverifiable.
+func Open(ctx context.Context, root []byte, from Source) (_ *Zone, err error) {
+	defer malformed(&err)
+	t, err := trustedmetadata.New(root)
+	if err != nil {
+		return nil, refused("root: %v", err)
+	}
+	t.RefTime = time.Time{}
+	z := &Zone{Root: t.Root, signers: new(sync.Map)}
+	take := func(name string, verify func([]byte) error) error {
+		text, err := Read(ctx, from, name)
+		if err != nil {
+			return err
+		}
+		if err := verify(text); err != nil {
+			return refused("%s: %v", name, err)
+		}
+		z.files = slices.Insert(z.files, 0, File{name, text})
+		return nil
+	}
+	if err := take(TimestampFile, func(b []byte) error { _, err := t.UpdateTimestamp(b); return err }); err != nil {
+		return nil, err
+	}
+	name := RoleFile(metadata.SNAPSHOT, t.Timestamp.Signed.Meta["snapshot.json"].Version)
+	if err := take(name, func(b []byte) error { _, err := t.UpdateSnapshot(b, false); return err }); err != nil {
+		return nil, err
+	}
+	name = RoleFile(metadata.TARGETS, t.Snapshot.Signed.Meta["targets.json"].Version)
+	if err := take(name, func(b []byte) error { _, err := t.UpdateTargets(b); return err }); err != nil {
+		return nil, err
+	}
+	targets := t.Targets[metadata.TARGETS].Signed
+	if targets.UnrecognizedFields[RootMember] != Digest(t.Root.Signed) {
+		return nil, refused("%s was not signed for root %d: a root is missing, or a new one is being published",
+			name, t.Root.Signed.Version)
+	}
+	err = take(TargetFile(targets.Targets[Target].Hashes["sha256"]), func(b []byte) (err error) {
+		if err = targets.Targets[Target].VerifyLengthHashes(b); err == nil {
+			z.Countries, err = ParseCountries(b)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	z.Version.Root = registry.RoleVersion{Version: t.Root.Signed.Version, SHA256: Digest(t.Root.Signed)}
+	z.Version.Targets = registry.RoleVersion{Version: targets.Version, SHA256: Digest(targets)}
+	z.Roles = [...]Role{
+		{metadata.ROOT, t.Root.Signed.Version, t.Root.Signed.Expires, BoardValidity},
+		{metadata.TARGETS, targets.Version, targets.Expires, BoardValidity},
+		{metadata.SNAPSHOT, t.Snapshot.Signed.Version, t.Snapshot.Signed.Expires, SnapshotValidity},
+		{metadata.TIMESTAMP, t.Timestamp.Signed.Version, t.Timestamp.Signed.Expires, TimestampValidity},
+	}
+	return z, nil
+}
+
+// Verify reads and checks the zone at a source as a newcomer does, from a trusted root on.
+func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone, error) {
+	roots, err := Roots(ctx, root, from)
+	if err != nil {
+		return nil, err
+	}
+	z, err := Open(ctx, roots[len(roots)-1].Text, from)
+	if err != nil {
+		return nil, err
+	}
+	return z, z.CheckTime(now)
+}
+
+// OpenOwn is Open for a directory that only the caller writes to. Its newest roots may have come before the
+// files that fit them, so the newest root under which there is a zone counts.
+func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
+	for _, root := range slices.Backward(roots) {
+		z, err := Open(context.Background(), root.Text, d)
+		if err == nil {
+			return z, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return nil, first
+}
+
+// RootMember is the member of targets that has the Digest of their root. Otherwise the newest root could be
+// left out unnoticed, as long as enough of its members were in the one before.
+const RootMember = "x-dcann-root"
+
+// Digest returns the SHA-256 of the signed part of a file, in hexadecimal. The hash of the file would not do:
+// anybody can change its spaces, or drop a spare signature.
+func Digest(signed any) string {
+	text, _ := cjson.EncodeCanonical(signed) // signing or verifying has done the same
+	return fmt.Sprintf("%x", sha256.Sum256(text))
+}
+
+// CheckTime refuses a zone of which a file has expired, is valid for too long or too short, or has an absurd
+// version. The error's kind is Unverifiable.
+func (z *Zone) CheckTime(now time.Time) error {
+	for _, r := range z.Roles {
+		switch {
+		case !r.Expires.After(now):
+			return refused("%s", r.Warning(now))
+		case r.Expires.Sub(now) > r.Validity+clockSlack:
+			return refused("the zone's %s is valid until %s: expected at most %s from now; is a clock wrong?",
+				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
+		case r.Version < 1 || r.Version > now.Add(clockSlack).Unix():
+			return refused("the zone's %s has the absurd version %d: expected at most the seconds since 1970", r.Name, r.Version)
+		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-clockSlack: // a stolen online key must not end the zone at once
+			return refused("the zone's %s expires at %s: expected it to be valid for %s",
+				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
+		}
+	}
+	return nil
+}
+
+// ErrSplit says that there are two zones of one version. Its kind is Unverifiable.
+var ErrSplit = refused("the zone is split")
+
+// CheckBoardFollows refuses a zone in which the board's files are older than in an earlier one, or contradict
+// it. earlier can be nil. The error's kind is Unverifiable.
+func (z *Zone) CheckBoardFollows(earlier *Zone) error {
+	switch {
+	case earlier == nil || z.Version == earlier.Version:
+		return nil
+	case z.Version.Contradicts(earlier.Version):
+		return fmt.Errorf("%w: the board has signed both %s and %s", ErrSplit, earlier.Version.Text(), z.Version.Text())
+	case !z.Version.After(earlier.Version):
+		return refused("the zone was rolled back to root %d and targets %d: expected at least %d and %d",
+			z.Version.Root.Version, z.Version.Targets.Version, earlier.Version.Root.Version, earlier.Version.Targets.Version)
+	}
+	if err := z.CheckFollows(earlier.Countries); err != nil {
+		return refused("%v", err)
+	}
+	return nil
+}
+
+// checkFollows is CheckBoardFollows for all files. A new online key may begin with lower versions, since the
+// old one may have been stolen. A version that was taken while the clock was ahead does not count.
+func (z *Zone) checkFollows(earlier *Zone, now time.Time) error {
+	if err := z.CheckBoardFollows(earlier); err != nil || earlier == nil {
+		return err
+	}
+	for i, r := range z.Roles {
+		sameKeys := slices.Equal(z.Root.Signed.Roles[r.Name].KeyIDs, earlier.Root.Signed.Roles[r.Name].KeyIDs)
+		if was := earlier.Roles[i].Version; sameKeys && r.Version < was && was <= now.Add(clockSlack).Unix() {
+			return refused("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
+		}
+	}
+	for i, f := range earlier.files { // a crash while one is replaced would leave no zone
+		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
+			return refused("%s has changed: expected a new version", f.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package resolver
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/maphash"
+	"slices"
+	"sync"
+)
+
+// Memory is a Cache in memory. A passport with one strand takes about 950 bytes, of which 150 stay when its
+// answer is dropped. Go's collector takes up to as much again, unless GOMEMLIMIT forbids that.
+type Memory struct {
+	seed maphash.Seed
+
+	mu      sync.RWMutex
+	shelves map[Shelf]map[uint32]bucket
+	room    int // for how many more answers
+}
+
+// bucket has a few values in a row, each after the beginning of its key and its length in 4 bytes. With an
+// entry of a map for each value, a million passports would take a fifth more. A bucket is never changed.
+type bucket []byte
+
+const (
+	buckets  = 1 << 17 // of a shelf, at most
+	keyBytes = 20
+)
+
+// first returns the first value, and the bucket without it.
+func (b bucket) first() (value []byte, rest bucket) {
+	n, b := binary.BigEndian.Uint32(b[keyBytes:]), b[keyBytes+4:]
+	return b[:n], b[n:]
+}
+
+// find returns a copy of the value of k, or nil, and the parts of the bucket around it.
+func (b bucket) find(k Key) (value []byte, before, after bucket) {
+	for at := b; len(at) > 0; at = after {
+		if value, after = at.first(); bytes.HasPrefix(at, k[:keyBytes]) {
+			return bytes.Clone(value), b[:len(b)-len(at)], after
+		}
+	}
+	return nil, b, nil
+}
+
+// NewMemory returns a Memory that keeps so many answers at most. To make room, it drops one at random.
+func NewMemory(answers int) *Memory {
+	return &Memory{seed: maphash.MakeSeed(), room: max(answers, 0), shelves: map[Shelf]map[uint32]bucket{}}
+}
+
+func (m *Memory) place(k Key) uint32 { return uint32(maphash.Bytes(m.seed, k[:]) % buckets) }
+
+// Get implements Cache.
+func (m *Memory) Get(s Shelf, k Key) ([]byte, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	value, _, _ := m.shelves[s][m.place(k)].find(k)
+	return value, nil
+}
+
+// Update implements Cache.
+func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	old, before, after := m.shelves[s][m.place(k)].find(k)
+	value, head := change(old), []byte(nil)
+	if value != nil {
+		head = binary.BigEndian.AppendUint32(k[:keyBytes:keyBytes], uint32(len(value)))
+	}
+	m.set(s, m.place(k), slices.Concat(before, after, head, value))
+	switch {
+	case s != Answers || (old == nil) == (value == nil):
+	case value == nil:
+		m.room++
+	case m.room > 0:
+		m.room--
+	default:
+		for place, b := range m.shelves[s] {
+			_, rest := b.first()
+			m.set(s, place, bytes.Clone(rest))
+			break
+		}
+	}
+	return nil
+}
+
+func (m *Memory) set(s Shelf, place uint32, b bucket) {
+	if m.shelves[s] == nil {
+		m.shelves[s] = map[uint32]bucket{}
+	}
+	if m.shelves[s][place] = b; len(b) == 0 {
+		delete(m.shelves[s], place)
+	}
+}

@@ -1,0 +1,58 @@
+package resolver
+
+import (
+	"crypto/rand"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// UsualPassport has two rotation keys, a key for grants, and one strand among eight digests.
+func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosure) {
+	key := rogue.NewKey()
+	d := rogue.Must(registry.NewDisclosure(registry.Strand{
+		ID: "purchases", Provider: provider, Path: "s/" + rand.Text()[:8], Visibility: registry.Public, Class: []string{"https://w3id.org/dpv/pd#Interest"},
+	}))
+	return rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(),
+		Record: &registry.Record{
+			Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey(), rogue.NewKey().Public().Multikey()},
+			Keys:    []registry.Key{{ID: "grant-1", Key: rogue.NewKey().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
+			Strands: registry.PadStrands([]registry.Digest{d.Digest}),
+		}}.Sign(key, d)), d
+}
+
+// BenchmarkMemory stores what a resolver stores for b.N usual passports, without fetching them.
+func BenchmarkMemory(b *testing.B) {
+	r := rogue.New()
+	cache, signers := shelves{NewMemory(b.N)}, rogue.Must(proof.ParseLogs([]byte("log "+r.Key())))
+	op, d := UsualPassport(r.Vault)
+	now := wire.Time(time.Now().UnixMilli())
+	a := &answer{fetched: time.Now(), counts: 4, strands: make([]Key, 1), Result: Result{
+		Kind: registry.Passport, Status: registry.Active, Head: op.Name, Seq: 2, Created: now - 9876543210, Updated: now - 123456789, Record: op.RecordJSON(),
+		Strands: []wire.Strand{{
+			ID: d.Strand.ID, Digest: d.Digest, Provider: r.Vault, Path: d.Strand.Path, Visibility: registry.Public, Class: d.Strand.Class,
+			Accepted: true, Endpoint: []string{"https://vault.example/" + d.Strand.Path + "/"},
+		}},
+		Proof: Proof{Origin: "registry.example/xz", Size: 12345678, AsOf: now, Quorum: "both"},
+	}}
+	for range b.N { // each answer is compressed by itself, so equal ones take as much room as different ones
+		a.ID = registry.ID(rand.Text())
+		cache.keepAnswer(a, signers)
+		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {
+			_ = cache.Update(Counts, k, func([]byte) []byte { return count{merkle.Opening{Count: 3}, uint64(now), uint64(op.Iat)}.bytes() })
+		}
+	}
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&m)
+	b.ReportMetric(float64(m.HeapAlloc)/(1<<20), "heap-MiB")
+	b.ReportMetric(float64(m.Sys-m.HeapReleased)/(1<<20), "process-MiB")
+	b.ReportMetric(float64(len(rogue.Must(cache.Get(Answers, merkle.RecordKey(string(a.ID)))))), "B/answer")
+}

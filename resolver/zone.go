@@ -1,0 +1,123 @@
+package resolver
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Zone is what a root zone says of a registry beside its signers (DESIGN 14).
+type Zone struct {
+	Version       registry.ZoneVersion
+	Accreditation []jws.Multikey // the registry's policy may name only these
+	Stale         bool           // its timestamp has expired
+	Behind        func()         // is called when the registry follows a later zone; must not block
+}
+
+// checkPolicy refuses a policy with keys that the board has not admitted.
+func (l *lookup) checkPolicy(a *proof.Answer) error {
+	s := a.Subject(merkle.PolicyKey(string(l.country)))
+	if l.zone == nil || s == nil || s.Policy() == nil {
+		return nil
+	}
+	for _, key := range s.Policy().Accreditation {
+		if !slices.Contains(l.zone.Accreditation, key) {
+			return errorf(Unverifiable, "the policy of country %s accredits with the key %s, which the root zone lacks", l.country, key)
+		}
+	}
+	for _, key := range s.Policy().Checkpoint {
+		if !hasKey(l.signers, key) {
+			return errorf(Unverifiable, "the policy of country %s names the checkpoint key %s, which the root zone lacks", l.country, key)
+		}
+	}
+	return nil
+}
+
+// followed is the zone that a registry was proved to follow, and when it was asked.
+type followed struct {
+	version registry.ZoneVersion
+	at      time.Time
+}
+
+// proveSubject verifies the bundle of the policy or of the zone.
+func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer, error) {
+	b, err := l.node.SubjectBundle(ctx, k, false)
+	if err != nil {
+		return nil, err
+	}
+	a, err := l.verify(ctx, b)
+	if err == nil && (a.Subject(k) == nil || k != merkle.ZoneKey() && a.Subject(k).Policy() == nil) {
+		return nil, errorf(Unverifiable, "asked for the policy and the root zone of the registry: it answered about something else")
+	}
+	return a, err
+}
+
+// askZone has the registry prove its policy, and which zone it follows. That is the zero version if it
+// follows none.
+func (l *lookup) askZone(ctx context.Context) (*proof.Answer, error) {
+	if _, err := l.proveSubject(ctx, merkle.PolicyKey(string(l.country))); err != nil {
+		return nil, err
+	}
+	a, err := l.proveSubject(ctx, merkle.ZoneKey())
+	if err != nil {
+		return nil, err
+	}
+	l.zones.Store(l.country, followed{a.Zone, l.options.Now()})
+	return a, l.compareZones(l.country, l.zone)
+}
+
+// checkZone calls askZone at most once in DefaultRefresh, unless the zones differ.
+func (l *lookup) checkZone(ctx context.Context) error {
+	known, ok := l.zones.Load(l.country)
+	if l.zone == nil || ok && l.options.Now().Sub(known.(followed).at) < DefaultRefresh && l.compareZones(l.country, l.zone) == nil {
+		return nil
+	}
+	_, err := l.askZone(ctx)
+	return err
+}
+
+// compareZones refuses a registry that was proved to follow a later or another zone than ours. Only that
+// registry's answers are refused: otherwise one country could stop all with a version that it has made up.
+func (r *Resolver) compareZones(country registry.Country, ours *Zone) error {
+	known, ok := r.zones.Load(country)
+	if !ok || ours == nil {
+		return nil
+	}
+	switch theirs := known.(followed).version; {
+	case theirs == ours.Version || ours.Version.After(theirs):
+		return nil
+	case theirs.Contradicts(ours.Version):
+		return errorf(Unverifiable, "the root zone is split: country %s has logged %s, and this resolver has %s",
+			country, theirs.Text(), ours.Version.Text())
+	default:
+		ours.Behind()
+		return errorf(Stale, "country %s follows root %d and targets %d of the root zone, and this resolver has only %d and %d",
+			country, theirs.Root.Version, theirs.Targets.Version, ours.Version.Root.Version, ours.Version.Targets.Version)
+	}
+}
+
+// Inspect checks a registry as a whole. It verifies the present checkpoint, compares it with those of the
+// witnesses again, and returns which zone the registry follows. The errors are those of Resolve.
+func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Proof, z registry.ZoneVersion, _ error) {
+	home, err := r.trust.Registry(ctx, country)
+	if err != nil {
+		return p, z, classify(err)
+	}
+	_, failure := r.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
+		a, err := l.askZone(ctx)
+		if err != nil {
+			return err
+		}
+		p, z = l.proofOf(a), a.Zone
+		return r.cache.keepEvidence(l.askWitnesses(ctx, a.Checkpoint), l.signers)
+	})
+	if failure != nil {
+		return Proof{}, registry.ZoneVersion{}, failure
+	}
+	return p, z, nil
+}
