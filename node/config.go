@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -100,6 +101,17 @@ type Config struct {
 	// said what it saw last. Writes never wait for them. The file is the same on all voters. Default: none,
 	// and /readyz warns.
 	Witnesses string
+
+	// Zone are the URLs or absolute directories of the root zone, and ZoneRoot is a file with a root of it
+	// that the operator trusts, such as 1.root.json. The node follows the zone, logs each version, and serves
+	// all its files at /zone/. Without Witnesses, it asks the witnesses and auditors that the zone has for
+	// its country. The first checkpoint of a log waits until the zone was fetched once. Nothing else depends
+	// on it. Default: none.
+	Zone     []string
+	ZoneRoot string
+
+	// ZoneRefresh is how often the zone is fetched, from 1 s to 1 h. Default 1 min.
+	ZoneRefresh time.Duration
 
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
 	// (accreditation.pem, mode 0600) and signs a first policy with it. Only user-assigned countries are
@@ -268,7 +280,7 @@ func (c Config) Validate() error {
 	if err := c.validateNodes(); err != nil {
 		return err
 	}
-	if err := c.validateLog(); err != nil {
+	if err := cmp.Or(c.validateLog(), c.validateZone()); err != nil {
 		return err
 	}
 	return c.validateDev()

@@ -26,6 +26,7 @@ type values struct {
 	ready     bool
 	known     wire.Overview
 	cosigners map[string]bool
+	zone      *rootZone
 }
 
 // metric is one family of metrics. Each collection calls the function of, which calls emit for every value.
@@ -72,7 +73,7 @@ func is(b bool) float64 {
 }
 
 // nodeMetrics lists all metrics of this package.
-var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, witnessMetrics)
+var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, witnessMetrics, zoneMetrics)
 
 var healthMetrics = []metric{
 	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests. Page when 0 for 2 minutes.", func(l values) float64 { return is(l.ready) }),
@@ -211,7 +212,7 @@ func (m metrics) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (m metrics) Collect(ch chan<- prometheus.Metric) {
 	l := values{metrics: m, Status: m.session.cluster.Status(), ready: m.session.cluster.Ready() == nil && m.session.store.Policy() != nil, known: m.session.cluster.Known()}
-	l.cosigners = m.node.cosigners(m.session.store.Log())
+	l.zone, l.cosigners = m.node.zone, m.node.cosigners(m.session.store.Log())
 	for _, f := range nodeMetrics {
 		if f.kind == 0 {
 			h := l.LogWrites

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/notary"
@@ -35,6 +37,7 @@ type Node struct {
 	mesh      *peer.Mesh     // nil if the node is alone
 	notary    *notary.Notary // nil without a checkpoint key
 	witnesses *proof.Trust   // nil if none is configured
+	zone      *rootZone
 	current   atomic.Pointer[session]
 	waiting   atomic.Pointer[string] // what the start waits for while there is no session
 
@@ -110,15 +113,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if n.config.signs() {
-		if n.notary, err = openNotary(n.config); err != nil {
-			return err
-		}
-	}
-	if n.config.Witnesses != "" {
-		if n.witnesses, err = readWitnesses(n.config); err != nil {
-			return err
-		}
+	if err := n.openSigners(ctx); err != nil {
+		return err
 	}
 	if n.config.TLSCert != "" {
 		if n.cert, err = openCertificate(n.config.TLSCert, n.config.TLSKey); err != nil {
@@ -255,6 +251,10 @@ func (n *Node) Run(parent context.Context) error {
 		start("admin listener", func() error { return serve(operator, n.admin) })
 	}
 	start("registry", func() error { return n.runSessions(ctx) })
+	if z := n.zone; z != nil {
+		defer z.Close()
+		work.Go(func() { z.Run(ctx, cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh), z.report) })
+	}
 	start("housekeeping", func() error { n.maintain(ctx); return nil })
 
 	var failure error

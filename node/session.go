@@ -111,7 +111,10 @@ func (n *Node) clusterConfig() cluster.Config {
 		links = &mesh{peer: n.mesh, log: n.log}
 	}
 	c := n.config.cluster(links)
-	c.Version, c.Notary, c.Witnesses = n.version, n.notary, n.witnesses
+	c.Version, c.Notary, c.Witnesses = n.version, n.notary, n.witnessesOf
+	if n.zone != nil {
+		c.Zone = n.zone.followed
+	}
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
 		n.log.Info("waiting to begin", "for", what)
@@ -130,7 +133,7 @@ func (n *Node) apiConfig(metrics *prometheus.Registry) api.Config {
 	return api.Config{
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
-		Metrics: metrics, Clock: n.config.Clock, LogWarning: n.logWarning,
+		Metrics: metrics, Clock: n.config.Clock, LogWarning: n.logWarning, ZoneFile: n.zone.file,
 	}
 }
 

@@ -1,16 +1,41 @@
 package node
 
 import (
+	"context"
 	"io"
+	"net/http"
 	"os"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
 )
+
+// openSigners opens what the log is signed and cosigned with.
+func (n *Node) openSigners(ctx context.Context) (err error) {
+	if n.config.signs() {
+		n.notary, err = openNotary(n.config)
+	}
+	if n.config.Witnesses != "" && err == nil {
+		n.witnesses, err = readWitnesses(n.config)
+	}
+	if n.config.ZoneRoot != "" && err == nil {
+		n.zone, err = openZone(ctx, n.config, n.log)
+	}
+	return err
+}
+
+// witnessesOf implements cluster.Config.Witnesses.
+func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
+	if n.witnesses != nil {
+		return n.witnesses, nil
+	}
+	return n.zone.witnesses(country)
+}
 
 // readWitnesses reads the file of Config.Witnesses. The error's kind is Invalid.
 func readWitnesses(c Config) (*proof.Trust, error) {
@@ -36,22 +61,25 @@ func readWitnesses(c Config) (*proof.Trust, error) {
 // cosigners says of each witness whether it has cosigned the published checkpoint. It is empty without
 // witnesses.
 func (n *Node) cosigners(log state.Log) map[string]bool {
-	if n.witnesses == nil {
+	trust, _ := n.witnessesOf(n.Country())
+	if trust == nil {
 		return nil
 	}
 	c := proof.Checkpoint{Origin: n.config.logHost()}
 	if p := log.Published(); p != nil {
 		c = p.Checkpoint
 	}
-	return notary.Cosigners(n.witnesses, c)
+	return notary.Cosigners(trust, c)
 }
 
-// logWarning returns what /readyz says about the witnesses, or "".
+// logWarning returns what /readyz says about the zone or the witnesses, or "".
 func (n *Node) logWarning(log state.Log) string {
-	switch {
-	case n.notary != nil && n.witnesses == nil:
+	switch trust, _ := n.witnessesOf(n.Country()); {
+	case n.zone.warning() != "":
+		return n.zone.warning()
+	case n.notary != nil && trust == nil:
 		return "no witness is configured"
-	case n.witnesses != nil && !n.witnesses.IsQuorum(n.cosigners(log)):
+	case trust != nil && !trust.IsQuorum(n.cosigners(log)):
 		return "no quorum of witnesses has cosigned the published log"
 	}
 	return ""
@@ -60,7 +88,8 @@ func (n *Node) logWarning(log state.Log) string {
 var witnessMetrics = []metric{
 	gauge("dcann_witnesses", "Witnesses and auditors that are configured. Look when 0 on a voter: nobody else vouches for the log.",
 		func(l values) float64 { return float64(len(l.cosigners)) }),
-	metricOf("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint. Look when 0 for 10 minutes.", prometheus.GaugeValue,
+	metricOf("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint. Look when 0 for 10 minutes.",
+		prometheus.GaugeValue,
 		func(l values, emit func(float64, ...string)) {
 			for name, cosigned := range l.cosigners {
 				emit(is(cosigned), strings.ToValidUTF8(name, "?"))

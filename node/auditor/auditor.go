@@ -44,12 +44,19 @@ type Config struct {
 // for concurrent use.
 type Auditor struct {
 	config   Config
+	registry atomic.Pointer[audited]
 	progress atomic.Pointer[Progress]
 	epoch    atomic.Uint64 // in the origin of the log that the registry has published last
 
 	turn    chan struct{}      // holds a value while an audit runs; guards what follows
 	ledgers map[string]*ledger // by origin
 	good    int                // the node that is asked for tiles first
+}
+
+// audited is what can change of a Config.
+type audited struct {
+	trust *proof.Trust
+	nodes []*client.Client
 }
 
 // Progress says how far an audit is.
@@ -76,8 +83,14 @@ func (f *Finding) Unwrap() error { return registry.Unverifiable }
 // New returns an Auditor. It does no I/O.
 func New(c Config) *Auditor {
 	a := &Auditor{config: c, turn: make(chan struct{}, 1), ledgers: map[string]*ledger{}}
+	a.SetRegistry(c.Trust, c.Nodes)
 	a.progress.Store(new(Progress))
 	return a
+}
+
+// SetRegistry replaces Trust and Nodes of the Config.
+func (a *Auditor) SetRegistry(trust *proof.Trust, nodes []*client.Client) {
+	a.registry.Store(&audited{trust, nodes})
 }
 
 // Close closes the files. No audit may run.
@@ -94,9 +107,10 @@ func (a *Auditor) Progress() Progress { return *a.progress.Load() }
 // AuditPublished audits the checkpoints of all nodes. The error is a final Finding, or else that of the
 // newest checkpoint.
 func (a *Auditor) AuditPublished(ctx context.Context) error {
-	all, errs := make([]proof.Checkpoint, len(a.config.Nodes)), make([]error, len(a.config.Nodes))
+	nodes := a.registry.Load().nodes
+	all, errs := make([]proof.Checkpoint, len(nodes)), make([]error, len(nodes))
 	var work sync.WaitGroup
-	for i, node := range a.config.Nodes {
+	for i, node := range nodes {
 		work.Go(func() { all[i], errs[i] = a.published(ctx, node) })
 	}
 	work.Wait()
@@ -121,7 +135,7 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 	if err != nil { // whatever a node says, it must not end the audit
 		return c, registry.Errorf(registry.Unavailable, "fetch the checkpoint: %v", err)
 	}
-	if c, err = a.config.Trust.Open(signed); err != nil {
+	if c, err = a.registry.Load().trust.Open(signed); err != nil {
 		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", node.Base(), err)
 	}
 	c.Note = signed
@@ -136,7 +150,7 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 // audit.ErrUnknownType, or an error of the disk.
 func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	seen := a.config.Now()
-	c, err := a.config.Trust.Open(signed)
+	c, err := a.registry.Load().trust.Open(signed)
 	if err == nil {
 		_, err = proof.ParseCheckpoint(signed)
 	}
@@ -176,7 +190,7 @@ func (a *Auditor) ledger(ctx context.Context, origin string) (*ledger, error) {
 			return nil, err
 		}
 		l = &ledger{dir: dir, replay: audit.NewReplay(origin), target: proof.Checkpoint{Origin: origin}, shown: &a.progress}
-		if err := l.open(ctx, a.config.Trust); err != nil {
+		if err := l.open(ctx, a.registry.Load().trust); err != nil {
 			return nil, err
 		}
 		a.ledgers[origin] = l
@@ -194,7 +208,7 @@ func (a *Auditor) checkSeal(l *ledger, c proof.Checkpoint, seen time.Time) error
 	if off.Abs() <= proof.MaxSkew {
 		return nil
 	}
-	if err := audit.CompareClocks(a.config.Trust, sealed); err != nil {
+	if err := audit.CompareClocks(a.registry.Load().trust, sealed); err != nil {
 		return err
 	}
 	return registry.Errorf(registry.Unverifiable, "the seal of the log %s at size %d is dated %s, and the auditor's clock says %s: "+

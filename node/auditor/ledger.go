@@ -72,10 +72,8 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 		return err
 	}
 	err = audit.ReadLeaves(l.section(0, size), size, func(leaves []merkle.Leaf) error {
-		for _, leaf := range leaves {
-			if err := l.replay.AddAgain(leaf); err != nil {
-				return err
-			}
+		if err := l.replay.AddAgain(leaves...); err != nil {
+			return err
 		}
 		l.grow(l.log.Append(leaves...))
 		l.show()
@@ -117,9 +115,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 		return err
 	}
 	l.replay.Learn(policies)
-	for i := 0; i < len(leaves) && err == nil; i++ {
-		err = l.replay.Add(leaves[i])
-	}
+	err = l.replay.Add(leaves...)
 	if err == nil && p.Size == l.target.Size {
 		err = l.replay.End()
 	}
@@ -195,7 +191,8 @@ func (l *ledger) sealed(c proof.Checkpoint) (s proof.Sealed, err error) {
 	err = audit.ReadLeaves(l.section(c.Size-1, 1), 1, func(last []merkle.Leaf) error {
 		root, epoch, ok := last[0].Seal()
 		if !ok || c.Epoch != 0 && epoch != c.Epoch {
-			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal of its epoch", c.Origin, c.Size)
+			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal of its epoch",
+				c.Origin, c.Size)
 		}
 		s.Log, s.Seal = c.SealProof(hashes), proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(last[0].Time())}
 		return nil

@@ -16,12 +16,13 @@ import (
 
 // catchUp asks one node after the other, until one has served the log of c.
 func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) (err error) {
-	for range a.config.Nodes {
-		node := a.config.Nodes[a.good]
+	nodes := a.registry.Load().nodes
+	for range nodes {
+		node := nodes[a.good%len(nodes)]
 		if err = (source{node}).catchUp(ctx, l, c); !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			return err
 		}
-		err, a.good = fmt.Errorf("node %s: %w", node.Base(), err), (a.good+1)%len(a.config.Nodes)
+		err, a.good = fmt.Errorf("node %s: %w", node.Base(), err), a.good+1
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -135,14 +136,19 @@ type Config struct {
 	// Notary signs the checkpoints of the log. nil: nothing is published while this node leads.
 	Notary *notary.Notary
 
-	// Witnesses are asked to cosign, and have passed notary.CheckWitnesses; nil for none. QuorumWait is how
-	// long a checkpoint waits for their quorum.
-	Witnesses  *proof.Trust
+	// Witnesses returns who is asked to cosign now, or nil for nobody; see notary.NewWitnesses. It returns
+	// the same value until they change. Default: nobody. QuorumWait is how long a checkpoint waits for their
+	// quorum.
+	Witnesses  func(registry.Country) (*proof.Trust, http.RoundTripper)
 	QuorumWait time.Duration
 
 	// MaxUnsealed ends that wait early: if so many entries pile up, the checkpoint is given up for the next
 	// seal. All of them enter the map in that seal, and writes wait for this.
 	MaxUnsealed uint64
+
+	// Zone returns the version of the root zone that this node has verified, or zero, and whether that has
+	// this key of a log. A leader logs only a zone that has its own. nil: the node follows no zone.
+	Zone func(logKey string) (v registry.ZoneVersion, admitted bool)
 
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string

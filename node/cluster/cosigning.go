@@ -17,6 +17,7 @@ import (
 type cosigning struct {
 	*core
 	office    *office
+	trust     *proof.Trust
 	witnesses *notary.Witnesses // nil if none is configured
 
 	asking, consulted *leadership // under which the witnesses are asked what they saw, and a quorum has said it
@@ -32,12 +33,24 @@ const (
 	waitingPoll = 50 * time.Millisecond
 )
 
-func newCosigning(o *office) *cosigning {
-	g := &cosigning{core: o.core, office: o}
-	if o.cfg.Witnesses != nil {
-		g.witnesses = notary.NewWitnesses(o.cfg.Witnesses, o.cfg.OnChange)
+// update looks whether the witnesses have changed. New ones are consulted, as under a new leader.
+func (g *cosigning) update() {
+	if g.cfg.Witnesses == nil {
+		return
 	}
-	return g
+	trust, transport := g.cfg.Witnesses(g.data.State.Policy().Country)
+	if trust == g.trust || trust != nil && g.trust != nil && trust.Sum() == g.trust.Sum() {
+		return
+	}
+	if g.witnesses != nil {
+		g.loops.Go(g.witnesses.Close)
+	}
+	before := g.witnesses
+	g.trust, g.witnesses, g.asking, g.consulted = trust, nil, nil, nil
+	if trust != nil {
+		g.witnesses = notary.NewWitnesses(trust, transport, g.cfg.OnChange)
+		g.witnesses.Remember(before)
+	}
 }
 
 // close waits for the requests to witnesses, whose context is done.
@@ -49,17 +62,23 @@ func (g *cosigning) close() {
 
 // consult asks the witnesses what they saw, once in each term. key is about to sign c.
 func (g *cosigning) consult(ctx context.Context, t *leadership, c proof.Checkpoint, key string) error {
-	if g.witnesses == nil || g.consulted == t {
+	log := g.data.State.Log()
+	if g.cfg.Zone != nil && log.Published() == nil { // it may have lost its disk, and only witnesses can tell
+		if zone, _ := g.cfg.Zone(key); zone == (registry.ZoneVersion{}) {
+			return errors.New("a new log waits for the root zone, which names its witnesses")
+		}
+	}
+	if g.update(); g.witnesses == nil || g.consulted == t {
 		return nil
 	}
-	log := g.data.State.Log()
 	if g.asking != t {
 		g.asking, g.inherited = t, c.Size
 		if log.Published() == nil {
 			g.cfg.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
 		}
 	}
-	q := notary.Consultation{Next: c, Inherited: g.inherited, Keys: append([]string{key}, g.data.State.Policy().Checkpoint...), Log: log}
+	q := notary.Consultation{Next: c, Inherited: g.inherited, Keys: append([]string{key}, g.data.State.Policy().Checkpoint...),
+		Log: log}
 	if last := log.Published(); last != nil && last.Origin == c.Origin {
 		q.Published, q.Keys = last.Note, append(q.Keys, last.Key)
 	}

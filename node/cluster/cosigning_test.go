@@ -32,7 +32,8 @@ func newNeighbours(t *testing.T, n, quorum int) *neighbours {
 	logs := rogue.Must(proof.ParseLogs([]byte(text)))
 	for i := range n {
 		c, server := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), newKey())), rogue.NewNode()
-		w := rogue.Must(realwitness.Open(realwitness.Config{Data: t.TempDir(), Trust: logs, Cosigner: c, Now: time.Now, Log: slog.New(slog.DiscardHandler)}))
+		w := rogue.Must(realwitness.Open(realwitness.Config{Data: t.TempDir(), Trust: logs, Cosigner: c, Now: time.Now,
+			Log: slog.New(slog.DiscardHandler)}))
 		t.Cleanup(server.Close)
 		server.Show(w.Handler())
 		ws.servers, ws.honest = append(ws.servers, server), append(ws.honest, w.Handler())
@@ -45,7 +46,8 @@ func newNeighbours(t *testing.T, n, quorum int) *neighbours {
 // plug lets a node wait for the witnesses for longer than any test takes.
 func (ws *neighbours) plug(c *Config) {
 	ws.module.plug("", c)
-	c.Witnesses, c.OnChange, c.QuorumWait = ws.trust, ws.said.add, time.Hour
+	c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return ws.trust, nil }
+	c.OnChange, c.QuorumWait = ws.said.add, time.Hour
 }
 
 func neverAnswers(_ http.ResponseWriter, r *http.Request) {
@@ -129,7 +131,8 @@ func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
 	// size.
 	again := &neighbours{module: module{Signer: ws.Signer}, trust: ws.trust}
 	n = start(t, t.TempDir(), again.plug)
-	eventually(t, "the operator is told of the loss", func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
+	eventually(t, "the operator is told of the loss",
+		func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
 	for range 3 { // each seal follows the attempt to publish the one before
 		for range 10 {
 			_, op := create()

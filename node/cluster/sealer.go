@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -22,6 +23,8 @@ type sealer struct {
 
 	behind bool  // follow had something to do the last time
 	tried  error // of the last TrySeal
+
+	zone registry.ZoneVersion // the last that logZone is done with
 }
 
 // sealerPause is how long the sealer waits if it has nothing to do. A new leader begins to seal that much
@@ -55,8 +58,7 @@ func (s *sealer) run() {
 // seal does what is due. It returns how long to wait for the next time, and whether more entries of the
 // journal may make it due early.
 func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
-	due, ok := s.data.State.SealDue()
-	if !ok {
+	if _, ok := s.data.State.SealDue(); !ok {
 		return s.follow(), s.data.State.NextPosition() == 0
 	}
 	t := s.office.leading()
@@ -68,7 +70,8 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 	}
 	// One seal is under way at a time. If it cannot be published, the next one takes its place.
 	published := s.publisher.publish(ctx, t)
-	due, _ = s.data.State.SealDue() // witnesses may have taken a while
+	s.logZone(ctx, t)
+	due, _ := s.data.State.SealDue()
 	if wait := due.Sub(max(s.clocks.now(), s.data.State.LastTime()).Time()); wait > 0 {
 		return min(wait, sealerPause), published
 	}
@@ -89,6 +92,26 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 		return sealerPause, false
 	}
 	return 0, true
+}
+
+// logZone logs the version of the root zone that this node follows, if that is new (DESIGN 14). After a
+// failure, the next call tries again.
+func (s *sealer) logZone(ctx context.Context, t *leadership) {
+	published := s.data.State.Log().Published()
+	if s.cfg.Zone == nil || published == nil {
+		return
+	}
+	zone, admitted := s.cfg.Zone(published.Key)
+	if !admitted || zone == s.zone { // an entry for the zone of another network could never be taken back
+		return
+	}
+	p, err := s.data.State.ZoneProposal(zone)
+	if err == nil {
+		err = s.writes.propose(ctx, t, p).err
+	}
+	if err == nil || errors.Is(err, registry.Conflict) {
+		s.zone = zone
+	}
 }
 
 // follow puts the next entries of the journal into the journal's log, unless the disk is full or damaged. It

@@ -63,6 +63,13 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	return nil
 }
 
+// Remember takes over what earlier witnesses have shown against the log. before can be nil.
+func (ws *Witnesses) Remember(before *Witnesses) {
+	if before != nil {
+		ws.ahead.Store(before.ahead.Load())
+	}
+}
+
 // lateObjections is how long the other witnesses may take to answer Consult once a quorum has.
 const lateObjections = time.Second
 

@@ -33,7 +33,7 @@ const (
 // none holds up another. Only one goroutine at a time may call its methods.
 type Witnesses struct {
 	trust     *proof.Trust
-	transport *http.Transport
+	transport http.RoundTripper
 	tell      func(string)
 	asked     map[string]*asked // by name
 	work      sync.WaitGroup
@@ -68,10 +68,14 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 	return nil
 }
 
-// NewWitnesses does no I/O. tell is given what the operator should know, from any goroutine.
-func NewWitnesses(trust *proof.Trust, tell func(string)) *Witnesses {
-	ws := &Witnesses{trust: trust, transport: client.NewTransport(), tell: tell, asked: map[string]*asked{}, endRound: func() {}}
-	ws.transport.MaxResponseHeaderBytes = wire.MaxHeaderBytes
+// NewWitnesses does no I/O. transport can be nil. tell is given what the operator should know, from any
+// goroutine.
+func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, tell func(string)) *Witnesses {
+	if transport == nil {
+		own := client.NewTransport()
+		own.MaxResponseHeaderBytes, transport = wire.MaxHeaderBytes, own
+	}
+	ws := &Witnesses{trust: trust, transport: transport, tell: tell, asked: map[string]*asked{}, endRound: func() {}}
 	for _, w := range trust.Witnesses("") {
 		ws.asked[w.Name] = &asked{turn: make(chan struct{}, 1)}
 		ws.asked[w.Name].prompt.Store(true)
@@ -79,10 +83,11 @@ func NewWitnesses(trust *proof.Trust, tell func(string)) *Witnesses {
 	return ws
 }
 
-// Close waits for all requests. Cancel their contexts first.
+// Close waits for the requests under way.
 func (ws *Witnesses) Close() {
+	ws.endRound()
 	ws.work.Wait()
-	ws.transport.CloseIdleConnections()
+	(&http.Client{Transport: ws.transport}).CloseIdleConnections()
 }
 
 func (ws *Witnesses) client(w proof.Witness) client.Witness {

@@ -14,7 +14,8 @@ import (
 // oneWitness returns Witnesses whose quorum is one server.
 func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner, *rogue.Node) {
 	c, server := rogue.Must(witness.NewCosigner("witness.example", rogue.NewKey())), rogue.NewNode()
-	ws := NewWitnesses(rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.Key(), c.Key(), server.URL))), func(string) {})
+	ws := NewWitnesses(rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w",
+		r.Key(), c.Key(), server.URL))), nil, func(string) {})
 	t.Cleanup(func() { ws.Close(); server.Close() })
 	return ws, c, server
 }
@@ -35,7 +36,8 @@ func TestOnlyAGoodCosignatureIsTaken(t *testing.T) {
 	} {
 		server.Answer(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) })
 		ws.asked["w"].size = 0
-		if s, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], v.Checkpoint, roots{}); s.line != want || (err == nil) != (want != "") {
+		if s, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], v.Checkpoint, roots{}); s.line != want ||
+			(err == nil) != (want != "") {
 			t.Errorf("of %.300q, %q is taken: %v", answer, s.line, err)
 		}
 	}
@@ -48,7 +50,8 @@ func TestWhatAWitnessMaySayWhenConsulted(t *testing.T) {
 	lost := r.Fork()
 	lost.Grow(3)
 	r.Grow(20)
-	q := Consultation{Next: r.Seal().Checkpoint, Inherited: 8, Published: published.Note, Keys: []string{r.Key()}, Log: roots{7: published.Root}}
+	q := Consultation{Next: r.Seal().Checkpoint, Inherited: 8, Published: published.Note, Keys: []string{r.Key()},
+		Log: roots{7: published.Root}}
 	for name, c := range map[string]struct {
 		get, post  int
 		body, want string

@@ -41,7 +41,8 @@ func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
 		c.verifier, err = formats.NewVerifierForCosignatureV1(c.text)
 	}
 	if err != nil || !namePattern.MatchString(name) {
-		return nil, registry.Errorf(registry.Invalid, "name %.80q: expected a host name in lower case and perhaps a path, such as witness.example/1", name)
+		return nil, registry.Errorf(registry.Invalid,
+			"name %.80q: expected a host name in lower case and perhaps a path, such as witness.example/1", name)
 	}
 	return c, nil
 }

@@ -8,6 +8,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/wire"
@@ -29,9 +32,12 @@ const (
 	approveWait = 20 * time.Second
 )
 
-// Handler returns the HTTP interface. Submission and monitoring have the same prefix.
-func (w *Witness) Handler() http.Handler {
-	mux := http.NewServeMux()
+// Handler returns the HTTP interface. Submission and monitoring have the same prefix. The collectors are
+// added to /metrics.
+func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
+	mux, metrics := http.NewServeMux(), prometheus.NewRegistry()
+	metrics.MustRegister(append(more, prometheus.CollectorFunc(w.collect))...)
+	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
 	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
 	mux.Handle("GET /{$}", w.handle(w.overview))
@@ -81,7 +87,7 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 }
 
 func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error) {
-	if l := w.logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
+	if l := w.duty.Load().logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
 		return l.last.Load().Note, nil
 	}
 	return "", registry.Errorf(registry.NotFound, "this witness has cosigned no log whose origin has this SHA-256")
@@ -90,8 +96,8 @@ func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error)
 // overview tells people and health checks whose witness this is, and what it has cosigned.
 func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 	text := w.config.Cosigner.Key() + "\n"
-	for _, log := range w.config.Trust.Logs() {
-		l := w.logs[wire.OriginHash(log.Origin)]
+	for _, log := range w.duty.Load().trust.Logs() {
+		l := w.log(log.Origin)
 		text += fmt.Sprintf("%s: cosigned up to size %d", log.Origin, l.last.Load().Size)
 		if _, forked := l.dir.Evidence(audit.Fork); forked {
 			text += "; it has forked, and the evidence is kept"
@@ -99,4 +105,21 @@ func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 		text += "\n"
 	}
 	return text, nil
+}
+
+var (
+	sizeMetric = prometheus.NewDesc("dcann_witness_log_size", "Size up to which a log was cosigned.", []string{"origin"}, nil)
+	forkMetric = prometheus.NewDesc("dcann_witness_log_forked", "1 if there is evidence that a log has forked. Page at once.",
+		[]string{"origin"}, nil)
+)
+
+func (w *Witness) collect(ch chan<- prometheus.Metric) {
+	for _, l := range w.duty.Load().logs {
+		last, forked := l.last.Load(), 0.0
+		if _, kept := l.dir.Evidence(audit.Fork); kept {
+			forked = 1
+		}
+		ch <- prometheus.MustNewConstMetric(sizeMetric, prometheus.GaugeValue, float64(last.Size), last.Origin)
+		ch <- prometheus.MustNewConstMetric(forkMetric, prometheus.GaugeValue, forked, last.Origin)
+	}
 }

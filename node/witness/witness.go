@@ -16,6 +16,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -32,13 +33,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config says what a Witness works with. All fields but Approve are required.
+// Config says what a Witness works with. All fields but Untrusted and Approve are required.
 type Config struct {
 	Data     string       // directory; only one Witness at a time may use it
-	Trust    *proof.Trust // its logs are cosigned
+	Trust    *proof.Trust // its logs are cosigned, until SetTrust
 	Cosigner *Cosigner
 	Now      func() time.Time
 	Log      *slog.Logger
+
+	// Untrusted is called when a checkpoint has an unknown origin or key. It must not block.
+	Untrusted func()
 
 	// Approve is asked before a signed checkpoint is cosigned, and can refuse it. An error of kind
 	// Unverifiable blames the log. With kind Unavailable, the log may ask again.
@@ -48,7 +52,13 @@ type Config struct {
 // Witness is a running witness. It is safe for concurrent use.
 type Witness struct {
 	config Config
-	logs   map[string]*witnessed // by wire.OriginHash
+	duty   atomic.Pointer[duty]
+}
+
+// duty says which logs are cosigned.
+type duty struct {
+	trust *proof.Trust
+	logs  map[string]*witnessed // by wire.OriginHash; also those that are no longer trusted
 }
 
 // witnessed is one log.
@@ -68,25 +78,46 @@ const checkpointFile = "checkpoint"
 // Open reads what was cosigned before. The error's kind is Invalid if the trust file has the key under
 // another name, or if a stored checkpoint is damaged.
 func Open(c Config) (*Witness, error) {
-	if err := c.Cosigner.checkOnlyName(c.Trust); err != nil {
+	w := &Witness{config: c}
+	w.duty.Store(&duty{logs: map[string]*witnessed{}})
+	if err := w.SetTrust(c.Trust); err != nil {
 		return nil, err
-	}
-	w := &Witness{c, map[string]*witnessed{}}
-	for _, log := range c.Trust.Logs() {
-		dir, err := MakeDir(c.Data, log.Origin)
-		if err != nil {
-			return nil, err
-		}
-		last, err := w.read(dir.File(checkpointFile), log.Origin)
-		if err != nil {
-			return nil, err
-		}
-		l := &witnessed{dir: dir}
-		l.last.Store(last)
-		w.logs[wire.OriginHash(log.Origin)] = l
 	}
 	return w, nil
 }
+
+// SetTrust says which logs are cosigned from now on. Only one goroutine at a time may call it. After an
+// error, which is one of Open, nothing has changed.
+func (w *Witness) SetTrust(trust *proof.Trust) error {
+	if err := w.config.Cosigner.checkOnlyName(trust); err != nil {
+		return err
+	}
+	logs := maps.Clone(w.duty.Load().logs)
+	for _, log := range trust.Logs() {
+		if logs[wire.OriginHash(log.Origin)] != nil {
+			continue
+		}
+		dir, err := MakeDir(w.config.Data, log.Origin)
+		if err != nil {
+			return err
+		}
+		last, err := w.read(dir.File(checkpointFile), log.Origin)
+		if err != nil {
+			return err
+		}
+		l := &witnessed{dir: dir}
+		l.last.Store(last)
+		logs[wire.OriginHash(log.Origin)] = l
+	}
+	w.duty.Store(&duty{trust, logs})
+	return nil
+}
+
+// Key returns the public key as trust files write it.
+func (w *Witness) Key() string { return w.config.Cosigner.Key() }
+
+// log returns a log that is or was trusted.
+func (w *Witness) log(origin string) *witnessed { return w.duty.Load().logs[wire.OriginHash(origin)] }
 
 // read returns a stored checkpoint. The witness's own signature shows that it is whole, even if the log has
 // another key by now.
@@ -115,11 +146,14 @@ func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 // The error is a wire.WitnessSize, one of proof.Trust.Open or of Config.Approve, of kind Invalid for an old
 // size above the new one, or of kind Unverifiable if growth is not proved.
 func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
-	c, err := w.config.Trust.Open(a.Checkpoint)
+	c, err := w.duty.Load().trust.Open(a.Checkpoint)
 	if err != nil {
+		if w.config.Untrusted != nil && !errors.Is(err, registry.Invalid) {
+			w.config.Untrusted()
+		}
 		return "", err
 	}
-	l := w.logs[wire.OriginHash(c.Origin)]
+	l := w.log(c.Origin)
 	last := l.last.Load()
 	if err := checkGrowth(*last, c, a); err != nil {
 		w.suspect(l, *last, c, a, err)

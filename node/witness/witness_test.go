@@ -74,27 +74,30 @@ func TestEveryStatus(t *testing.T) {
 		"a leading zero":           {changed("old ", "old 0"), 400, ""},
 		"a negative size":          {changed("old ", "old -"), 400, ""},
 		"a line that is no hash":   {changed("\n", "\nAAAA\n"), 400, ""},
-		"64 hashes":                {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 64), Checkpoint: next.Note}.Bytes(), 400, ""},
-		"63 hashes":                {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 63), Checkpoint: next.Note}.Bytes(), 422, "unproved"},
-		"old above the size":       {older.Request(first.Size).Bytes(), 400, ""},
-		"another key":              {rogue.New().Seal().Request(0).Bytes(), 403, ""},
-		"a wrong signature":        {changed(hash, first.Root.String()+"\n"), 403, ""},
-		"an unknown origin":        {changed("\n\n", "\n\nother."), 404, ""},
-		"old is 0":                 {next.Request(0).Bytes(), 409, ""},
-		"old is too large":         {next.Request(next.Size).Bytes(), 409, ""},
-		"an older checkpoint":      {older.Request(older.Size).Bytes(), 409, ""},
-		"an endless body":          {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
-		"a wrong proof":            {changed("\n", "\n"+hash), 422, "unproved"},
-		"another root":             {twin.Request(first.Size).Bytes(), 422, "fork.evidence"},
-		"another root, old is 0":   {twin.Request(0).Bytes(), 409, "fork.evidence"},
-		"a longer branch":          {longer.Request(first.Size).Bytes(), 422, "fork.evidence"},
+		"64 hashes": {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 64),
+			Checkpoint: next.Note}.Bytes(), 400, ""},
+		"63 hashes": {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 63),
+			Checkpoint: next.Note}.Bytes(), 422, "unproved"},
+		"old above the size":     {older.Request(first.Size).Bytes(), 400, ""},
+		"another key":            {rogue.New().Seal().Request(0).Bytes(), 403, ""},
+		"a wrong signature":      {changed(hash, first.Root.String()+"\n"), 403, ""},
+		"an unknown origin":      {changed("\n\n", "\n\nother."), 404, ""},
+		"old is 0":               {next.Request(0).Bytes(), 409, ""},
+		"old is too large":       {next.Request(next.Size).Bytes(), 409, ""},
+		"an older checkpoint":    {older.Request(older.Size).Bytes(), 409, ""},
+		"an endless body":        {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
+		"a wrong proof":          {changed("\n", "\n"+hash), 422, "unproved"},
+		"another root":           {twin.Request(first.Size).Bytes(), 422, "fork.evidence"},
+		"another root, old is 0": {twin.Request(0).Bytes(), 409, "fork.evidence"},
+		"a longer branch":        {longer.Request(first.Size).Bytes(), 422, "fork.evidence"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := configFor(t, r)
 			cosigned := first.Note + rogue.Must(Open(config)).post(t, first.Request(0).Bytes(), 200).Body.String()
 			w := rogue.Must(Open(config)) // a restart
 			out := w.post(t, c.body, c.status)
-			if c.status == 409 && (out.Header().Get("Content-Type") != "text/x.tlog.size" || out.Body.String() != fmt.Sprintln(first.Size)) {
+			if c.status == 409 && (out.Header().Get("Content-Type") != "text/x.tlog.size" ||
+				out.Body.String() != fmt.Sprintln(first.Size)) {
 				t.Errorf("409 with %v: %s", out.Header(), out.Body)
 			}
 			if shown := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String(); c.status != 200 && shown != cosigned {
@@ -103,6 +106,9 @@ func TestEveryStatus(t *testing.T) {
 			dir, kept := rogue.Must(MakeDir(config.Data, r.Origin)), ""
 			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] {
 				kept += f.Name()
+			}
+			if metrics := w.do("GET", "/metrics", nil).Body.String(); strings.Contains(metrics, `forked{origin="rogue.example/xz"} 1`) != (kept == "fork.evidence") {
+				t.Error(metrics)
 			}
 			file, _ := os.ReadFile(dir.File(kept))
 			if _, err := audit.Check(bytes.NewReader(file), config.Trust); kept != c.kept || (err == nil) != (kept == "fork.evidence") {
@@ -154,7 +160,7 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 		})
 	}
 	work.Wait()
-	if stored := rogue.Must(Open(config)).logs[wire.OriginHash(r.Origin)].last.Load(); len(cosigned) != 1 || <-cosigned != stored.Note {
+	if stored := rogue.Must(Open(config)).log(r.Origin).last.Load(); len(cosigned) != 1 || <-cosigned != stored.Note {
 		t.Errorf("expected one cosignature, of the stored checkpoint; %d are left", len(cosigned))
 	}
 }
@@ -186,7 +192,8 @@ func TestAnAuditorsKeyIsNoWitness(t *testing.T) {
 	if _, err := Open(config); err == nil || !strings.Contains(err.Error(), "knows this key as auditor.example") {
 		t.Errorf("a witness with that key: %v", err)
 	}
-	if _, err := proof.ParseLogs([]byte(text + "witness one " + config.Cosigner.Key())); err == nil || !strings.Contains(err.Error(), "a line above") {
+	if _, err := proof.ParseLogs([]byte(text + "witness one " + config.Cosigner.Key())); err == nil ||
+		!strings.Contains(err.Error(), "a line above") {
 		t.Errorf("a trust file with both: %v", err)
 	}
 }
@@ -199,7 +206,7 @@ func FuzzAddCheckpoint(f *testing.F) {
 	f.Add(bytes.TrimSuffix(next.Request(v.Size).Bytes(), []byte(next.Note)), "")
 	f.Fuzz(func(t *testing.T, before []byte, after string) {
 		out := w.do("POST", wire.PathAddCheckpoint, append(before, next.Note+after...))
-		if _, accused := w.logs[wire.OriginHash(r.Origin)].dir.Evidence(audit.Fork); accused || out.Code >= 500 {
+		if _, accused := w.log(r.Origin).dir.Evidence(audit.Fork); accused || out.Code >= 500 {
 			t.Errorf("status %d; an honest log is accused: %t", out.Code, accused)
 		}
 	})

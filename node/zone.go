@@ -1,0 +1,158 @@
+package node
+
+import (
+	"context"
+	"io"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// zoneDir is the directory under Config.Data with all files of the root zone that the node has followed.
+const zoneDir = "zone"
+
+// rootZone is the root zone as a node follows it (DESIGN 14). The node's own answers never depend on it, so
+// whatever goes wrong is only reported. A nil *rootZone is that of a node that follows none.
+type rootZone struct {
+	*federation.Follower
+	log *slog.Logger
+
+	// What the operator was told last. Only report uses them.
+	version registry.ZoneVersion
+	failure bool
+	warned  time.Time
+}
+
+func (c Config) validateZone() error {
+	switch {
+	case (len(c.Zone) == 0) != (c.ZoneRoot == ""):
+		return invalid("zone is %q and zone-root is %q: expected both or neither", c.Zone, c.ZoneRoot)
+	case c.ZoneRefresh != 0 && (c.ZoneRefresh < time.Second || c.ZoneRefresh > time.Hour):
+		return invalid("zone-refresh is %v: expected 1s to 1h", c.ZoneRefresh)
+	}
+	return nil
+}
+
+// openZone reads the node's copy of the zone. Without one it tries to fetch the zone, so that the node knows
+// its witnesses before it signs. The error's kind is Invalid.
+func openZone(ctx context.Context, c Config, log *slog.Logger) (*rootZone, error) {
+	z := &rootZone{log: log}
+	root, err := os.ReadFile(c.ZoneRoot)
+	if err == nil {
+		z.Follower, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
+			Sources: c.Zone})
+	}
+	if err != nil {
+		return nil, invalid("zone-root: %v", err)
+	}
+	if z.Load() != nil || z.Zone() == nil {
+		z.report(z.Refresh(ctx))
+	}
+	return z, nil
+}
+
+// report logs what has changed with a refresh, and once an hour what is about to expire.
+func (z *rootZone) report(err error) {
+	switch {
+	case err != nil && !z.failure:
+		z.log.Warn("the root zone cannot be refreshed", "error", err)
+	case err == nil && (z.failure || z.version != z.Zone().Version):
+		z.version = z.Zone().Version
+		z.log.Info("following the root zone", "root", z.version.Root.Version, "targets", z.version.Targets.Version)
+	}
+	if z.failure = err != nil; z.Zone() != nil && z.warning() != "" && time.Since(z.warned) > time.Hour {
+		z.warned = time.Now()
+		z.log.Warn("root zone", "what", z.warning())
+	}
+}
+
+// current returns the zone, or nil.
+func (z *rootZone) current() *federation.Zone {
+	if z == nil {
+		return nil
+	}
+	return z.Zone()
+}
+
+// warning returns what /readyz says about the zone, or "".
+func (z *rootZone) warning() string {
+	switch {
+	case z == nil:
+		return ""
+	case z.Zone() == nil:
+		return "the root zone has not been fetched yet"
+	}
+	return strings.Join(z.Zone().Warnings(time.Now()), "; ")
+}
+
+// followed implements cluster.Config.Zone.
+func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, admitted bool) {
+	zone := z.Zone()
+	if zone == nil {
+		return v, false
+	}
+	origin, _, _ := strings.Cut(logKey, "+")
+	code, _ := proof.SplitOrigin(origin)
+	c := zone.Find(code)
+	return zone.Version, c != nil && slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == logKey })
+}
+
+// file implements api.Config.ZoneFile.
+func (z *rootZone) file(ctx context.Context, name string) (io.ReadCloser, error) {
+	if z == nil {
+		return nil, fs.ErrNotExist
+	}
+	return z.Dir().Open(ctx, name)
+}
+
+// witnesses returns the trust file that the zone has for a country, or nil if that has no witness.
+func (z *rootZone) witnesses(code registry.Country) (*proof.Trust, http.RoundTripper) {
+	if zone := z.current(); zone != nil && zone.Find(code) != nil {
+		if trust, err := zone.Signers(zone.Find(code)); err == nil && len(trust.Witnesses("")) > 0 {
+			return trust, z.Transport()
+		}
+	}
+	return nil, nil
+}
+
+var zoneMetrics = []metric{
+	ofRoles("dcann_zone_validity_left", "Share of its validity that a file of the root zone has left; 0 without a zone. Page when below 0.5.",
+		func(r federation.Role) float64 { return max(0, float64(time.Until(r.Expires))/float64(r.Validity)) }),
+	ofRoles("dcann_zone_version", "Version of a file of the root zone.",
+		func(r federation.Role) float64 { return float64(r.Version) }),
+}
+
+// ofRoles returns a metric with one value for each signed file of the zone.
+func ofRoles(name, help string, of func(federation.Role) float64) metric {
+	return metricOf(name, help, prometheus.GaugeValue, func(l values, emit func(float64, ...string)) {
+		if zone := l.zone.current(); zone != nil {
+			for _, r := range zone.Roles {
+				emit(of(r), r.Name)
+			}
+		} else if l.zone != nil {
+			emit(0, "timestamp")
+		}
+	}, "role")
+}
+
+// ZoneMetrics returns a node's metrics of the zone, for another server that follows it.
+func ZoneMetrics(f *federation.Follower) prometheus.Collector {
+	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
+		for _, m := range zoneMetrics {
+			m.of(values{zone: &rootZone{Follower: f}}, func(value float64, labels ...string) {
+				ch <- prometheus.MustNewConstMetric(m.desc, m.kind, value, labels...)
+			})
+		}
+	})
+}
