@@ -22,6 +22,7 @@ type app struct {
 	command   *cobra.Command // the command that runs
 	outboxDir string         // --outbox
 	trustFile string         // --trust
+	zone      cli.ZoneFlags  // of dcann resolve
 	proofWait time.Duration  // --proof-wait
 	outbox    *wallet.Outbox // set once a writing command has opened it
 	same      string         // result of sameCommand for command; set before outbox

@@ -28,6 +28,8 @@ is verified against the registry's log, and says what was proved. The nodes are 
 in resolver/ in your wallet directory, so that a registry cannot take anything back. Without
 a trust file, the node is believed.
 
+With --zone and --zone-root, the root zone has the nodes and the trust file of every country.
+
 The exit code is 0 when every one was found, 1 when some were not, and 3 when asking again
 may find more.`,
 		Example: `  dcann resolve did:dcann:xz:b…
@@ -49,13 +51,14 @@ may find more.`,
 	}
 	c.Flags().BoolVar(&document, "document", false, "the DID document with its metadata")
 	c.Flags().BoolVar(&unverified, "unverified", false, "believe the node, although there is a trust file")
+	a.zone.Add(c.Flags())
 	return c
 }
 
 func (a *app) resolve(ctx context.Context, args []string, document, unverified bool) error {
 	one := len(args) == 1 && args[0] != "-"
 	if !unverified {
-		p, err := a.newProving()
+		p, err := a.newProving(ctx)
 		if err == nil {
 			defer p.resolver.Close()
 			if one {

@@ -134,6 +134,9 @@ func (l *listing) next(found answer) error {
 	proved := ""
 	if p := found.proof; p != nil {
 		proved = fmt.Sprintf(", proved as of %s with quorum %s%s", p.AsOf, p.Quorum, after(", restarted after ", p.Restarted))
+		if p.ZoneStale {
+			proved += ", zoneStale"
+		}
 	}
 	if err := cli.PrintLine(l.out, "%s  %s %s%s", found.ID, found.shown.Status, found.shown.Kind, proved); err != nil {
 		return err

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -36,26 +35,40 @@ type proving struct {
 	saying   sync.Mutex
 }
 
-// newProving returns errNoTrust if there is no trust file.
-func (a *app) newProving() (*proving, error) {
+// resolverTrust returns errNoTrust if there is neither a root zone nor a trust file.
+func (a *app) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	file, err := a.trust("")
+	if err != nil && !errors.Is(err, errNoTrust) {
+		return nil, err
+	}
+	if zone, err := a.zone.Follow(ctx, a.Session); !errors.Is(err, cli.ErrNoZone) {
+		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
+	}
 	if err != nil {
 		return nil, err
 	}
 	nodes := strings.Split(a.Registry, ",")
-	if !a.command.Flags().Changed("registry") && slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
+	if !a.command.Flags().Changed("registry") && slices.ContainsFunc(file.Logs(),
+		func(l proof.Log) bool { return len(l.URLs) > 0 }) {
 		nodes = nil
 	}
-	p := &proving{app: a}
-	if p.trust, err = resolver.Pinned(file.text, nodes...); err != nil {
+	trust, err := resolver.Pinned(file.text, nodes...)
+	if err != nil {
 		return nil, cli.Usage(err)
+	}
+	return trust, nil
+}
+
+func (a *app) newProving(ctx context.Context) (p *proving, err error) {
+	p = &proving{app: a, dir: a.ResolverDir()}
+	if p.trust, err = a.resolverTrust(ctx); err != nil {
+		return nil, err
 	}
 	o := resolver.Options{Refresh: -1, Timeout: a.Timeout, Now: a.Now}
 	if o.Transport, err = a.Transport(); err != nil {
 		return nil, err
 	}
-	if a.Wallet != "" {
-		p.dir = resolver.Dir(filepath.Join(string(a.Wallet), "resolver"))
+	if p.dir != "" {
 		o.Cache = p.dir
 	}
 	p.resolver = resolver.New(p.trust, o)
@@ -72,7 +85,8 @@ func (p *proving) awaitSeal(ctx context.Context, country registry.Country) bool 
 		defer cancel()
 		home, _ := p.trust.Registry(ctx, country)
 		transport, _ := p.Transport()
-		if c, err := client.New(strings.Join(home.Nodes, ","), client.Options{Transport: transport, Consistency: wire.Linearizable}); err == nil {
+		if c, err := client.New(strings.Join(home.Nodes, ","),
+			client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}); err == nil {
 			defer c.Close()
 			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true) // the resolver reports what is wrong with a node
 		}
@@ -85,7 +99,7 @@ func (p *proving) awaitSeal(ctx context.Context, country registry.Country) bool 
 var kinds = map[resolver.Kind]registry.Kind{
 	resolver.Invalid: registry.Invalid, resolver.Untrusted: registry.Misdirected, resolver.Moved: registry.Misdirected,
 	resolver.Unreachable: registry.Unavailable, resolver.Stale: registry.Unavailable, resolver.CacheFailed: registry.Unavailable,
-	resolver.Absent: registry.NotFound, resolver.Unverifiable: registry.Unverifiable,
+	resolver.Suspended: registry.Forbidden, resolver.Absent: registry.NotFound, resolver.Unverifiable: registry.Unverifiable,
 }
 
 // resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
@@ -156,7 +170,11 @@ func provedWords(p resolver.Proof) []string {
 		words[1] = fmt.Sprintf("by the log %s at size %d alone: the trust file demands no witness", p.Origin, p.Size)
 	}
 	if p.Restarted != "" {
-		words = append(words, fmt.Sprintf("restarted: the registry was restored after its log %s, and may have lost changes", p.Restarted))
+		words = append(words, fmt.Sprintf("restarted: the registry was restored after its log %s, and may have lost changes",
+			p.Restarted))
+	}
+	if p.ZoneStale {
+		words = append(words, "zoneStale: the root zone was not confirmed for over a day")
 	}
 	return words
 }
@@ -181,7 +199,8 @@ func (p *proving) each(ctx context.Context, ids []registry.ID, report func(answe
 			if errs[i] != nil {
 				a = refusedLine(string(id), errs[i])
 			} else {
-				a = answer{ID: string(id), Status: http.StatusOK, Record: results[i], shown: new(recordOf(results[i])), proof: &results[i].Proof}
+				a = answer{ID: string(id), Status: http.StatusOK, Record: results[i], shown: new(recordOf(results[i])),
+					proof: &results[i].Proof}
 			}
 			if err := report(a); err != nil {
 				return err

@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
+	"github.com/dcann/dcann/cmd/dcann/internal/zone"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -63,6 +64,7 @@ Start with "dcann demo": it runs a registry on this machine and tells the whole 
 		watchers.NewWitnessCommand(a.Session, a.trustText),
 		watchers.NewAuditCommand(a.Session, a.trustText),
 		watchers.NewEvidenceCommand(a.Session, a.trustText),
+		zone.NewCommand(a.Session),
 		newWatchCommand(a),
 		operator.NewPolicyCommand(a.Session),
 		serve.NewUnitCommand(a.Session),

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -111,7 +110,7 @@ func (a *app) trustText() (text []byte, path string, err error) {
 	if path = a.trustFile; path == "" && a.Wallet != "" {
 		path = a.Wallet.TrustFile()
 	}
-	if text, err = readAtMost(path, proof.MaxTrust); a.trustFile == "" && errors.Is(err, fs.ErrNotExist) {
+	if text, err = cli.ReadAtMost(path, proof.MaxTrust); a.trustFile == "" && errors.Is(err, fs.ErrNotExist) {
 		err = errNoTrust
 	}
 	return text, path, err
@@ -119,32 +118,11 @@ func (a *app) trustText() (text []byte, path string, err error) {
 
 func readTrust(path string) (t trusted, err error) {
 	t.from = path
-	if t.text, err = readAtMost(path, proof.MaxTrust); err != nil {
+	if t.text, err = cli.ReadAtMost(path, proof.MaxTrust); err != nil {
 		return t, err
 	}
 	if t.Trust, err = proof.ParseTrust(t.text); err != nil {
 		return t, cli.Usagef("%s: %w", path, err)
 	}
 	return t, nil
-}
-
-// readAtMost reads a file that the command line names. Its errors are usage errors.
-func readAtMost(path string, limit int) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, cli.Usage(err)
-	}
-	defer f.Close()
-	return readLimited(f, path, limit)
-}
-
-func readLimited(r io.Reader, name string, limit int) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
-	if err == nil && len(text) > limit {
-		err = fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
-	}
-	if err != nil {
-		return nil, cli.Usage(err)
-	}
-	return text, nil
 }

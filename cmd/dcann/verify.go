@@ -167,9 +167,9 @@ func checkAgreement(a, b verified) error {
 func (a *app) readBundle(file string) (_ *proof.Bundle, err error) {
 	var pages []byte
 	if file == "-" {
-		pages, err = readLimited(a.Stdin, "standard input", proof.MaxPagesBytes)
+		pages, err = cli.ReadLimited(a.Stdin, "standard input", proof.MaxPagesBytes)
 	} else {
-		pages, err = readAtMost(file, proof.MaxPagesBytes)
+		pages, err = cli.ReadAtMost(file, proof.MaxPagesBytes)
 	}
 	if err != nil {
 		return nil, err

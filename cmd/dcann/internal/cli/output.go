@@ -45,6 +45,8 @@ func About(e wire.Event) string {
 	switch {
 	case e.ID != "":
 		return string(e.ID)
+	case e.Zone.Root.Version > 0:
+		return fmt.Sprintf("root %d, targets %d", e.Zone.Root.Version, e.Zone.Targets.Version)
 	case e.Root != "":
 		return "root " + e.Root
 	case e.Op != "":

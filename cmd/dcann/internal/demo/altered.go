@@ -29,7 +29,8 @@ func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 	}
 	believed, _ := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, string(s.provider))
 	s.tell("With the trust file, the same command believes no node.")
-	verified, refusal := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, "--trust", filepath.Join(s.dir, "trust.txt"), string(s.provider))
+	verified, refusal := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, "--trust", filepath.Join(s.dir, "trust.txt"),
+		string(s.provider))
 	s.tell("The operator mends the store.")
 	mending, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience) // also if the story is interrupted
 	defer cancel()
@@ -51,7 +52,8 @@ func (n *process) alter(ctx context.Context, old, forged string) error {
 	if err != nil {
 		return err
 	}
-	db, err := pebble.Open(dir.Path(), &pebble.Options{Logger: silent{pebble.DefaultLogger}, DisableWAL: true, ErrorIfNotExists: true})
+	db, err := pebble.Open(dir.Path(), &pebble.Options{Logger: silent{pebble.DefaultLogger}, DisableWAL: true,
+		ErrorIfNotExists: true})
 	if err != nil {
 		return err
 	}

@@ -49,6 +49,9 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&c.CheckpointKey, "checkpoint-key", "", "Ed25519 key file that signs the log, the same on all voters (dcann key new)")
 	f.StringVar(&c.LogHost, "log-host", "", "with --checkpoint-key: the operator's host name, with which the log's origin begins")
 	f.StringVar(&c.Witnesses, "witnesses", "", "trust file whose witnesses and auditors are asked to cosign the log (dcann witness --help)")
+	f.StringSliceVar(&c.Zone, "zone", nil, "URLs or absolute directories of the root zone, which the node follows and serves")
+	f.StringVar(&c.ZoneRoot, "zone-root", "", "with --zone: a root of the zone that you trust, such as 1.root.json")
+	f.DurationVar(&c.ZoneRefresh, "zone-refresh", 0, "how often the zone is fetched (default 1m)")
 	f.BoolVar(&c.Dev, "dev", false, "a registry to try things on: makes its own accreditation key and policy under --data")
 	f.DurationVar(&c.RecoveryWindow, "recovery-window", 0, "with --dev: how long stronger keys can undo (default 72h)")
 	c.MinFree = node.DefaultMinFree
@@ -65,7 +68,8 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
 	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
-	mark(f, isPath, "data", "policy", "checkpoint-key", "witnesses", "tls-cert", "tls-key", "node-cert", "node-key", "node-ca", "ready-file")
+	mark(f, isPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
+		"node-ca", "ready-file")
 	mark(f, isSocket, "admin")
 }
 

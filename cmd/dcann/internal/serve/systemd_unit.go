@@ -2,6 +2,7 @@ package serve
 
 import (
 	"io"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -49,7 +50,56 @@ RestartPreventExitStatus={{.Usage}}
 # The node gives signs of life while its own loops and the disk of its log answer.
 WatchdogSec=30
 TimeoutStopSec={{.Stop}}
-LimitNOFILE=65536
+` + unitLimits))
+
+// serviceUnit is the template of a unit for another server than a node.
+var serviceUnit = template.Must(template.New("unit").Parse(`[Unit]
+Description=DCANN, {{.What}}
+After=network-online.target time-sync.target
+Wants=network-online.target time-sync.target
+StartLimitIntervalSec=0
+
+[Service]
+User=dcann
+ExecStart={{.Command}}
+Restart=always
+RestartSec=10
+RestartPreventExitStatus={{.Usage}}
+` + unitLimits))
+
+// WriteServiceUnit writes a unit that runs this program with args. It may listen on address, and write to
+// dirs.
+func WriteServiceUnit(w io.Writer, what, address string, dirs []string, args ...string) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	values, command := limitsOf(node.Config{HTTP: address}, dirs), commandQuote(program)
+	for _, arg := range args {
+		command += " " + commandQuote(arg)
+	}
+	values["What"], values["Command"] = what, command
+	return serviceUnit.Execute(w, values)
+}
+
+// limitsOf returns the values for unitLimits.
+func limitsOf(c node.Config, dirs []string) map[string]any {
+	values := map[string]any{"Usage": cli.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
+	if privileged(c) {
+		values["Capability"] = "CAP_NET_BIND_SERVICE"
+	}
+	var quoted []string
+	for _, path := range dirs {
+		if quoted = append(quoted, unitQuote(path)); strings.HasPrefix(path, "/tmp/") || strings.HasPrefix(path, "/var/tmp/") {
+			values["PrivateTmp"] = "no" // a private /tmp would hide the files
+		}
+	}
+	values["Writes"] = quoted
+	return values
+}
+
+// unitLimits is how all units end.
+const unitLimits = `LimitNOFILE=65536
 UMask=0077
 
 ProtectSystem=strict
@@ -79,7 +129,7 @@ SystemCallErrorNumber=EPERM
 
 [Install]
 WantedBy=multi-user.target
-`))
+`
 
 func NewUnitCommand(a *cli.Session) *cobra.Command {
 	var file, user string
@@ -109,31 +159,16 @@ change.`,
 		if err != nil {
 			return err
 		}
-		capability := ""
-		if privileged(s.config) {
-			capability = "CAP_NET_BIND_SERVICE"
-		}
-		var quoted []string
-		inTemporary := false
-		for _, path := range s.writes() {
-			quoted = append(quoted, unitQuote(path))
-			inTemporary = inTemporary || strings.HasPrefix(path, "/tmp/") || strings.HasPrefix(path, "/var/tmp/")
-		}
-		private := "yes"
-		if inTemporary {
-			private = "no" // a private /tmp would hide the node's files
-		}
-		return writeUnit(a.Stdout, map[string]any{
-			"Unit": "dcann.service", "Name": s.config.Name, "User": user, "File": file, "Writes": quoted,
-			"Command": commandQuote(program), "Config": commandQuote(file), "Usage": cli.ExitUsage, "Capability": capability,
-			"PrivateTmp": private, "Stop": int((s.config.ShutdownGrace + 30*time.Second) / time.Second),
+		values := limitsOf(s.config, s.writes())
+		maps.Copy(values, map[string]any{
+			"Unit": "dcann.service", "Name": s.config.Name, "User": user, "File": file, "Command": commandQuote(program),
+			"Config": commandQuote(file), "Stop": int((s.config.ShutdownGrace + 30*time.Second) / time.Second),
 		})
+		return unitFile.Execute(a.Stdout, values)
 	}
 	cli.Required(c, "config")
 	return c
 }
-
-func writeUnit(w io.Writer, values map[string]any) error { return unitFile.Execute(w, values) }
 
 // writes returns the directories that the node writes to. They are absolute if the configuration file was
 // named by an absolute path.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,9 +24,9 @@ import (
 
 // NewAuditCommand returns dcann audit.
 func NewAuditCommand(s *cli.Session, read ReadTrust) *cobra.Command {
-	a := auditing{post: post{Session: s}}
+	a := auditing{post: &post{Session: s}}
 	c := &cobra.Command{
-		Use:   "audit --data DIR URL",
+		Use:   "audit --data DIR [URL]",
 		Short: "replay the log of a registry, and hold it to the rules",
 		Long: `Follows the log at URL from where it left off, until it is interrupted. The trust file (--trust)
 must name the log. URL can be several nodes with commas between. The auditor computes the
@@ -39,19 +40,33 @@ for each record and strand.
 
 If the registry breaks a rule, the auditor keeps a file for dcann evidence, and ends with
 exit code 1, now and at every later start. A registry that is down, or whose clock is wrong,
-gets no cosignature, and is asked again.`,
+gets no cosignature, and is asked again.
+
+With --zone and --zone-root instead of URL, it is an auditor that the root zone recognises. It
+then needs a key, audits every country, and goes on with the others when one has lied.`,
 		Example: `  dcann audit --trust trust.txt --data ./a --once http://127.0.0.1:7400
   dcann audit --trust trust.txt --data ./a --key auditor.pem --name example.org/auditor https://registry.example`,
-		Args: cli.Exactly("URL"),
+		Args: cobra.ArbitraryArgs,
 	}
 	a.addFlags(c.Flags(), "127.0.0.1:7420")
 	c.Flags().BoolVar(&a.once, "once", false, "end when the published log is audited, or at the first error")
+	var zone cli.ZoneFlags
+	zone.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		switch {
 		case (a.key == "") != (a.name == "") || a.key == "" && (c.Flags().Changed("http") || a.service.TLSCert != ""):
 			return cli.Usagef("to cosign, dcann audit needs both --key and --name")
 		case a.once && a.key != "":
 			return cli.Usagef("--once ends at once, and --key waits for the registry to ask: leave one of them out")
+		}
+		if len(args) != 1 {
+			config, err := zone.Config(s)
+			if len(args) > 1 || a.key == "" || errors.Is(err, cli.ErrNoZone) {
+				return cli.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
+			} else if err != nil {
+				return err
+			}
+			return a.auditCountries(c.Context(), config)
 		}
 		trust, err := read.parse(proof.ParseTrust)
 		if err != nil {
@@ -63,9 +78,10 @@ gets no cosignature, and is asked again.`,
 	return c
 }
 
-// auditing is one run of dcann audit.
+// auditing is the audit of one registry.
 type auditing struct {
-	post
+	*post
+	country registry.Country // if the zone has named it
 	once    bool
 	auditor *auditor.Auditor
 	trouble atomic.Pointer[string] // of the last try; nil if it went well
@@ -77,14 +93,11 @@ const (
 )
 
 // nodes returns a client for each of the URLs, which have commas between them.
-func (a *auditing) nodes(urls string) (nodes []*client.Client, err error) {
+func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
 	// A long log takes more requests than a node allows in a second.
-	o := client.Options{Timeout: a.Timeout, Retry: max(a.Retry, 1500*time.Millisecond)}
+	o := client.Options{Transport: transport, Timeout: a.Timeout, Retry: max(a.Retry, 1500*time.Millisecond)}
 	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
 		o.Timeout = min(a.Timeout, 3*time.Second)
-	}
-	if o.Transport, err = a.Transport(); err != nil {
-		return nil, err
 	}
 	for url := range strings.SplitSeq(urls, ",") {
 		node, err := client.New(url, o)
@@ -97,7 +110,11 @@ func (a *auditing) nodes(urls string) (nodes []*client.Client, err error) {
 }
 
 func (a *auditing) run(parent context.Context, trust *proof.Trust, urls string) error {
-	nodes, err := a.nodes(urls)
+	transport, err := a.Transport()
+	if err != nil {
+		return err
+	}
+	nodes, err := a.nodes(urls, transport)
 	if err != nil {
 		return err
 	}
@@ -112,13 +129,7 @@ func (a *auditing) run(parent context.Context, trust *proof.Trust, urls string) 
 		work.Go(func() { end(service.Serve(ctx, w.Handler())) })
 	}
 	work.Go(func() { end(a.follow(ctx)) })
-	for tick := time.Tick(reportEvery); ctx.Err() == nil; {
-		select {
-		case <-tick:
-			a.Say("%s", a.report())
-		case <-ctx.Done():
-		}
-	}
+	a.reportRegularly(ctx)
 	work.Wait()
 	switch err = context.Cause(ctx); {
 	case parent.Err() != nil && a.once:
@@ -137,7 +148,8 @@ func (a *auditing) follow(ctx context.Context) error {
 		if found && finding.Evidence != "" {
 			err = fmt.Errorf("%w. Anybody with the trust file can check that: dcann evidence %s", err, finding.Evidence)
 		}
-		if a.once || ctx.Err() != nil || found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid) {
+		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
+		if a.once || ctx.Err() != nil || final && a.country == "" { // a country may get a new log
 			return cli.ConfigError(err)
 		}
 		var trouble *string
@@ -155,11 +167,25 @@ func (a *auditing) follow(ctx context.Context) error {
 	}
 }
 
+func (a *auditing) reportRegularly(ctx context.Context) {
+	for tick := time.Tick(reportEvery); ctx.Err() == nil; {
+		select {
+		case <-tick:
+			a.Say("%s", a.report())
+		case <-ctx.Done():
+		}
+	}
+}
+
 // report says in one line how far the audit is.
 func (a *auditing) report() string {
 	line := "nothing is audited yet"
+	if a.country != "" {
+		line = string(a.country) + ": " + line
+	}
 	if p := a.auditor.Progress(); p.Audited > 0 {
-		line = fmt.Sprintf("%s: %d of %d leaves keep the rules, up to %s; subjects: %d", p.Origin, p.Audited, p.Size, p.Time, p.Subjects)
+		line = fmt.Sprintf("%s: %d of %d leaves keep the rules, up to %s; subjects: %d",
+			p.Origin, p.Audited, p.Size, p.Time, p.Subjects)
 	}
 	if trouble := a.trouble.Load(); trouble != nil {
 		line += "; WARNING: " + *trouble

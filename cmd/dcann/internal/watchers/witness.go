@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -37,6 +38,7 @@ type post struct {
 	*cli.Session
 	service   node.ServiceConfig
 	key, name string
+	log       *slog.Logger // set by open
 }
 
 func (p *post) addFlags(f *pflag.FlagSet, address string) {
@@ -59,7 +61,8 @@ func (p *post) cosigner() (*witness.Cosigner, error) {
 
 // open locks the directory and, with a key, opens the witness. c needs only Trust and Approve.
 func (p *post) open(c witness.Config) (s *node.Service, w *witness.Witness, err error) {
-	c.Data, c.Now, c.Log = p.service.Data, p.Now, serve.Logger(p.Session)
+	p.log = serve.Logger(p.Session)
+	c.Data, c.Now, c.Log = p.service.Data, p.Now, p.log
 	if p.key == "" {
 		p.service.HTTP = ""
 	} else if p.service.HTTP == "" {
@@ -91,15 +94,27 @@ that demand its cosignature. It does not look into the log: dcann audit does.
 Give the log's operator the output of dcann witness key and your address. They become a line
 of the trust file, "witness NAME KEY URL", which the nodes get with dcann serve --witnesses.
 
-If a log forks, the witness logs an error, and keeps a file for dcann evidence. GET / says
-what it has cosigned. Never put back an older copy of --data: begin again with a new key.`,
+With --zone and --zone-root it is the cosigner of a country, and needs no trust file: it
+follows the root zone, and cosigns the logs of the other countries.
+
+If a log forks, the witness logs an error, and keeps a file for dcann evidence. GET / and /metrics
+say so, and what it has cosigned. Never put back an older copy of --data:
+begin again with a new key.`,
 		Example: `  dcann key new --out witness.pem
   dcann witness key --key witness.pem --name example.org/witness
   dcann witness --trust trust.txt --data ./w --key witness.pem --name example.org/witness`,
 		Args: cli.Exactly(),
 	}
 	p.addFlags(c.Flags(), "127.0.0.1:7410")
+	var zone cli.ZoneFlags
+	zone.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
+		switch config, err := zone.Config(s); {
+		case err == nil:
+			return p.witnessCountries(c.Context(), config)
+		case !errors.Is(err, cli.ErrNoZone):
+			return err
+		}
 		trust, err := read.parse(proof.ParseLogs)
 		if err != nil {
 			return err

@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/resolver"
+)
+
+// ZoneFlags are the flags of a command that follows the root zone.
+type ZoneFlags struct {
+	flags  *pflag.FlagSet
+	places []string
+	root   string
+}
+
+// Add adds --zone and --zone-root.
+func (z *ZoneFlags) Add(f *pflag.FlagSet) {
+	z.flags = f
+	f.StringSliceVar(&z.places, "zone", nil, "`URL` or directory of the root zone; several with commas between (DCANN_ZONE)")
+	f.StringVar(&z.root, "zone-root", "", "`file` with a root of the zone that you trust, such as 1.root.json (DCANN_ZONE_ROOT)")
+}
+
+// ErrNoZone says that neither flag is set.
+var ErrNoZone = Usagef("expected --zone and --zone-root: where the root zone is, and the root that you trust")
+
+// Config returns what the flags and the environment say, without a Dir. Its errors are usage errors.
+func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
+	switch err := cmp.Or(s.FromEnv(z.flags.Lookup("zone")), s.FromEnv(z.flags.Lookup("zone-root"))); {
+	case err != nil:
+		return c, err
+	case len(z.places) == 0 && z.root == "":
+		return c, ErrNoZone
+	case len(z.places) == 0 || z.root == "":
+		return c, Usagef("--zone is %q and --zone-root is %q: expected both", z.places, z.root)
+	}
+	c.Sources, c.Now, c.Timeout = z.places, s.Now, min(s.Timeout, federation.DefaultTimeout)
+	if c.Root, err = ReadAtMost(z.root, federation.MaxRole); err == nil {
+		c.TLS, err = s.TLS()
+	}
+	return c, err
+}
+
+// Follow refreshes the copy of the zone in the wallet directory. If that fails and there is a copy, it warns
+// and goes on.
+func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Follower, error) {
+	c, err := z.Config(s)
+	if err != nil {
+		return nil, err
+	}
+	if s.Wallet == "" {
+		return nil, Usagef("there is no wallet directory to keep the root zone in: name one with --wallet")
+	}
+	zones := filepath.Join(string(s.Wallet), "zones")
+	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))
+	followed, _ := os.ReadDir(zones)
+	for _, entry := range followed { // a later root of the same zone must not make the wallet forget
+		if d := federation.Dir(filepath.Join(zones, entry.Name())); d.HasRoot(c.Root) {
+			c.Dir = d
+		}
+	}
+	f, err := federation.NewFollower(c)
+	if err != nil {
+		return nil, Usagef("--zone-root: %w", err)
+	}
+	if err = f.Refresh(ctx); f.Zone() == nil {
+		return nil, ConfigError(err)
+	}
+	if err != nil {
+		s.Say("WARNING: going on with the root zone that was fetched before: %v", err)
+	}
+	return f, nil
+}
+
+// ResolverDir returns where commands keep what a resolver has proved, or "" without a wallet directory.
+func (s *Session) ResolverDir() resolver.Dir {
+	if s.Wallet == "" {
+		return ""
+	}
+	return resolver.Dir(filepath.Join(string(s.Wallet), "resolver"))
+}
