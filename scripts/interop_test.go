@@ -22,6 +22,7 @@ func TestInterop(t *testing.T) {
 	t.Parallel()
 	needNode(t)
 	modules := installModules(t)
+	t.Log(script(t, modules, nil, "node", "tuf.mjs", binary(t)))
 	url, data := startNode(t)
 
 	var made struct {
