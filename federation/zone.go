@@ -105,7 +105,7 @@ func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
 // maxRoots is how many new roots are taken at a time.
 const maxRoots = 1024
 
-// Roots returns a trusted root and those that follow it at a source, each signed by the previous board and
+// Roots returns a trusted root and the later roots of a source. Each must be signed by the previous board and
 // the new one. Beside an error, it returns the roots that were good.
 func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err error) {
 	defer malformed(&err)

@@ -26,7 +26,7 @@ type lookup struct {
 	node      *client.Client
 	restarted string // see Proof.Restarted
 
-	histories map[merkle.Key]*proof.Subject // those that were fetched or continued, all of one log
+	histories map[merkle.Key]*proof.Subject // fetched or continued in this lookup, all of one log
 	epoch     uint64                        // of that log
 }
 

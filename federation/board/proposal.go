@@ -173,7 +173,7 @@ func (p *Proposal) Digest(base *federation.Zone) string {
 	return federation.Digest(d.targets.Signed)
 }
 
-// boards returns those that must sign: the present one, and the new one if there is a new root.
+// boards returns the boards that must sign: the present one, and the new one if there is a new root.
 func (p *Proposal) boards(base *federation.Zone) (all []*Board) {
 	if base != nil {
 		all = append(all, Of(base))

@@ -92,7 +92,7 @@ func (g *cosigning) consult(ctx context.Context, t *leadership, c proof.Checkpoi
 }
 
 // gather returns the note of a signed checkpoint with its cosignatures. If no quorum has cosigned within
-// QuorumWait, it has those that there are.
+// QuorumWait, the note has only the cosignatures that came.
 func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoint) (string, error) {
 	if g.witnesses == nil {
 		return c.Note, nil

@@ -108,7 +108,7 @@ type cosignature struct {
 	at         time.Time
 }
 
-// Ask sends a signed checkpoint to all witnesses. Until the next call, it goes on asking those that fail. A
+// Ask sends a signed checkpoint to all witnesses. Until the next call, a witness that fails is asked again. A
 // request that is under way ends only with ctx, or after QuorumWait: so a slow witness keeps up with the log.
 func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Round {
 	ws.endRound()

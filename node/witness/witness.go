@@ -58,7 +58,7 @@ type Witness struct {
 // duty says which logs are cosigned.
 type duty struct {
 	trust *proof.Trust
-	logs  map[string]*witnessed // by wire.OriginHash; also those that are no longer trusted
+	logs  map[string]*witnessed // by wire.OriginHash; a log stays when it is no longer trusted
 }
 
 // witnessed is one log.
