@@ -80,4 +80,9 @@ func TestHomeAndForeignProvidersComeFromOutside(t *testing.T) {
 	if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Misdirected || e.Country != "de" {
 		t.Errorf("an operation on a passport that lives elsewhere: %v", err)
 	}
+	replay := registry.NewReplay(s.Policy())
+	replay.SetHome(s.Home())
+	if _, err := replay.Apply(w.op(alice, registry.Deactivate, 0, "", nil), w.now); !errors.Is(err, registry.Misdirected) {
+		t.Errorf("the same in a Replay: %v", err)
+	}
 }
