@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io/fs"
@@ -64,8 +65,12 @@ func TestALeaderWhoseStateDiffersEnds(t *testing.T) {
 	all := f.fill(leader.cfg.Name, 3)
 	s.start()
 	eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
-		if s.err() == nil {
-			f.makeLeader(s.name).comparison.compareOnce(t.Context())
+		if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
+			n.comparison.compareOnce(t.Context())
+		} else {
+			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+			defer cancel()
+			_ = n.TransferLeadership(ctx, s.name)
 		}
 		return s.err() != nil
 	})

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -73,7 +74,11 @@ func (o *office) handOver(to string) error {
 			return o.raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(address))
 		}
 	}
-	if err := o.await(ctx, f()); err != nil {
+	err := o.await(ctx, f())
+	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
+		o.newTransfer.Store(true)
+	}
+	if err != nil {
 		o.transferring.Store(true) // it may still be under way: watchTransfers finds out
 		return calls.Unavailable("leadership was not handed over: %v; node %s leads on", err, o.cfg.Name)
 	}
@@ -104,7 +109,7 @@ func (o *office) watchTransfers() {
 			since = time.Time{}
 			continue
 		}
-		if since.IsZero() {
+		if o.newTransfer.Swap(false) || since.IsZero() {
 			since = time.Now()
 		}
 		if stuck := time.Since(since); stuck > o.cfg.TransferStall {

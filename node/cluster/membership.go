@@ -169,7 +169,7 @@ func (m *membership) onMembership(ctx context.Context, r membershipRequest) erro
 	case changeRemove:
 		return m.removeMember(ctx, r.Name)
 	case changeTransfer:
-		return m.transfer(r.Name)
+		return m.transfer(ctx, r.Name)
 	}
 	return registry.Errorf(registry.Invalid, "change %.20q: this release does not know it", r.Change)
 }
@@ -291,7 +291,8 @@ func (m *membership) awaitChange(ctx context.Context, f raft.IndexFuture) error 
 	return nil
 }
 
-func (m *membership) transfer(to string) error {
+// transfer first asks whether the next leader is there: Raft refuses writes while it waits for that node.
+func (m *membership) transfer(ctx context.Context, to string) error {
 	if to == "" || to == m.cfg.Name {
 		if to != "" {
 			return nil
@@ -299,9 +300,13 @@ func (m *membership) transfer(to string) error {
 		return m.office.handOver("")
 	}
 	for _, s := range m.members().Servers {
-		if s.ID == raft.ServerID(to) && s.Suffrage == raft.Voter {
-			return m.office.handOver(to)
+		if s.ID != raft.ServerID(to) || s.Suffrage != raft.Voter {
+			continue
 		}
+		if err := m.twins.greet(ctx, calls.Peer{Name: to}).Err; err != nil {
+			return calls.Unavailable("node %s does not answer, so %s leads on: start it, or name another: %v", to, m.cfg.Name, err)
+		}
+		return m.office.handOver(to)
 	}
 	return registry.Errorf(registry.Invalid, "node %s is no voter of this cluster: expected one that is, to lead it", to)
 }

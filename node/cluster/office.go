@@ -34,6 +34,7 @@ type office struct {
 
 	// A leadership transfer may hang: Raft refused a write because of it, or did not end it in time.
 	transferring atomic.Bool
+	newTransfer  atomic.Bool // Raft has begun a transfer, so the one before does not hang
 
 	// stepDownUnheard's failed hand-overs in a row, and whom it tried first. Only lead uses them.
 	failedHandOvers, firstSuccessor int
