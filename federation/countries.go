@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // Countries is the content of countries.json.
@@ -43,7 +44,7 @@ type Country struct {
 	History  []Period         `json:"history,omitempty"` // the periods before, oldest first
 
 	Endpoints     []string       `json:"endpoints"` // base URLs of 1 to 16 nodes
-	Logs          []Log          `json:"logs"`      // 1 to 16
+	Logs          []Log          `json:"logs"`      // 1 to 16, and the ended ones
 	Accreditation []jws.Multikey `json:"accreditationKeys"`
 	Cosigner      Cosigner       `json:"cosigner,omitzero"` // with which it witnesses other countries
 
@@ -73,10 +74,21 @@ const (
 // Serves reports whether the country is resolved, and counts as a witness.
 func (c Country) Serves() bool { return c.Status.Status == Active || c.Status.Status == Leaving }
 
-// LogLines returns the lines "log" of a trust file for the country, without addresses.
-func (c Country) LogLines() (text string) {
+// LogLines returns the lines of a trust file for the logs that the country may sign now, without addresses.
+func (c Country) LogLines() string { return c.logLines(false, "") }
+
+// EverLines is LogLines with the ended logs.
+func (c Country) EverLines() string { return c.logLines(true, "") }
+
+// logLines returns the lines for the present logs, or for all. Each line "log" ends in suffix.
+func (c Country) logLines(all bool, suffix string) (text string) {
 	for _, l := range c.Logs {
-		text += "log " + l.Key + "\n"
+		if all || !l.Ended {
+			text += "log " + l.Key + suffix + "\n"
+		}
+		if origin, _, _ := strings.Cut(l.Key, "+"); l.Successor != "" {
+			text += proof.SuccessorLine(origin, l.Successor)
+		}
 	}
 	return text
 }
@@ -85,6 +97,14 @@ func (c Country) LogLines() (text string) {
 type Log struct {
 	Key      string `json:"key"` // note verifier key; its name is the origin
 	Decision string `json:"decision,omitzero"`
+
+	// Successor is set if the board gives the country to another operator with this log. It is an accreditation key
+	// of that operator, which may sign one policy without being in the policy before.
+	Successor jws.Multikey `json:"successor,omitzero"`
+
+	// Ended says that the key signs no answers any more. It stays in the zone for the passports that have moved
+	// away: their histories have its signature.
+	Ended bool `json:"ended,omitzero"`
 }
 
 // Cosigner is a witness or an auditor.
@@ -136,9 +156,7 @@ func (cs Countries) Witnesses(c *Country) (all []*Country) {
 func (cs Countries) TrustFile(c *Country) []byte {
 	// A resolver drops its cached answers when this file changes. So the accreditation keys are in it too.
 	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
-	for _, l := range c.Logs {
-		text = fmt.Appendf(text, "log %s %s\n", l.Key, c.Endpoints[0])
-	}
+	text = append(text, c.logLines(false, " "+c.Endpoints[0])...)
 	var countries, auditors, groups []string
 	for _, w := range cs.Witnesses(c) {
 		countries = append(countries, string(w.Code))

@@ -264,7 +264,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 		return r, &resolver.Error{Kind: resolver.Suspended, Detail: fmt.Sprintf("country %s: %s", code, c.Status)}
 	}
 	r.Nodes, r.Transport = c.Endpoints, f.Transport()
-	r.Zone = &resolver.Zone{Version: z.Version, Accreditation: c.Accreditation, Stale: !z.Timestamp().Expires.After(now),
+	r.Zone = &resolver.Zone{Version: z.Version, Stale: !z.Timestamp().Expires.After(now),
 		Behind: f.Hurry}
 	r.Signers, err = z.Signers(c)
 	return r, err

@@ -107,7 +107,8 @@ func (v validator) address(address string) error {
 }
 
 func (v validator) keys(c *Country) error {
-	if n, m, k := len(c.Endpoints), len(c.Logs), len(c.Accreditation); min(n, m, k) < 1 || max(n, m, k) > maxList {
+	present := slices.DeleteFunc(slices.Clone(c.Logs), func(l Log) bool { return l.Ended })
+	if n, m, k := len(c.Endpoints), len(present), len(c.Accreditation); min(n, m, k) < 1 || max(n, m, k) > maxList {
 		return fmt.Errorf("%d endpoints, %d logs and %d accreditationKeys: expected 1 to %d of each", n, m, k, maxList)
 	}
 	owner := "country " + string(c.Code)
@@ -116,11 +117,14 @@ func (v validator) keys(c *Country) error {
 		if country, _ := proof.SplitOrigin(origin); country != c.Code {
 			return fmt.Errorf("log %.80q: expected a key whose origin is HOST/%s, as dcann trust prints it", l.Key, c.Code)
 		}
+		if l.Successor != "" && !isWord(string(l.Successor)) {
+			return fmt.Errorf("log %.80q: successor: expected a Multikey", origin)
+		}
 		if err := cmp.Or(checkText("decision", l.Decision), v.noteKey(l.Key, owner, "log")); err != nil {
 			return fmt.Errorf("log %.80q: %w", origin, err)
 		}
 	}
-	_, err := proof.ParseTrust([]byte(c.LogLines() + "quorum none"))
+	_, err := proof.ParseTrust([]byte(c.EverLines() + "quorum none"))
 	for _, text := range c.Accreditation {
 		_, wrong := jws.ParseMultikey(string(text))
 		err = cmp.Or(err, wrong, v.claim("key", string(text), "the accreditation of "+owner))

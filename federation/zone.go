@@ -97,9 +97,23 @@ func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
 		if err != nil {
 			return nil, err
 		}
-		known, _ = z.signers.LoadOrStore(c.Code, trust)
+		known, _ = z.signers.LoadOrStore(c.Code, trust.InZone(&proof.Zone{Accreditation: c.Accreditation, Ever: z.ever}))
 	}
 	return known.(*proof.Trust), nil
+}
+
+// ever implements proof.Zone.Ever.
+func (z *Zone) ever(code registry.Country) *proof.Trust {
+	c := z.Find(code)
+	if c == nil {
+		return nil
+	}
+	known, ok := z.signers.Load("ever " + code)
+	if !ok {
+		trust, _ := proof.ParseLogs([]byte(c.EverLines())) // Validate has parsed it
+		known, _ = z.signers.LoadOrStore("ever "+code, trust)
+	}
+	return known.(*proof.Trust)
 }
 
 // maxRoots is how many new roots are taken at a time.

@@ -13,10 +13,11 @@ import (
 	"github.com/dcann/dcann/node/api"
 )
 
-// Service is the frame of a witness or an auditor: a locked data directory, and a listener with the limits
+// Service is the frame of a witness, an auditor or a resolver: a locked data directory, and a listener with the limits
 // and the certificate of a node's. Call OpenService, Serve and Close, in this order.
 type Service struct {
 	log         *slog.Logger
+	public      bool
 	lock        *dirLock
 	cert        *certificate // nil without TLS
 	connections *connections // nil without a listener
@@ -24,7 +25,12 @@ type Service struct {
 
 // ServiceConfig has the settings of a Service, which mean the same as in Config. Without HTTP, it does not
 // listen.
-type ServiceConfig struct{ Data, HTTP, TLSCert, TLSKey string }
+type ServiceConfig struct {
+	Data, HTTP, TLSCert, TLSKey string
+
+	// Public allows as many connections and requests as a node does. The handler must then bound its own memory.
+	Public bool
+}
 
 // serviceConnections bounds the memory that the bodies of requests take. Only logs and new clients call.
 const serviceConnections = 1024
@@ -36,7 +42,7 @@ func OpenService(c ServiceConfig, log *slog.Logger) (s *Service, err error) {
 	if err = cmp.Or(config.Validate(), err); err != nil {
 		return nil, err
 	}
-	s = &Service{log: log}
+	s = &Service{log: log, public: c.Public}
 	if s.lock, err = lockDir(c.Data, log); err != nil {
 		return nil, err
 	}
@@ -44,7 +50,11 @@ func OpenService(c ServiceConfig, log *slog.Logger) (s *Service, err error) {
 		s.cert, err = openCertificate(c.TLSCert, c.TLSKey)
 	}
 	if c.HTTP != "" && err == nil {
-		s.connections, err = listenHTTP(config, min(serviceConnections, limit.public()))
+		most := limit.public()
+		if !c.Public {
+			most = min(most, serviceConnections)
+		}
+		s.connections, err = listenHTTP(config, most)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -68,7 +78,9 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 		running.run(func() { h.ServeHTTP(w, r) })
 	}), s.log)
 	s.connections.serves(server)
-	server.HTTP2.MaxConcurrentStreams = 2
+	if !s.public {
+		server.HTTP2.MaxConcurrentStreams = 2
+	}
 	listener, reload := net.Listener(s.connections), (<-chan time.Time)(nil)
 	if s.cert != nil {
 		listener, reload = tls.NewListener(listener, s.cert.config()), time.Tick(2*time.Second)

@@ -67,6 +67,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 		CacheBytes: n.config.CacheBytes,
 		OpenFiles:  n.descriptors.state(),
 		OnFatal:    n.onStateBroken,
+		Zone:       n.zone.signers(),
 		OnBackgroundError: func(err error) {
 			n.log.Error("files of the state cannot be read or written, trying again", "error", err)
 		},
@@ -133,7 +134,7 @@ func (n *Node) apiConfig(metrics *prometheus.Registry) api.Config {
 	return api.Config{
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
-		Metrics: metrics, Clock: n.config.Clock, LogWarning: n.logWarning, ZoneFile: n.zone.file,
+		Metrics: metrics, Clock: n.config.Clock, LogWarning: n.logWarning, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
 	}
 }
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -17,6 +18,8 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/resolver"
 )
 
 // zoneDir is the directory under Config.Data with all files of the root zone that the node has followed.
@@ -105,7 +108,7 @@ func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, admitted boo
 	origin, _, _ := strings.Cut(logKey, "+")
 	code, _ := proof.SplitOrigin(origin)
 	c := zone.Find(code)
-	return zone.Version, c != nil && slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == logKey })
+	return zone.Version, c != nil && slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == logKey && !l.Ended })
 }
 
 // file implements api.Config.ZoneFile.
@@ -114,6 +117,32 @@ func (z *rootZone) file(ctx context.Context, name string) (io.ReadCloser, error)
 		return nil, fs.ErrNotExist
 	}
 	return z.Dir().Open(ctx, name)
+}
+
+// endpoints implements api.Config.Endpoints.
+func (z *rootZone) endpoints(code registry.Country) []string {
+	if z == nil {
+		return nil
+	}
+	r, _ := z.Registry(context.Background(), code) // nobody is sent to a suspended country
+	return r.Nodes
+}
+
+// signers returns state.Options.Zone.
+func (z *rootZone) signers() state.Zone {
+	if z == nil {
+		return nil
+	}
+	return func(code registry.Country) (*proof.Trust, error) {
+		switch r, err := z.Registry(context.Background(), code); {
+		case err == nil:
+			return r.Signers, nil
+		case errors.Is(err, resolver.Untrusted), errors.Is(err, resolver.Suspended):
+			return nil, registry.Errorf(registry.Forbidden, "%v", err)
+		default:
+			return nil, registry.Errorf(registry.Unavailable, "%v", err)
+		}
+	}
 }
 
 // witnesses returns the trust file that the zone has for a country, or nil if that has no witness.
@@ -155,4 +184,9 @@ func ZoneMetrics(f *federation.Follower) prometheus.Collector {
 			})
 		}
 	})
+}
+
+// ZoneReporter returns a function for Follower.Run that logs what a node logs of the zone.
+func ZoneReporter(f *federation.Follower, log *slog.Logger) func(error) {
+	return (&rootZone{Follower: f, log: log}).report
 }

@@ -42,6 +42,9 @@ func (c Content) encode() ([]byte, error) {
 	if want.undo {
 		p.Undo = str(string(c.Undo))
 	}
+	if want.to {
+		p.To = str(string(c.To))
+	}
 	if want.record {
 		if c.Record == nil {
 			return nil, invalid("%s carries a record", c.Act)

@@ -27,6 +27,9 @@ const (
 	Quota        = Kind("quota")        // too many operations or requests; see Error.RetryAfter
 	Unverifiable = Kind("unverifiable") // an answer came but could not be verified or understood
 	Unavailable  = Kind("unavailable")  // cannot be answered now; retrying is safe
+	Suspended    = Kind("suspended")    // at a resolver: the root zone has suspended the country, or it has left
+	InTransit    = Kind("moved")        // at a resolver: the passport has left for Error.Country, and has not arrived
+	Stale        = Kind("stale")        // at a resolver: the country's answer is genuine, but too old
 	Internal     = Kind("internal")     // the node failed; details stay in its log
 )
 
@@ -36,6 +39,7 @@ type Error struct {
 	Detail     string
 	Head       OpID          // Conflict: the head of the record; may be empty
 	Country    Country       // Misdirected: the country to ask
+	Endpoints  []string      // Misdirected: base URLs of its nodes, as the refusing node knows them; may be empty
 	RetryAfter time.Duration // Quota, Unavailable: when to try again; 0 if unknown
 
 	// One of these is set if the registry's history lacks the cursor in the request, as after a restore

@@ -136,7 +136,7 @@ func disclosure(tb testing.TB, s Strand) Disclosure {
 func disclosureText(tb testing.TB, plain []byte) Disclosure {
 	tb.Helper()
 	text := jws.EncodeBase64(plain)
-	d, err := decodeDisclosure(text)
+	d, err := ReplayDisclosure(text)
 	if err != nil {
 		d = Disclosure{Text: text, Digest: digestOfText(text)}
 	}

@@ -84,7 +84,7 @@ func ParseID(s string) (ID, error) {
 func NewID(c Country, op OpID) ID { return ID(idPrefix + string(c) + ":" + string(op)) }
 
 // Country returns the country where the record was created, or "" if id has the wrong length.
-// state.Store.Home returns the country that is responsible for it now.
+// A Home returns the country that is responsible for it now.
 func (id ID) Country() Country {
 	if len(id) != idLength {
 		return ""

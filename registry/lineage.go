@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Status is the status of a record (DESIGN 12). The value "moved" is reserved until federation.
+// Status is the status of a record (DESIGN 12).
 type Status string
 
 // The statuses of a record.
@@ -16,6 +16,7 @@ const (
 	Active      Status = "active"
 	Deactivated Status = "deactivated"
 	Erased      Status = "erased"
+	Moved       Status = "moved" // closed by a country that it has left (DESIGN 14)
 )
 
 // Lineage is what the rules need to know of a record's history to judge its next operation. Its size does not
@@ -41,6 +42,9 @@ type Lineage struct {
 	// Recent has the operations that count for quotas, oldest first. The next operation removes the ones that
 	// are at least 24 hours old.
 	Recent []Counted
+
+	// Moves has the transfers of a passport, oldest first. An erased passport keeps only where it lived last.
+	Moves []Move
 }
 
 // Standing is an operation on the stack: accepted and not undone.
@@ -100,7 +104,7 @@ func (v Verified) Undone() []Standing { return v.undone }
 // The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature
 // or Quota (with RetryAfter). An error of env.RecordAt is returned as it is.
 func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
-	if err := env.Home.Check(op.ID, env.Policy.Country); err != nil {
+	if err := env.Home.After(l).Check(op.ID, env.Policy.Country); err != nil {
 		return Verified{}, err
 	}
 	if op.Act == Create {
@@ -173,10 +177,14 @@ func (l *Lineage) checkPlace(op *Operation) error {
 		return Errorf(Gone, "%s was erased", op.ID)
 	case l.Status == Deactivated && op.Act != Recover && op.Act != Erase:
 		return Errorf(Gone, "%s is deactivated: expected recover or erase, not %s", op.ID, op.Act)
+	case l.Status == Moved:
+		return Errorf(NotFound, "%s has not arrived here yet", op.ID)
 	case op.Prev != l.Head:
 		return &Error{Kind: Conflict, Head: l.Head, Detail: fmt.Sprintf("prev %s is not the head: the head is %s", op.Prev, l.Head)}
 	case op.Seq != l.Seq+1:
 		return invalid("payload.seq is %d: expected %d after the head", op.Seq, l.Seq+1)
+	case l.Leaving() && op.Act != Recover:
+		return Errorf(Forbidden, "%s is moving to %s: expected a recover, or this %s there once it has arrived", op.ID, l.LastMove().To, op.Act)
 	}
 	return nil
 }
@@ -189,6 +197,9 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 		v.op, v.next = op, Lineage{
 			ID: l.ID, Kind: l.Kind, Status: Erased, Head: op.Name, Seq: op.Seq,
 			Created: l.Created, Updated: env.Now, RecordSeq: op.Seq,
+		}
+		if last := l.LastMove(); last.To != "" {
+			v.next.Moves = []Move{last}
 		}
 		return v, env.InForce, l.checkErase(op, env)
 	}
@@ -206,6 +217,9 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 		next.Status = Active
 	} else if !base.Entitled(op.Signer) {
 		return Verified{}, nil, Errorf(Forbidden, "%s is signed by %s: expected a key of the record's rotation", op.Act, op.Signer)
+	}
+	if next.Moves, err = l.movesAfter(op, env.Policy.Country); err != nil {
+		return Verified{}, nil, err
 	}
 	if op.Act == Deactivate {
 		next.Status = Deactivated

@@ -14,7 +14,7 @@ import (
 // Act says what an operation does.
 type Act string
 
-// The acts (DESIGN 5). Transfer is reserved until federation, and refused.
+// The acts (DESIGN 5).
 const (
 	Create     Act = "create"
 	Update     Act = "update"
@@ -27,8 +27,8 @@ const (
 // TypOperation is the type in the header of an operation (DESIGN 5).
 const TypOperation = "dcann-op+sd-jwt"
 
-// Content is the payload of an operation. In a create, Prev and Seq are zero. Only a create has Country, and
-// only a recover has Undo. Create, update and recover have a Record; it is nil in the others.
+// Content is the payload of an operation. In a create, Prev and Seq are zero. Only a create has Country, only
+// a recover has Undo, and only a transfer has To. Record is nil in a deactivate and in an erase.
 type Content struct {
 	Act     Act
 	Country Country
@@ -37,6 +37,7 @@ type Content struct {
 	Seq     uint64
 	Iat     int64 // unix seconds
 	Undo    OpID
+	To      Country
 	Record  *Record
 }
 
@@ -119,13 +120,13 @@ func build(msg jws.Message, disclosures []byte) (*Operation, error) {
 	if op.Act == Create {
 		op.ID = NewID(op.Country, op.Name)
 	}
-	if err := op.decodeDisclosures(disclosures); err != nil {
+	if err := op.ReplayDisclosures(disclosures); err != nil {
 		return nil, err
 	}
 	return op, nil
 }
 
-func (op *Operation) decodeDisclosures(rest []byte) error {
+func (op *Operation) ReplayDisclosures(rest []byte) error {
 	if len(rest) == 0 {
 		return nil
 	}
@@ -135,7 +136,7 @@ func (op *Operation) decodeDisclosures(rest []byte) error {
 	}
 	op.Disclosures = make([]Disclosure, 0, len(texts))
 	for i, text := range texts {
-		d, err := decodeDisclosure(text)
+		d, err := ReplayDisclosure(text)
 		if err != nil {
 			return err
 		}

@@ -126,13 +126,19 @@ const (
 	ProviderSuspended   Withheld = "provider-suspended"
 	ProviderRevoked     Withheld = "provider-revoked"
 	ProviderDeactivated Withheld = "provider-deactivated"
+	ProviderForeign     Withheld = "provider-foreign" // accepted; only a resolver can prove the endpoint
+
+	// Only resolvers give these. They are about the country of a foreign provider.
 	CountryUnreachable  Withheld = "country-unreachable"
+	CountrySuspended    Withheld = "country-suspended"
+	CountryUnverifiable Withheld = "country-unverifiable"
 )
 
 // ProviderView is what must be known of a provider to show its strands. Known reports whether there is such
 // an organisation. Reachable reports whether its country could be asked; this is always true for our own
 // country.
 type ProviderView struct {
+	Foreign   bool // it lives in another country, which was not asked; the other fields are empty
 	Known     bool
 	Reachable bool
 	Status    Status
@@ -145,6 +151,12 @@ type ProviderView struct {
 // cannot accept anything.
 func Withhold(accepted *AcceptanceState, p ProviderView) Withheld {
 	switch {
+	case p.Foreign && accepted == nil:
+		return NotAccepted
+	case p.Foreign && !accepted.Accepted:
+		return Withdrawn
+	case p.Foreign:
+		return ProviderForeign
 	case !p.Reachable:
 		return CountryUnreachable
 	case !p.Known:

@@ -156,12 +156,13 @@ func encodeJSON(v any) ([]byte, error) {
 }
 
 // members lists the members that an act has beside v, act, seq and iat (DESIGN 5). id stands for id and prev.
-var members = map[Act]struct{ country, id, undo, record bool }{
+var members = map[Act]struct{ country, id, undo, to, record bool }{
 	Create:     {country: true, record: true},
 	Update:     {id: true, record: true},
 	Recover:    {id: true, undo: true, record: true},
 	Deactivate: {id: true},
 	Erase:      {id: true},
+	Transfer:   {id: true, to: true, record: true},
 }
 
 func (op *Operation) decodePayload() error {
@@ -174,19 +175,17 @@ func (op *Operation) decodePayload() error {
 		return invalid("payload.v: expected 1")
 	case p.Act == "":
 		return invalid("payload.act is missing")
-	case p.Act == Transfer:
-		return invalid("payload.act: transfer is reserved until federation exists")
 	}
 	want, known := members[p.Act]
 	switch {
 	case !known:
-		return invalid("payload.act %.16q: expected create, update, recover, deactivate or erase", p.Act)
+		return invalid("payload.act %.16q: expected create, update, recover, deactivate, erase or transfer", p.Act)
 	case p.Iat <= 0:
 		return invalid("payload.iat: expected seconds since 1970")
 	case p.Seq == nil:
 		return invalid("payload.seq is missing")
-	case p.To != nil:
-		return invalid("payload.to: belongs to transfer, which is reserved")
+	case want.to != (p.To != nil):
+		return invalid("payload.to: a transfer has it, no other act")
 	case want.country != (p.Country != nil):
 		return invalid("payload.country: a create has it, no other act")
 	case want.id != (p.ID != nil) || want.id != (p.Prev != nil):
@@ -194,7 +193,7 @@ func (op *Operation) decodePayload() error {
 	case want.undo != (p.Undo != nil):
 		return invalid("payload.undo: a recover has it, no other act")
 	case want.record != (p.Record != nil):
-		return invalid("payload.record: create, update and recover have it, no other act")
+		return invalid("payload.record: create, update, recover and transfer have it, no other act")
 	case want.country != (*p.Seq == 0):
 		return invalid("payload.seq is %d: expected 0 in a create, more in others", *p.Seq)
 	}
@@ -214,6 +213,11 @@ func (op *Operation) decodeNames(p payloadJSON) (err error) {
 		}
 		if op.Prev, err = ParseOpID(*p.Prev); err != nil {
 			return invalid("payload.prev: %v", err)
+		}
+	}
+	if p.To != nil {
+		if op.To, err = ParseCountry(*p.To); err != nil {
+			return invalid("payload.to: %v", err)
 		}
 	}
 	if p.Undo != nil {

@@ -102,6 +102,14 @@ func (p *SignedPolicy) Check(current *Policy) error {
 	return p.signature
 }
 
+// CheckSuccession is Check for the first policy of an operator to whom the board has given the registry (DESIGN
+// 14). Its signer need not be in current, but must be in p. The caller checks that the board has named the signer.
+func (p *SignedPolicy) CheckSuccession(current *Policy) error {
+	given := *current
+	given.Accreditation = p.Accreditation
+	return p.Check(&given)
+}
+
 // CheckAgain judges a policy that was accepted before and is submitted again. It verifies the signature,
 // which the policy's name does not cover. It does not check the signer, who was entitled when the policy was
 // accepted. inForce is the version in force. The error's kind is Invalid, BadSignature, or Conflict if p has

@@ -105,7 +105,7 @@ func (r *Replay) Parse(raw []byte) (*Operation, error) {
 // never fall from call to call. After an error nothing has changed. The error's kind is one that
 // Lineage.Check lists.
 func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
-	if err := r.home.Check(op.ID, r.policy.Country); err != nil {
+	if err := r.home.After(r.lineage).Check(op.ID, r.policy.Country); err != nil {
 		return Outcome{}, err
 	}
 	if first, ok := r.known[op.Name]; ok {
@@ -151,7 +151,7 @@ func (r *Replay) append(v Verified) Outcome {
 	r.lineage = &next
 	o := Outcome{ID: op.ID, Name: op.Name, Seq: op.Seq, Time: next.Updated}
 	if op.Act == Erase { // DESIGN 6, rule 4: only a tombstone and the name of the erase stay
-		*r = Replay{policy: r.policy, past: r.past, lineage: &next, known: map[OpID]Outcome{op.Name: o}, keys: r.keys}
+		*r = Replay{home: r.home, policy: r.policy, past: r.past, lineage: &next, known: map[OpID]Outcome{op.Name: o}, keys: r.keys}
 		return o
 	}
 	for _, u := range v.Undone() {

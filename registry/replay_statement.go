@@ -39,7 +39,7 @@ func (r *Replay) named(name OpID) (uint64, *Record, error) {
 // provider that signed a; it must not be nil. After an error nothing has changed. The error's kind is one
 // that AcceptanceState.Check lists.
 func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (Outcome, error) {
-	if err := r.home.Check(a.Sub, r.policy.Country); err != nil {
+	if err := r.home.After(r.lineage).Check(a.Sub, r.policy.Country); err != nil {
 		return Outcome{}, err
 	}
 	env := AcceptanceEnv{Home: r.home, Now: now, Policy: r.policy, Passport: r.lineage, Provider: provider.lineage,

@@ -122,10 +122,10 @@ var jsonScenarios = map[string]scenario{
 			s.refuseText(Invalid, "payload.", s.edit("a", content, c.part, c.by))
 		}
 	}},
-	"invalid_transfer": {"transfer is reserved until federation exists (DESIGN 5)", func(s *scene) {
+	"invalid_transfer": {"a transfer names a country (DESIGN 5)", func(s *scene) {
 		s.do("a", s.draft(Create, passport(s, "a")))
-		s.refuseText(Invalid, "reserved", s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"de"`))
-		s.refuseText(Invalid, "reserved", s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
+		s.refuseText(Invalid, "payload.to", s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"Germany"`))
+		s.refuseText(Invalid, "payload.to", s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
 	}},
 	"invalid_identifier": {"an identifier has one spelling (DESIGN 3)", func(s *scene) {
 		s.do("a", s.draft(Create, passport(s, "a")))

@@ -208,7 +208,7 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 }
 
 func (a *Acceptance) checkPassport(env AcceptanceEnv) error {
-	if err := env.Home.Check(a.Sub, env.Policy.Country); err != nil {
+	if err := env.Home.After(env.Passport).Check(a.Sub, env.Policy.Country); err != nil {
 		return err
 	}
 	switch {
@@ -241,4 +241,15 @@ func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 // no such key, or BadSignature.
 func (a *Acceptance) Verify(provider *Record) error {
 	return a.verify(a.Iss, provider, a.KeyID)
+}
+
+// Stands reports whether a statement that was logged at this time counts under the provider's present record. It
+// does while its key is listed. If the key is retired, only older statements stand (DESIGN 6). The error is that
+// of Verify.
+func (a *Acceptance) Stands(provider *Record, logged Millis) (bool, error) {
+	if err := a.Verify(provider); err != nil {
+		return false, err
+	}
+	key, _ := provider.Key(a.KeyID)
+	return key.Retired == nil || logged.Unix() < *key.Retired, nil
 }

@@ -48,7 +48,7 @@ func ParseDisclosure(text string) (Disclosure, error) {
 	if len(text) > MaxOperation {
 		return Disclosure{}, Errorf(TooLarge, "disclosure has %d bytes: expected at most %d", len(text), MaxOperation)
 	}
-	d, err := decodeDisclosure(text)
+	d, err := ReplayDisclosure(text)
 	if err != nil {
 		return Disclosure{}, err
 	}
@@ -58,9 +58,9 @@ func ParseDisclosure(text string) (Disclosure, error) {
 	return d, nil
 }
 
-// decodeDisclosure parses a disclosure without checking the strand. The caller checks it with Strand.check,
-// unless that was done before.
-func decodeDisclosure(text string) (Disclosure, error) {
+// ReplayDisclosure parses a disclosure without checking the strand. Like ReplayOperation, it is for what was
+// checked before.
+func ReplayDisclosure(text string) (Disclosure, error) {
 	plain, err := jws.DecodeBase64([]byte(text))
 	if err != nil {
 		return Disclosure{}, invalid("disclosure: %v", err)

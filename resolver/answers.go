@@ -19,9 +19,13 @@ import (
 )
 
 // answer is a Result in the cache. It is stored as mark 8 ‖ fetched ‖ counts ‖ number of strands 1 ‖ their
-// keys ‖ the compressed Result, the numbers as varints.
+// keys ‖ its compressed JSON, the numbers as varints.
 type answer struct {
 	Result
+	Foreign  []foreign                           `json:"foreign,omitempty"`
+	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // in the countries that a passport has left
+
+	country registry.Country // that has answered
 	fetched time.Time
 	strands []merkle.Key
 	counts  uint64 // sum over restsOn; since no count falls, it changes if any does
@@ -32,7 +36,7 @@ type answer struct {
 func (a *answer) restsOn() []merkle.Key {
 	keys := append(slices.Clip(a.strands), merkle.RecordKey(string(a.ID)))
 	for _, s := range a.Strands {
-		if s.Provider.Country() == a.ID.Country() {
+		if s.Provider.Country() == a.country {
 			keys = append(keys, merkle.RecordKey(string(s.Provider)))
 		}
 	}
@@ -49,21 +53,24 @@ func markOf(id registry.ID, signers *proof.Trust) []byte {
 // answer returns the stored answer, or nil if there is none, or if anything that was learned since speaks
 // against it.
 func (s shelves) answer(id registry.ID, signers *proof.Trust) *answer {
-	raw, _ := s.Get(Answers, merkle.RecordKey(string(id)))
+	raw, _ := s.Get(Answers, s.answerKey(id))
+	if raw == nil {
+		raw, _ = s.of.absent.Get(Answers, s.answerKey(id))
+	}
 	raw, ok := bytes.CutPrefix(raw, markOf(id, signers))
 	if !ok {
 		return nil
 	}
 	r := bytes.NewBuffer(raw)
 	fetched, _ := binary.ReadUvarint(r)
-	a := &answer{Result: Result{ID: id}, fetched: time.UnixMilli(int64(fetched))}
+	a := &answer{Result: Result{ID: id}, country: s.country, fetched: time.UnixMilli(int64(fetched))}
 	a.counts, _ = binary.ReadUvarint(r)
 	for n, _ := r.ReadByte(); n > 0 && r.Len() >= len(Key{}); n-- {
 		a.strands = append(a.strands, Key(r.Next(len(Key{}))))
 	}
 	_, decoder := coders()
 	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
-	if err != nil || json.Unmarshal(text, &a.Result) != nil || !s.stillHolds(a, signers) {
+	if err != nil || json.Unmarshal(text, a) != nil || !s.stillHolds(a, signers) {
 		return nil
 	}
 	return a
@@ -78,13 +85,13 @@ func (s shelves) stillHolds(a *answer, signers *proof.Trust) bool {
 		}
 	}
 	var p present
-	_, err := s.read(Logs, keyOf(string(a.ID.Country())), &p)
+	_, err := s.read(Logs, keyOf(string(a.country)), &p)
 	return sum == a.counts && err == nil && p.Origin == a.Proof.Origin && s.checkEvidence(p.Origin, signers) == nil
 }
 
 // keepAnswer stores an answer. If that fails, it is fetched again.
 func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
-	result := a.Result
+	result := *a
 	result.ID = ""
 	text, err := json.Marshal(&result, jsontext.PreserveRawStrings(true))
 	if err != nil {
@@ -97,13 +104,48 @@ func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
 	}
 	encoder, _ := coders()
 	raw = encoder.EncodeAll(text, raw)
-	_ = s.Update(Answers, merkle.RecordKey(string(a.ID)), func([]byte) []byte { return raw })
+	var place Cache = s
+	if a.Status == "" {
+		place = s.of.absent
+	}
+	_ = place.Update(Answers, s.answerKey(a.ID), func([]byte) []byte { return raw })
 }
 
 func (s shelves) dropAnswer(id registry.ID) {
-	if old, _ := s.Get(Answers, merkle.RecordKey(string(id))); old != nil {
-		_ = s.Update(Answers, merkle.RecordKey(string(id)), func([]byte) []byte { return nil })
+	for _, place := range []Cache{s, s.of.absent} {
+		if old, _ := place.Get(Answers, s.answerKey(id)); old != nil {
+			_ = place.Update(Answers, s.answerKey(id), func([]byte) []byte { return nil })
+		}
 	}
+}
+
+func (s shelves) answerKey(id registry.ID) Key {
+	return SubjectKey(s.country, merkle.RecordKey(string(id)))
+}
+
+// goodFor returns when the answer was fetched less than within ago, and its seal is at most maxAge old.
+func (a *answer) goodFor(within, maxAge time.Duration) period {
+	return period{a.fetched, a.fetched.Add(min(within, (a.Proof.AsOf.Millis().Add(maxAge) + 1).Time().Sub(a.fetched)))}
+}
+
+// under adds what the root zone says now.
+func (a *answer) under(home Registry) *answer {
+	a.Proof.ZoneStale = home.zoneStale()
+	return a
+}
+
+// clone returns a copy whose Result can be modified.
+func (a *answer) clone() *answer {
+	c := *a
+	c.Record, c.Strands, c.Refused = slices.Clone(a.Record), slices.Clone(a.Strands), slices.Clone(a.Refused)
+	for i := range c.Strands {
+		s := &c.Strands[i]
+		s.Class, s.Tags, s.Endpoint = slices.Clone(s.Class), slices.Clone(s.Tags), slices.Clone(s.Endpoint)
+	}
+	if a.Organisation != nil {
+		c.Organisation = new(*a.Organisation)
+	}
+	return &c
 }
 
 // usual is what most results have in common. With it, a result takes about half as many bytes.

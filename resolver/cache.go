@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -31,15 +32,30 @@ type Shelf string
 
 // The shelves.
 const (
-	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after proof.MaxAge
+	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after LongestStale
 	Counts   Shelf = "counts"   // 45 bytes for each record and strand that was ever proved to exist
+	Homes    Shelf = "homes"    // the country of each passport that was proved to have moved
 	Logs     Shelf = "logs"     // the largest checkpoint of each log, and the present log of each country
 	Evidence Shelf = "evidence" // files for audit.Check: see EvidenceKey
 	Unproved Shelf = "unproved" // of each log, the last two checkpoints that a node did not connect
 )
 
-// shelves reads and writes the values of a Cache.
-type shelves struct{ Cache }
+// shelves reads and writes the values of a Cache that are about one country.
+type shelves struct {
+	of      *Resolver
+	country registry.Country
+	stamp   *Stamp // can be nil
+}
+
+func (r *Resolver) shelves(country registry.Country, stamp *Stamp) shelves {
+	return shelves{r, country, stamp}
+}
+
+// SubjectKey returns the key of a subject on the shelves Answers and Counts. It depends on the country: a passport
+// may have entries in several logs, and no log may speak for another.
+func SubjectKey(country registry.Country, subject merkle.Key) Key {
+	return sha256.Sum256(append(subject[:], country...))
+}
 
 var errDamaged = errors.New("it is damaged: delete it, and the resolver forgets what it said")
 

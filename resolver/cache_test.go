@@ -54,9 +54,9 @@ func TestADamagedCacheForgetsNothingInSilence(t *testing.T) {
 	w := newWorld(t, dir)
 	w.leadsTo(endpoint)
 	alice := merkle.RecordKey(string(w.Alice))
-	rogue.Must(0, os.Truncate(dir.Path(Answers, alice), 100))
+	rogue.Must(0, os.Truncate(dir.Path(Answers, SubjectKey(rogue.Country, alice)), 100))
 	w.leadsTo(endpoint)
-	for _, path := range []string{dir.Path(Counts, alice), dir.Path(Logs, keyOf(w.Origin))} {
+	for _, path := range []string{dir.Path(Counts, SubjectKey(rogue.Country, alice)), dir.Path(Logs, keyOf(w.Origin))} {
 		w.pass(DefaultRefresh)
 		rogue.Must(0, os.Truncate(path, 0))
 		w.fails(w.Alice, CacheFailed, filepath.Base(path))

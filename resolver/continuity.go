@@ -23,8 +23,8 @@ type largest struct {
 	Trust  proof.Bytes32 `json:"trust"` // sum of the trust file whose witnesses were asked
 }
 
-// follow checks that a verified checkpoint is of the same log as all before it, and remembers the largest.
-func (l *lookup) follow(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (err error) {
+// advance checks that a verified checkpoint is of the same log as all before it, and remembers the largest.
+func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (err error) {
 	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
 		var known largest
 		before, err := l.cache.read(Logs, keyOf(c.Origin), &known)
@@ -137,9 +137,6 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	if err != nil {
 		return fmt.Errorf("%w (after a restore or a new key, get the new trust file from the operator)", refusal)
 	}
-	if errors.Is(refusal, proof.ErrMoved) { // the seal has its quorum
-		return cmp.Or(l.follow(ctx, s, c), refusal)
-	}
 	var known largest
 	if _, err := l.cache.read(Logs, keyOf(c.Origin), &known); err != nil {
 		return err
@@ -148,7 +145,7 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	if err == nil && behind && errors.Is(refusal, proof.ErrFewer) {
 		return errBehind
 	}
-	if err == nil && known.Trust != l.signers.Sum() {
+	if err == nil && (known.Trust != l.signers.Sum() || l.mayConsult()) {
 		err = l.askWitnesses(ctx, c)
 	}
 	if err != nil && classify(err).Kind == Unverifiable {
@@ -158,6 +155,13 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 		return fmt.Errorf("%w, or has lost it in a restore; that ends when its author signs it again", refusal)
 	}
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
+}
+
+// mayConsult limits how often a refusal makes the resolver ask the witnesses of a country: once a second.
+func (l *lookup) mayConsult() bool {
+	now := l.options.Now().Unix()
+	before, _ := l.consulted.Swap(l.country, now)
+	return before != now
 }
 
 // present is the newest log of a country.

@@ -37,6 +37,7 @@ func parseCount(raw []byte) (c count, ok bool) {
 }
 
 func (s shelves) count(k merkle.Key) (count, error) {
+	k = SubjectKey(s.country, k)
 	raw, err := s.Get(Counts, k)
 	c, ok := parseCount(raw)
 	if err == nil && !ok {
@@ -62,9 +63,9 @@ func (s shelves) subject(k merkle.Key, under proof.Checkpoint, held *proof.Subje
 // another call has proved more meanwhile.
 func (s shelves) keepCounts(id registry.ID, a *proof.Answer) error {
 	iats := map[merkle.Key]uint64{}
-	for _, strand := range a.Strands {
-		if strand.Accepted != nil {
-			iats[merkle.StrandKey(string(id), strand.Text)] = uint64(strand.Accepted.Iat)
+	for _, strand := range strandsOf(a) {
+		if strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != s.country {
+			iats[merkle.StrandKey(string(id), strand.Text)] = uint64(strand.Last.Iat)
 		}
 	}
 	for subject := range a.Subjects() {
@@ -80,6 +81,7 @@ func (s shelves) raise(k merkle.Key, proved count) error {
 	if err != nil {
 		return err
 	}
+	k = SubjectKey(s.country, k)
 	next, refusal := known.after(proved)
 	if next != known && next.Count > 0 { // absent subjects take no room
 		err = s.Update(Counts, k, func(old []byte) []byte {

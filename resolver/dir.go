@@ -12,7 +12,6 @@ import (
 	"github.com/rogpeppe/go-internal/lockedfile"
 
 	"github.com/dcann/dcann/registry/durable"
-	"github.com/dcann/dcann/registry/proof"
 )
 
 // Dir is a Cache in a directory, which is made when it is first needed. Each value is a file that only its
@@ -23,7 +22,7 @@ type Dir string
 // Path returns the file of a value.
 func (d Dir) Path(s Shelf, k Key) string {
 	name := hex.EncodeToString(k[:])
-	if s == Answers || s == Counts {
+	if s == Answers || s == Counts || s == Homes {
 		return filepath.Join(string(d), string(s), name[:2], name)
 	}
 	return filepath.Join(string(d), string(s), name)
@@ -76,7 +75,7 @@ const lockFile = ".lock"
 func sweep(dir string) {
 	old := func(name string) bool {
 		info, err := os.Stat(filepath.Join(dir, name))
-		return err == nil && time.Since(info.ModTime()) > proof.MaxAge
+		return err == nil && time.Since(info.ModTime()) > LongestStale
 	}
 	if !old(lockFile) || os.Chtimes(filepath.Join(dir, lockFile), time.Time{}, time.Now()) != nil {
 		return

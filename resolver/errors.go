@@ -1,8 +1,10 @@
 package resolver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -20,7 +22,7 @@ const (
 	Unreachable  Kind = "unreachable"  // no node has answered, or no witness at the first time; try again
 	Absent       Kind = "absent"       // proved: there never was such a record
 	Gone         Kind = "gone"         // proved: it is deactivated or erased
-	Moved        Kind = "moved"        // the log says that it lives in another country now
+	Moved        Kind = "moved"        // proved: it has left one country, and has not arrived in the next
 	Stale        Kind = "stale"        // the answer is genuine, but too old, or older than what was proved before
 	Unverifiable Kind = "unverifiable" // an answer came, and is wrong: somebody lies, or something is broken
 	CacheFailed  Kind = "cache-failed" // what was proved before cannot be read, or the new cannot be kept
@@ -32,14 +34,28 @@ func (k Kind) Error() string { return string(k) }
 type Error struct {
 	Kind   Kind
 	Detail string
-	Result *Result    // for Absent and Gone: what was proved, without keys and strands
+	Result *Result    // for Absent, Gone and Moved: what was proved, without keys and strands
 	Lie    *audit.Lie // for Unverifiable, if there is evidence against the log; it is kept in the Cache
+
+	RetryAfter time.Duration // with Options.Backoff: how long this error is repeated without asking
 }
 
 func (e *Error) Error() string { return e.Detail }
 
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
+
+// refusals has the kind of problem for each Kind.
+var refusals = map[Kind]registry.Kind{
+	Invalid: registry.Invalid, Untrusted: registry.Misdirected, Suspended: registry.Suspended, Unreachable: registry.Unavailable,
+	Absent: registry.NotFound, Gone: registry.Gone, Moved: registry.InTransit, Stale: registry.Stale,
+	Unverifiable: registry.Unverifiable, CacheFailed: registry.Internal,
+}
+
+// Refusal returns the error as a server tells it (DESIGN 10). No two kinds become the same.
+func (e *Error) Refusal() *registry.Error {
+	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Country: cmp.Or(e.Result, new(Result)).To}
+}
 
 func errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...)}
@@ -56,8 +72,6 @@ func classify(err error) *Error {
 	switch kind := registry.KindOf(err); {
 	case errors.Is(err, proof.ErrStale):
 		e.Kind = Stale
-	case errors.Is(err, proof.ErrMoved):
-		e.Kind = Moved
 	case kind == registry.Unavailable, kind == registry.Quota, kind == registry.Internal:
 		e.Kind = Unreachable
 	case kind != registry.Unverifiable:

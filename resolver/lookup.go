@@ -20,6 +20,7 @@ import (
 type lookup struct {
 	*Resolver
 	country   registry.Country
+	cache     shelves
 	zone      *Zone
 	transport http.RoundTripper
 	signers   *proof.Trust
@@ -34,18 +35,28 @@ type lookup struct {
 var errBehind = fmt.Errorf("it shows less than was proved before: %w", proof.ErrStale)
 
 // resolve proves a record, and the providers of its strands.
-func (l *lookup) resolve(ctx context.Context, id registry.ID) (*answer, error) {
+func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	if err := l.checkZone(ctx); err != nil {
 		return nil, err
 	}
-	b, a, err := l.prove(ctx, id)
+	b, a, err := l.prove(ctx, id, "")
+	if errors.Is(err, registry.Misdirected) && id.Country() != l.country {
+		return l.notArrived(ctx, id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	version, err := q.versionIn(a.Record(id))
+	if version != "" && a.Record(id).Standing() == "" { // for the strands of that time
+		b, a, err = l.prove(ctx, id, version)
+	}
 	if err != nil {
 		return nil, err
 	}
 	if providers := unproved(a); len(providers) > 0 {
 		for _, provider := range providers {
-			if _, _, err := l.prove(ctx, provider); err != nil {
-				return nil, providerError(provider, err)
+			if _, _, err := l.prove(ctx, provider, ""); err != nil {
+				return nil, fmt.Errorf("its provider %s: %w", provider, err)
 			}
 		}
 		if a, err = l.verify(ctx, b); err != nil {
@@ -55,30 +66,45 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID) (*answer, error) {
 	if len(unproved(a)) > 0 { // a provider has changed in between
 		return nil, errBehind
 	}
-	found := &answer{Result: resultOf(id, a), fetched: l.options.Now()}
+	found := l.answerOf(id, a, version)
+	if found.Status == registry.Moved {
+		found.To, found.Openings = b.Record.To, map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
+	}
+	return found, nil
+}
+
+// notArrived has a node prove that a passport never lived in its country.
+func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error) {
+	a, err := l.proveSubject(ctx, merkle.RecordKey(string(id)))
+	if err != nil {
+		return nil, err
+	}
+	if a.Record(id).Opening.Count > 0 {
+		return nil, errBehind
+	}
+	return l.answerOf(id, a, ""), nil
+}
+
+func (l *lookup) answerOf(id registry.ID, a *proof.Answer, version registry.OpID) *answer {
+	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country, fetched: l.options.Now()}
 	found.Proof = l.proofOf(a)
-	for _, s := range a.Strands {
+	for i, s := range strandsOf(a)[:len(found.Strands)] {
 		found.strands = append(found.strands, merkle.StrandKey(string(id), s.Text))
+		if s.Withheld == registry.ProviderForeign {
+			found.Foreign = append(found.Foreign, foreign{i, string(s.Last.Bytes()), s.Logged})
+		}
 	}
 	for _, k := range found.restsOn() {
 		if s := a.Subject(k); s != nil {
 			found.counts += s.Opening.Count
 		}
 	}
-	return found, nil
-}
-
-// providerError keeps what the log says of a provider from being taken for the record's own state.
-func providerError(provider registry.ID, err error) error {
-	if errors.Is(err, proof.ErrMoved) {
-		return errorf(Unverifiable, "its provider: %v", err)
-	}
-	return fmt.Errorf("its provider %s: %w", provider, err)
+	return found
 }
 
 // unproved returns the providers whose histories are needed for their endpoints.
 func unproved(a *proof.Answer) (providers []registry.ID) {
-	for _, s := range a.Strands {
+	for _, s := range strandsOf(a) {
 		if s.Withheld == proof.ProviderUnproved && !slices.Contains(providers, s.Strand.Provider) {
 			providers = append(providers, s.Strand.Provider)
 		}
@@ -87,15 +113,15 @@ func unproved(a *proof.Answer) (providers []registry.ID) {
 }
 
 // prove fetches and verifies the bundle of a record. It asks only for entries that are not held.
-func (l *lookup) prove(ctx context.Context, id registry.ID) (*proof.Bundle, *proof.Answer, error) {
-	record, policy := merkle.RecordKey(string(id)), merkle.PolicyKey(string(id.Country()))
+func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
+	record, policy := merkle.RecordKey(string(id)), merkle.PolicyKey(string(l.country))
 	if l.epoch == 0 {
 		l.epoch = l.held.get(policy).epoch
 	}
-	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From()}
+	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
 	b, _, err := l.node.Bundle(ctx, id, q, false)
-	if q != (proof.Query{}) && (errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch) {
-		b, _, err = l.node.Bundle(ctx, id, proof.Query{}, false) // the node lacks what is held
+	if q.From+q.PolicyFrom > 0 && (errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch) {
+		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, false) // the node lacks what is held
 	}
 	if err != nil {
 		return nil, nil, err
@@ -142,7 +168,8 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	}
 	var unread error
 	now := l.options.Now()
-	a, err := proof.Verify(b, l.signers, func(k merkle.Key) *proof.Subject {
+	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow has led to it
+	a, err := proof.VerifyAt(here, b, l.signers, func(k merkle.Key) *proof.Subject {
 		s, err := l.cache.subject(k, claimed, l.history(k))
 		unread = cmp.Or(unread, err)
 		return s
@@ -153,11 +180,11 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	case err != nil:
 		return nil, l.cache.keepEvidence(l.explain(ctx, b.Sealed(), err), l.signers)
 	}
-	if err := l.follow(ctx, b.Sealed(), a.Checkpoint); err != nil {
+	if err := l.advance(ctx, b.Sealed(), a.Checkpoint); err != nil {
 		return nil, l.cache.keepEvidence(err, l.signers)
 	}
 	id := cmp.Or(b.Record, new(proof.History)).ID
-	if err := cmp.Or(l.cache.keepCounts(id, a), l.checkPolicy(a)); err != nil {
+	if err := l.cache.keepCounts(id, a); err != nil {
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {

@@ -31,7 +31,7 @@ func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosu
 // BenchmarkMemory stores what a resolver stores for b.N usual passports, without fetching them.
 func BenchmarkMemory(b *testing.B) {
 	r := rogue.New()
-	cache, signers := shelves{NewMemory(b.N)}, rogue.Must(proof.ParseLogs([]byte("log "+r.Key())))
+	cache, signers := New(nil, Options{Cache: NewMemory(b.N)}).shelves("xz", nil), rogue.Must(proof.ParseLogs([]byte("log "+r.Key())))
 	op, d := UsualPassport(r.Vault)
 	now := wire.Time(time.Now().UnixMilli())
 	a := &answer{fetched: time.Now(), counts: 4, strands: make([]Key, 1), Result: Result{
@@ -54,5 +54,5 @@ func BenchmarkMemory(b *testing.B) {
 	runtime.ReadMemStats(&m)
 	b.ReportMetric(float64(m.HeapAlloc)/(1<<20), "heap-MiB")
 	b.ReportMetric(float64(m.Sys-m.HeapReleased)/(1<<20), "process-MiB")
-	b.ReportMetric(float64(len(rogue.Must(cache.Get(Answers, merkle.RecordKey(string(a.ID)))))), "B/answer")
+	b.ReportMetric(float64(len(rogue.Must(cache.Get(Answers, cache.answerKey(a.ID))))), "B/answer")
 }

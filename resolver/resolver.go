@@ -8,7 +8,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -31,6 +34,18 @@ type Options struct {
 	// answer is cached; checkpoints and counts still are.
 	Refresh time.Duration
 
+	// MaxStale is the greatest age of a result while its country cannot be reached. Such a result says Stale.
+	// Default and at least: MaxAge. At most: LongestStale.
+	MaxStale time.Duration
+
+	// Backoff is for servers. With it, a failure is repeated without asking again, for 1 s at first and up to 5
+	// minutes as it lasts. That holds for a whole country once three records in a row were unreachable.
+	Backoff bool
+
+	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be nil, and
+	// must not block.
+	OnFetch func(country registry.Country, failure *Error)
+
 	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s.
 	Timeout time.Duration
 
@@ -48,14 +63,25 @@ const (
 	DefaultTimeout = 10 * time.Second
 )
 
-// Resolver resolves identifiers. It is safe for concurrent use, and runs no goroutine between calls.
+// LongestStale is the limit for Options.MaxStale.
+const LongestStale = 24 * time.Hour
+
+// Resolver resolves identifiers. It is safe for concurrent use.
 type Resolver struct {
-	trust   Trust
-	options Options
-	cache   shelves
-	held    held
-	first   sync.Map // by country: the URL of the node that gave the last good answer
-	zones   sync.Map // by country: followed
+	trust     Trust
+	options   Options
+	absent    *Memory // answers about records that do not exist; a flood of them must not push out the others
+	held      held
+	first     sync.Map                    // by country: the URL of the node that gave the last good answer
+	zones     sync.Map                    // by country: followed
+	guards    sync.Map                    // by country: *guard
+	consulted sync.Map                    // by country: see mayConsult
+	versions  [versionSlots]atomic.Uint32 // see Stamp
+
+	flights singleflight.Group
+	flying  sync.RWMutex    // each flight holds it for reading
+	life    context.Context // of flights
+	end     context.CancelFunc
 }
 
 // New returns a Resolver. It does no I/O.
@@ -71,68 +97,42 @@ func New(trust Trust, o Options) *Resolver {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Resolver{trust: trust, options: o, cache: shelves{o.Cache}}
+	o.MaxStale = min(max(o.MaxStale, o.MaxAge), LongestStale)
+	r := &Resolver{trust: trust, options: o, absent: NewMemory(DefaultAnswers)}
+	r.life, r.end = context.WithCancel(context.Background())
+	return r
 }
 
-// Close closes the idle connections.
-func (r *Resolver) Close() { (&http.Client{Transport: r.options.Transport}).CloseIdleConnections() }
+// Close ends the fetches whose callers have given up, and closes the idle connections.
+func (r *Resolver) Close() {
+	r.end()
+	r.flying.Lock()
+	defer r.flying.Unlock()
+	(&http.Client{Transport: r.options.Transport}).CloseIdleConnections()
+}
 
 // Resolve returns an active passport or organisation. It asks one node after the other, until an answer is
 // proved or the log is found to lie. The error is an *Error. If nodes fail in different ways, Unverifiable
 // comes before Stale, and Stale before Unreachable. When ctx ends, the kind is Unreachable.
 func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
-	id, err := registry.ParseID(did)
-	if err != nil {
-		return nil, errorf(Invalid, "%v", err)
-	}
-	home, err := r.trust.Registry(ctx, id.Country())
-	if err != nil {
-		return nil, classify(err)
-	}
-	a := r.cached(id, home, r.options.Refresh)
-	if a == nil {
-		if a, err = r.fetch(ctx, id, home); err != nil {
-			return nil, err
-		}
-	}
-	a.Proof.ZoneStale = home.Zone != nil && home.Zone.Stale
-	return a.outcome()
+	return r.Find(ctx, did, Query{})
 }
 
-// fetch asks the nodes, and caches the answer. If none can be reached, a cached one that is young enough will
-// do.
-func (r *Resolver) fetch(ctx context.Context, id registry.ID, home Registry) (a *answer, _ error) {
-	refused, failure := r.ask(ctx, id.Country(), home, func(ctx context.Context, l *lookup) (err error) {
-		a, err = l.resolve(ctx, id)
+// fetch asks the nodes of a country, and caches the answer.
+func (r *Resolver) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (a *answer, _ *Error) {
+	refused, failure := r.ask(ctx, country, home, func(ctx context.Context, l *lookup) (err error) {
+		a, err = l.resolve(ctx, id, q)
 		return err
 	})
-	switch {
+	switch cache := r.shelves(country, nil); {
 	case failure == nil:
-		if a.Refused = refused; r.options.Refresh > 0 {
-			r.cache.keepAnswer(a, home.Signers)
+		if a.Refused = refused; r.options.Refresh > 0 && a.Version == nil {
+			cache.keepAnswer(a, home.Signers)
 		}
-		return a, nil
-	case failure.Kind != Unreachable:
-		r.cache.dropAnswer(id)
-	default:
-		if a := r.cached(id, home, r.options.MaxAge); a != nil {
-			return a, nil
-		}
+	case failure.Kind != Unreachable && failure.Kind != Absent:
+		cache.dropAnswer(id)
 	}
-	return nil, failure
-}
-
-// cached returns the answer that was fetched at most so long ago, or nil if there is none that still holds.
-func (r *Resolver) cached(id registry.ID, home Registry, within time.Duration) *answer {
-	if r.options.Refresh < 0 || r.compareZones(id.Country(), home.Zone) != nil {
-		return nil
-	}
-	a, now := r.cache.answer(id, home.Signers), r.options.Now()
-	if a == nil || now.Sub(a.fetched) >= within || now.Before(a.fetched) ||
-		now.Sub(a.Proof.AsOf.Millis().Time()) > r.options.MaxAge {
-		return nil
-	}
-	return a
+	return a, failure
 }
 
 // gravity orders the failures of nodes after which the next node is asked.
@@ -147,7 +147,7 @@ func (r *Resolver) ask(ctx context.Context, country registry.Country, home Regis
 	first := max(0, slices.IndexFunc(home.Nodes, func(url string) bool { return url == last }))
 	worst = errorf(Unreachable, "no node of country %s is known", country)
 	for _, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
-		l := &lookup{Resolver: r, country: country, signers: home.Signers, zone: home.Zone,
+		l := &lookup{Resolver: r, country: country, cache: r.shelves(country, nil), signers: home.Signers, zone: home.Zone,
 			transport: cmp.Or(home.Transport, r.options.Transport)}
 		err := l.askNode(ctx, url, q)
 		if err == nil {
@@ -181,9 +181,25 @@ func (l *lookup) askNode(ctx context.Context, url string, q question) (err error
 			return errorf(Invalid, "%v", err)
 		}
 		l.histories = map[merkle.Key]*proof.Subject{}
-		if err = q(ctx, l); !errors.Is(err, errBehind) {
+		for err = q(ctx, l); waitedForQuota(ctx, err); {
+			err = q(ctx, l)
+		}
+		if !errors.Is(err, errBehind) {
 			break
 		}
 	}
 	return err
+}
+
+// waitedForQuota pauses if a node limits the rate of requests, unless that takes longer than ctx allows.
+func waitedForQuota(ctx context.Context, err error) bool {
+	e, ok := errors.AsType[*registry.Error](err)
+	if end, _ := ctx.Deadline(); !ok || e.Kind != registry.Quota || e.RetryAfter <= 0 || e.RetryAfter > time.Until(end) {
+		return false
+	}
+	select {
+	case <-time.After(e.RetryAfter):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }

@@ -3,6 +3,7 @@ package resolver
 import (
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -17,6 +18,7 @@ type Result struct {
 	ID      registry.ID         `json:"id,omitzero"`
 	Kind    registry.RecordKind `json:"kind,omitzero"`
 	Status  registry.Status     `json:"status,omitzero"`
+	To      registry.Country    `json:"to,omitzero"`   // where a passport has moved, or is about to move
 	Head    registry.OpID       `json:"head,omitzero"` // the newest operation
 	Seq     uint64              `json:"seq"`           // of the head
 	Created wire.Time           `json:"created,omitzero"`
@@ -27,26 +29,26 @@ type Result struct {
 	Strands      []wire.Strand  `json:"strands,omitzero"`      // the public ones that the node has shown
 	Organisation *wire.Standing `json:"organisation,omitzero"` // look at its Status: it may be suspended
 
+	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as it left them.
+	Version *Version `json:"version,omitzero"`
+
 	Proof Proof `json:"proof"`
 
 	// Refused has the errors of nodes that gave a wrong answer in this call, before another gave a good one.
 	Refused []error `json:"-"`
 }
 
-// Proof says what a Result rests on.
-type Proof struct {
-	Origin string    `json:"origin"` // of the log
-	Size   int64     `json:"size"`
-	AsOf   wire.Time `json:"asOf"`   // the record may have changed since
-	Quorum string    `json:"quorum"` // the witness or group that cosigned; "none" if the trust file demands none
+// Proof says what a Result rests on. Look at Stale.
+type Proof = wire.Proof
 
-	// Restarted is the origin of an earlier log of the same registry that this resolver has seen. The
-	// registry was restored since, and may have lost changes that this resolver never saw.
-	Restarted string `json:"restarted,omitzero"`
-
-	// ZoneStale says that the root zone was not confirmed for over a day. Its board may have decided
-	// otherwise since.
-	ZoneStale bool `json:"zoneStale,omitzero"`
+// Version is an operation of a record that is not its head.
+type Version struct {
+	Op       registry.OpID `json:"op"`
+	Seq      uint64        `json:"seq"`
+	Time     wire.Time     `json:"time"`
+	Undone   bool          `json:"undone,omitzero"`
+	Next     registry.OpID `json:"next"`
+	NextTime wire.Time     `json:"nextTime"`
 }
 
 // Keys returns the keys that the record lists, retired ones too.
@@ -70,7 +72,8 @@ func (l *lookup) proofOf(a *proof.Answer) Proof {
 		Restarted: l.restarted}
 }
 
-func resultOf(id registry.ID, a *proof.Answer) Result {
+// resultOf returns the record as of the operation with this name, or as it is now.
+func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	s, asOf := a.Record(id), registry.MillisOf(a.Time)
 	r := Result{ID: id, Status: s.Status()}
 	history := s.History()
@@ -86,10 +89,22 @@ func resultOf(id registry.ID, a *proof.Answer) Result {
 		status, _ := history.Accreditation()
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
 	}
-	if l.Status == registry.Active {
-		r.Record = slices.Clone(history.Operations()[l.RecordSeq].Operation.RecordJSON())
+	if l.Leaving() {
+		r.To = l.LastMove().To
 	}
-	for _, p := range a.Strands {
+	all, seq := history.Operations(), int(l.RecordSeq)
+	if i := indexOf(all, version); i >= 0 && i < len(all)-1 {
+		r.Version = &Version{Op: version, Seq: uint64(i), Time: wire.Time(all[i].Time), Undone: all[i].Undone,
+			Next: all[i+1].Operation.Name, NextTime: wire.Time(all[i+1].Time)}
+		if seq, r.Status = i, registry.Active; all[i].Operation.Record == nil {
+			r.Status = registry.Deactivated
+		}
+	}
+	if r.Status != registry.Active {
+		return r
+	}
+	r.Record = slices.Clone(all[seq].Operation.RecordJSON())
+	for _, p := range strandsOf(a) {
 		s := p.Strand
 		r.Strands = append(r.Strands, wire.Strand{
 			ID: s.ID, Digest: p.Digest, Provider: s.Provider, Path: s.Path, Visibility: s.Visibility, Class: s.Class, Tags: s.Tags,
@@ -97,6 +112,36 @@ func resultOf(id registry.ID, a *proof.Answer) Result {
 		})
 	}
 	return r
+}
+
+func indexOf(all []registry.Accepted, name registry.OpID) int {
+	return slices.IndexFunc(all, func(o registry.Accepted) bool { return o.Operation.Name == name })
+}
+
+func strandsOf(a *proof.Answer) []proof.Strand {
+	if a.Version != nil {
+		return a.Version.Strands
+	}
+	return a.Strands
+}
+
+// versionIn returns the operation that q asks for. It is empty for the head, and if the history is not here.
+func (q Query) versionIn(s *proof.Subject) (registry.OpID, error) {
+	if !q.past() || s.History() == nil || s.Status() == registry.Moved {
+		return "", nil
+	}
+	all := s.History().Operations()
+	i := indexOf(all, q.Version)
+	if q.Version == "" {
+		i = sort.Search(len(all), func(i int) bool { return all[i].Time > q.Time }) - 1
+	}
+	switch i {
+	case -1:
+		return "", errorf(Absent, "the log proves that the record has no such version")
+	case len(all) - 1:
+		return "", nil
+	}
+	return all[i].Operation.Name, nil
 }
 
 // outcome returns r if its record is active, and otherwise the error that says what it is.

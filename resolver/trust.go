@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -72,12 +73,15 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 
 // Demanding returns a Trust that takes the signers from a trust file, for the countries that the file has a
 // log of. So a company can demand other witnesses than the root zone does. All else is as in t.
-func Demanding(t Trust, signers *proof.Trust) Trust { return demanding{t, signers, signers.Logs()} }
+func Demanding(t Trust, signers *proof.Trust) Trust {
+	return demanding{t, signers, signers.Logs(), new(sync.Map)}
+}
 
 type demanding struct {
 	Trust
 	signers *proof.Trust
 	logs    []proof.Log
+	inZone  *sync.Map // by country: signers, with what the root zone last said of it
 }
 
 func (d demanding) Registry(ctx context.Context, country registry.Country) (Registry, error) {
@@ -90,7 +94,7 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 		if log.Country != country {
 			continue
 		}
-		if r.Signers = d.signers; slices.ContainsFunc(log.Keys, func(key string) bool { return !hasKey(admitted, key) }) {
+		if r.Signers = d.in(admitted.Zone(), country); slices.ContainsFunc(log.Keys, func(key string) bool { return !admitted.HasKey(key) }) {
 			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
 				log.Origin)
 		}
@@ -98,6 +102,12 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 	return r, nil
 }
 
-func hasKey(t *proof.Trust, key string) bool {
-	return slices.ContainsFunc(t.Logs(), func(log proof.Log) bool { return slices.Contains(log.Keys, key) })
+// in returns the same value for as long as the zone is the same: what was proved is tied to it.
+func (d demanding) in(z *proof.Zone, country registry.Country) *proof.Trust {
+	if known, ok := d.inZone.Load(country); ok && known.(*proof.Trust).Zone() == z {
+		return known.(*proof.Trust)
+	}
+	signers := d.signers.InZone(z)
+	d.inZone.Store(country, signers)
+	return signers
 }

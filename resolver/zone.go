@@ -2,41 +2,21 @@ package resolver
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
 
 // Zone is what a root zone says of a registry beside its signers (DESIGN 14).
 type Zone struct {
-	Version       registry.ZoneVersion
-	Accreditation []jws.Multikey // the registry's policy may name only these
-	Stale         bool           // its timestamp has expired
-	Behind        func()         // is called when the registry follows a later zone; must not block
+	Version registry.ZoneVersion
+	Stale   bool   // its timestamp has expired
+	Behind  func() // is called when the registry follows a later zone; must not block
 }
 
-// checkPolicy refuses a policy with keys that the board has not admitted.
-func (l *lookup) checkPolicy(a *proof.Answer) error {
-	s := a.Subject(merkle.PolicyKey(string(l.country)))
-	if l.zone == nil || s == nil || s.Policy() == nil {
-		return nil
-	}
-	for _, key := range s.Policy().Accreditation {
-		if !slices.Contains(l.zone.Accreditation, key) {
-			return errorf(Unverifiable, "the policy of country %s accredits with the key %s, which the root zone lacks", l.country, key)
-		}
-	}
-	for _, key := range s.Policy().Checkpoint {
-		if !hasKey(l.signers, key) {
-			return errorf(Unverifiable, "the policy of country %s names the checkpoint key %s, which the root zone lacks", l.country, key)
-		}
-	}
-	return nil
-}
+func (r Registry) zoneStale() bool { return r.Zone != nil && r.Zone.Stale }
 
 // followed is the zone that a registry was proved to follow, and when it was asked.
 type followed struct {
@@ -44,15 +24,15 @@ type followed struct {
 	at      time.Time
 }
 
-// proveSubject verifies the bundle of the policy or of the zone.
+// proveSubject verifies what the map says of a subject.
 func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer, error) {
 	b, err := l.node.SubjectBundle(ctx, k, false)
 	if err != nil {
 		return nil, err
 	}
 	a, err := l.verify(ctx, b)
-	if err == nil && (a.Subject(k) == nil || k != merkle.ZoneKey() && a.Subject(k).Policy() == nil) {
-		return nil, errorf(Unverifiable, "asked for the policy and the root zone of the registry: it answered about something else")
+	if err == nil && (a.Subject(k) == nil || k == merkle.PolicyKey(string(l.country)) && a.Subject(k).Policy() == nil) {
+		return nil, errorf(Unverifiable, "asked for the subject %x: the node answered about something else", k)
 	}
 	return a, err
 }
@@ -114,7 +94,7 @@ func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Pro
 			return err
 		}
 		p, z = l.proofOf(a), a.Zone
-		return r.cache.keepEvidence(l.askWitnesses(ctx, a.Checkpoint), l.signers)
+		return l.cache.keepEvidence(l.askWitnesses(ctx, a.Checkpoint), l.signers)
 	})
 	if failure != nil {
 		return Proof{}, registry.ZoneVersion{}, failure

@@ -22,7 +22,7 @@ type app struct {
 	command   *cobra.Command // the command that runs
 	outboxDir string         // --outbox
 	trustFile string         // --trust
-	zone      cli.ZoneFlags  // of dcann resolve
+	zone      cli.ZoneFlags  // flags of some commands; the others have only the environment
 	proofWait time.Duration  // --proof-wait
 	outbox    *wallet.Outbox // set once a writing command has opened it
 	same      string         // result of sameCommand for command; set before outbox
@@ -79,6 +79,9 @@ func (a *app) explain(err error) {
 		text := err.Error()
 		if errors.As(err, &typed) { // may be the registry's text: its line ends are escaped, too
 			text = strings.ReplaceAll(text, typed.Detail, cli.Visible(typed.Detail))
+			if len(typed.Endpoints) > 0 {
+				text += ": try --registry " + cli.Visible(typed.Endpoints[0])
+			}
 		}
 		fmt.Fprintf(a.Stderr, "dcann: %s: %s\n", cli.Visible(string(kind)), cli.VisibleLines(text))
 		return

@@ -35,6 +35,7 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 		Args:    cli.Exactly("DID"),
 	}
 	c.Flags().BoolVar(&accept, "accept", false, "the changes that the wallet does not know are yours: keep the new proof")
+	a.zone.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		id, err := cli.ParseID(args[0])
 		if err != nil {
@@ -158,21 +159,31 @@ type today struct {
 }
 
 // proveToday fetches and verifies the proof of a record, and compares it with the one that the wallet keeps.
-func (a *app) proveToday(ctx context.Context, c *client.Client, id registry.ID) (t today, err error) {
-	if t.trust, err = a.trust(id); errors.Is(err, errNoTrust) {
-		t.trust, err = firstTrust(ctx, c)
-	}
-	if err != nil {
-		return t, err
-	}
+// For believed, see trustFor.
+func (a *app) proveToday(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (t today, err error) {
 	if t.kept, err = a.Wallet.Kept(id); err != nil {
 		return t, err
 	}
 	if t.bundle, t.pages, err = c.Bundle(ctx, id, proof.Query{}, true); err != nil {
 		return t, err
 	}
-	if t.answer, err = proof.Verify(t.bundle, t.trust.Trust, nil, a.Now()); err != nil {
+	if t.trust, err = a.trustFor(ctx, c, t.bundle, believed); err != nil {
+		return t, err
+	}
+	var home registry.Home
+	if t.kept.Proof != nil {
+		home = func(of registry.ID) registry.Country {
+			if of == id {
+				return t.kept.Proof.Country()
+			}
+			return of.Country()
+		}
+	}
+	if t.answer, err = proof.VerifyAt(home, t.bundle, t.trust.Trust, nil, a.Now()); err != nil {
 		return t, fmt.Errorf("%w (checked against %s; if the operator has announced a restore or a new key, name the new trust file with --trust)", err, t.trust.from)
+	}
+	if to := t.bundle.Record.To; to != "" {
+		return t, registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry, or go on with dcann passport move", id, to)
 	}
 	if t.news, err = t.kept.Review(t.bundle, t.answer.Record(id)); err == nil && t.kept.Proof != nil {
 		err = t.checkGrowth(ctx, c)
@@ -204,19 +215,6 @@ func (a *app) replay(ctx context.Context, c *client.Client, id registry.ID) (*re
 		return nil, err
 	}
 	return history, a.withEvidence(id, kept.CheckHistory(history))
-}
-
-// firstTrust takes the registry's word for its key.
-func firstTrust(ctx context.Context, c *client.Client) (trusted, error) {
-	t := trusted{from: "the key that the registry states"}
-	key, err := c.CheckpointKey(ctx)
-	if err == nil {
-		t.text, err = proof.TrustOnly(key)
-	}
-	if err == nil {
-		t.Trust, err = proof.ParseTrust(t.text)
-	}
-	return t, err
 }
 
 // checkGrowth checks that the log has only grown since the kept proof. After a restore there is another log,

@@ -65,7 +65,7 @@ func (a *app) postStatus(ctx context.Context, arg string, o orgStatus) error {
 		return err
 	}
 	sign := func(ctx context.Context, at desk) (wallet.Letter, error) { return a.signStatus(ctx, at, id, o) }
-	_, result, err := a.write(ctx, errand{key, id, sign})
+	_, result, err := a.write(ctx, errand{key: key, about: id, sign: sign})
 	if err != nil {
 		return err
 	}

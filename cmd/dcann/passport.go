@@ -17,7 +17,8 @@ func newPassportCommand(a *app) *cobra.Command {
 them can change it; what a weaker one did, a stronger one can undo for 72 hours.`,
 		append(writing(newPassportCreateCommand(a), newPassportUpdateCommand(a), newPassportRotateCommand(a),
 			newPassportRecoverCommand(a), newPassportDeactivateCommand(a), newPassportEraseCommand(a)),
-			newPassportShowCommand(a), newHistoryCommand(a, "passport"), newCheckCommand(a, "passport"))...)
+			newPassportShowCommand(a), newHistoryCommand(a, "passport"), newPassportMoveCommand(a),
+			newCheckCommand(a, "passport"))...)
 }
 
 const rotationHelp = "keys that own it, strongest first: key files, or Multikeys (z6Mk…) of keys kept elsewhere"

@@ -57,6 +57,12 @@ func writeRecord(w io.Writer, r wire.Record) {
 		_ = cli.PrintLine(w, "  %-10s %s", name, fmt.Sprintf(format, args...))
 	}
 	line("kind", "%s, %s", r.Kind, r.Status)
+	if r.To != "" {
+		line("moving", "to country %s", r.To)
+	}
+	if r.Proof != nil && r.Proof.Stale {
+		line("STALE", "as of %s: the resolver cannot reach its country", r.Proof.AsOf)
+	}
 	if r.Head == "" { // a proof of erasure says no more
 		return
 	}

@@ -26,7 +26,7 @@ With a trust file (--trust, DCANN_TRUST, or trust.txt in your wallet directory),
 is verified against the registry's log, and says what was proved. The nodes are those of
 --registry, or else those in the trust file. Checkpoints, counts and evidence of lies are kept
 in resolver/ in your wallet directory, so that a registry cannot take anything back. Without
-a trust file, the node is believed.
+a trust file, the node is believed, and so are the other countries that it refers to.
 
 With --zone and --zone-root, the root zone has the nodes and the trust file of every country.
 

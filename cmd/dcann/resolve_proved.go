@@ -20,7 +20,6 @@ import (
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -95,20 +94,17 @@ func (p *proving) awaitSeal(ctx context.Context, country registry.Country) bool 
 	return wait.(func() bool)()
 }
 
-// kinds are the kinds that the command line shows for those of the resolver.
-var kinds = map[resolver.Kind]registry.Kind{
-	resolver.Invalid: registry.Invalid, resolver.Untrusted: registry.Misdirected, resolver.Moved: registry.Misdirected,
-	resolver.Unreachable: registry.Unavailable, resolver.Stale: registry.Unavailable, resolver.CacheFailed: registry.Unavailable,
-	resolver.Suspended: registry.Forbidden, resolver.Absent: registry.NotFound, resolver.Unverifiable: registry.Unverifiable,
-}
-
 // resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
 func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
-	current := p.awaitSeal(ctx, id.Country())
-	r, err := p.resolver.Resolve(ctx, string(id))
+	var current bool
+	q := resolver.Query{Miss: func(country registry.Country) error {
+		current = p.awaitSeal(ctx, country)
+		return nil
+	}}
+	r, err := p.resolver.Find(ctx, string(id), q)
 	for end := time.Now().Add(retry); errors.Is(err, resolver.Unreachable) && ctx.Err() == nil && time.Now().Before(end); {
 		time.Sleep(200 * time.Millisecond)
-		r, err = p.resolver.Resolve(ctx, string(id))
+		r, err = p.resolver.Find(ctx, string(id), q)
 	}
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {
@@ -131,12 +127,10 @@ func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Durati
 		e.Detail += ". There is no wallet directory for the evidence, which is: " + strings.TrimSpace(string(e.Lie.Evidence.Line()))
 	case e.Kind == resolver.Absent && !current:
 		e.Kind, e.Detail = resolver.Stale, e.Detail+"; but the registry is late in publishing, so try again"
-	case e.Kind == resolver.Stale:
-		e.Detail = "stale: " + e.Detail
 	case e.Kind == resolver.CacheFailed:
-		e.Detail += " (the cache is in " + string(p.dir) + ")"
+		return nil, registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir)
 	}
-	return nil, &registry.Error{Kind: kinds[e.Kind], Detail: e.Detail}
+	return nil, e.Refusal()
 }
 
 // show prints one record, or its DID document.
@@ -151,7 +145,7 @@ func (p *proving) show(ctx context.Context, arg string, document bool) error {
 	}
 	if document {
 		p.Say("proved %s", strings.Join(provedWords(r.Proof), "; "))
-		return cli.WriteJSON(p.Stdout, jsontext.Value(api.Resolution(documentView(r), r.Proof.AsOf.Millis())))
+		return cli.WriteJSON(p.Stdout, jsontext.Value(api.Resolution(r)))
 	}
 	return p.Show(r, func(w io.Writer) {
 		writeRecord(w, recordOf(r))
@@ -192,7 +186,7 @@ func (p *proving) each(ctx context.Context, ids []registry.ID, report func(answe
 		}
 		work.Wait()
 		for i, id := range some {
-			if errors.Is(errs[i], registry.Unavailable) {
+			if cli.ExitCode(errs[i]) == cli.ExitUnavailable {
 				return errs[i]
 			}
 			var a answer
@@ -213,26 +207,8 @@ func (p *proving) each(ctx context.Context, ids []registry.ID, report func(answe
 // recordOf returns a result in the form that is printed for people.
 func recordOf(r *resolver.Result) wire.Record {
 	return wire.Record{
-		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, Head: r.Head, Seq: r.Seq, Created: r.Created, Updated: r.Updated,
+		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To,
+		Head: r.Head, Seq: r.Seq, Created: r.Created, Updated: r.Updated,
 		FinalAt: r.FinalAt, Record: r.Record, Strands: r.Strands, Organisation: r.Organisation,
 	}
-}
-
-// documentView returns what a node renders a DID document from.
-func documentView(r *resolver.Result) *state.View {
-	v := &state.View{
-		ID: r.ID, Status: r.Status, Created: r.Created.Millis(), FinalAt: r.FinalAt.Millis(), Keys: r.Keys(),
-		Version: r.Head, VersionSeq: r.Seq, VersionTime: r.Updated.Millis(),
-	}
-	if o := r.Organisation; o != nil {
-		v.Organisation = &state.OrganisationView{Standing: o.Status, Record: &registry.Record{Endpoints: r.Endpoints()}}
-	}
-	for _, s := range r.Strands {
-		shown := state.StrandView{Disclosure: registry.Disclosure{Strand: registry.Strand{ID: s.ID, Path: s.Path}}}
-		for _, url := range s.Endpoint {
-			shown.Endpoints = append(shown.Endpoints, registry.Endpoint{URL: strings.TrimSuffix(url, s.Path+"/")})
-		}
-		v.Strands = append(v.Strands, shown)
-	}
-	return v
 }

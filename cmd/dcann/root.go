@@ -61,6 +61,7 @@ Start with "dcann demo": it runs a registry on this machine and tells the whole 
 		newProveCommand(a),
 		newVerifyCommand(a),
 		newTrustCommand(a),
+		serve.NewResolverCommand(a.Session),
 		watchers.NewWitnessCommand(a.Session, a.trustText),
 		watchers.NewAuditCommand(a.Session, a.trustText),
 		watchers.NewEvidenceCommand(a.Session, a.trustText),

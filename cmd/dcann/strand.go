@@ -114,10 +114,8 @@ of data.`,
 			return err
 		}
 		disclosure = op.Disclosures[0]
-		if disclosure.Strand.Provider.Country() == op.ID.Country() {
-			a.Say("added; now the provider accepts it: dcann strand accept --key FILE --provider %s --strand=%s %s",
-				strand.provider, disclosure.Digest, args[0])
-		}
+		a.Say("added; now the provider accepts it: dcann strand accept --key FILE --provider %s --strand=%s %s",
+			strand.provider, disclosure.Digest, args[0])
 		v := strandResult{result, disclosure.Digest, disclosure.Text}
 		return a.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Digest) })
 	}
@@ -126,7 +124,7 @@ of data.`,
 }
 
 // checkProvider asks the registry whether id is a provider. Nobody could accept a strand whose provider is
-// mistyped. The registry does not know the organisations of other countries, so these pass with a remark
+// mistyped. A provider of a country to which the registry cannot refer passes with a remark
 // (DESIGN 14).
 func (a *app) checkProvider(ctx context.Context, at desk, id registry.ID) error {
 	r, err := at.Record(ctx, id)

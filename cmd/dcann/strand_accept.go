@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -11,7 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // whichStrand is how --id or --strand names a strand of a passport.
@@ -56,7 +59,10 @@ func newStrandAcceptCommand(a *app) *cobra.Command {
 		Use:   "accept --key FILE (--id NAME | --strand DIGEST --provider DID) DID",
 		Short: "confirm, as its provider, that a strand is with you",
 		Long: `Signs, with a key that the provider's record lists, that the provider holds this strand.
-From then on whoever resolves the passport is led to the provider's endpoint.`,
+From then on whoever resolves the passport is led to the provider's endpoint.
+
+If the passport lives in another country than the provider, --registry may be that of either.
+The statement goes to the passport's, with the proof of the provider's record.`,
 		Example: `  dcann strand accept --key vault.pem --id purchases did:dcann:xz:b…
   dcann strand accept --key vault.pem --kid sign-1 --provider did:dcann:xz:b… --strand lJ8… did:dcann:xz:b…`,
 	}, true)
@@ -100,7 +106,7 @@ func (a *app) acceptanceCommand(c *cobra.Command, accepted bool) *cobra.Command 
 			return err
 		}
 		sign := func(ctx context.Context, at desk) (wallet.Letter, error) { return said.sign(ctx, a, at, passport) }
-		sent, result, err := a.write(c.Context(), errand{key, passport, sign})
+		sent, result, err := a.write(c.Context(), errand{key, passport, sign, submitAcceptance})
 		if err != nil {
 			return err
 		}
@@ -118,7 +124,7 @@ func (a *app) acceptanceCommand(c *cobra.Command, accepted bool) *cobra.Command 
 // sign signs the acceptance for the provider that the flags name, or else for the provider that the strand
 // names.
 func (s acceptance) sign(ctx context.Context, a *app, at desk, passport registry.ID) (wallet.Letter, error) {
-	history, _, err := at.Replay(ctx, passport)
+	history, err := replayAnywhere(ctx, at.Client, passport)
 	if err != nil {
 		return wallet.Letter{}, err
 	}
@@ -148,7 +154,7 @@ func (s acceptance) sign(ctx context.Context, a *app, at desk, passport registry
 
 // keyIDOf returns the id under which an organisation lists a key.
 func keyIDOf(ctx context.Context, c *client.Client, organisation registry.ID, key jws.Multikey) (string, error) {
-	history, _, err := c.Replay(ctx, organisation)
+	history, err := replayAnywhere(ctx, c, organisation)
 	if err != nil {
 		return "", err
 	}
@@ -158,4 +164,35 @@ func keyIDOf(ctx context.Context, c *client.Client, organisation registry.ID, ke
 		return "", cli.Usagef("%s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
 	}
 	return r.Keys[at].ID, nil
+}
+
+// replayAnywhere fetches the history of a record from c, or from the country that c refers to.
+func replayAnywhere(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
+	history, _, err := c.Replay(ctx, id)
+	if next := c.Follow(err); next != nil {
+		return replayAnywhere(ctx, next, id)
+	}
+	return history, err
+}
+
+// submitAcceptance sends a statement to the registry of its passport. If that does not know the provider, it gets
+// the provider's bundle too (DESIGN 14).
+func submitAcceptance(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
+	result, refusal := c.Submit(ctx, statement)
+	if next := c.Follow(refusal); next != nil {
+		return submitAcceptance(next, ctx, statement)
+	}
+	said, err := registry.ParseAcceptance(statement)
+	if err != nil || !errors.Is(refusal, registry.NotFound) {
+		return result, refusal
+	}
+	home, err := c.Home(ctx, said.Iss)
+	if home == c && !errors.Is(err, registry.Unavailable) {
+		return result, refusal
+	}
+	_, pages, err := home.Bundle(ctx, said.Iss, proof.Query{}, true)
+	if err != nil {
+		return result, err
+	}
+	return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), pages)
 }

@@ -1,19 +1,24 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
 )
 
 func newTrustCommand(a *app) *cobra.Command {
@@ -123,6 +128,63 @@ func readTrust(path string) (t trusted, err error) {
 	}
 	if t.Trust, err = proof.ParseTrust(t.text); err != nil {
 		return t, cli.Usagef("%s: %w", path, err)
+	}
+	return t, nil
+}
+
+// trustFor returns what the wallet checks a bundle from c against: --trust, or else the root zone, or else what trust
+// finds. Without any of these, it takes c's word for its key. To a file that has begun that way, it adds the keys of
+// the believed registries, unless it has a log of their country.
+func (a *app) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, believed []*client.Client) (trusted, error) {
+	if a.trustFile == "" {
+		if t, err := a.zoneTrust(ctx, b); !errors.Is(err, cli.ErrNoZone) {
+			return t, err
+		}
+	}
+	t, err := a.trust(b.Record.ID)
+	switch _, pinned := a.Wallet.ProofFiles(b.Record.ID); {
+	case errors.Is(err, errNoTrust):
+		t, believed = trusted{new(proof.Trust), []byte("quorum none\n"), "the key that the registry states"}, append(believed, c)
+	case err != nil || t.from != pinned:
+		return t, err
+	}
+	for _, node := range believed {
+		key, err := node.CheckpointKey(ctx)
+		if _, wrong := proof.TrustOnly(key); cmp.Or(err, wrong) != nil {
+			return t, cmp.Or(err, wrong)
+		}
+		origin, _, _ := strings.Cut(key, "+")
+		if country, _ := proof.SplitOrigin(origin); !slices.ContainsFunc(t.Logs(), func(l proof.Log) bool { return l.Country == country }) {
+			t.text = append([]byte("log "+key+"\n"), t.text...)
+		}
+		if t.Trust, err = proof.ParseTrust(t.text); err != nil {
+			return t, err
+		}
+	}
+	return t, nil
+}
+
+// zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the passport
+// has left, so that the bundle can be verified later without the zone.
+func (a *app) zoneTrust(ctx context.Context, b *proof.Bundle) (trusted, error) {
+	f, err := a.zone.Follow(ctx, a.Session)
+	if err != nil {
+		return trusted{}, err
+	}
+	defer f.Close()
+	home, err := f.Registry(ctx, b.Country())
+	if e, ok := errors.AsType[*resolver.Error](err); ok {
+		err = e.Refusal()
+	}
+	if err != nil {
+		return trusted{}, err
+	}
+	z, named := f.Zone(), map[registry.Country]bool{b.Country(): true}
+	t := trusted{home.Signers, z.TrustFile(z.Find(b.Country())), "the root zone"}
+	for _, closing := range b.Record.Closings {
+		if donor := z.Find((&proof.Bundle{Log: closing.Log}).Country()); donor != nil && !named[donor.Code] {
+			named[donor.Code], t.text = true, append(t.text, donor.EverLines()...)
+		}
 	}
 	return t, nil
 }

@@ -94,6 +94,10 @@ func (v *provedView) addRecord(id registry.ID, a *proof.Answer) {
 		v.Status = "absent"
 		v.proved("there is no such record, and this log never had one")
 		return
+	case registry.Moved:
+		v.proved("this country has closed the passport, which has moved away")
+		v.notProved("what it is now: dcann resolve follows it")
+		return
 	case registry.Erased:
 		v.proved("the record was erased")
 		v.notProved("who signed the erasure: the operations are gone")

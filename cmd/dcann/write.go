@@ -37,6 +37,9 @@ type errand struct {
 	key   cli.Signer  // signs the object; outboxPath says where its outbox is
 	about registry.ID // the record that is changed; empty for a new one
 	sign  func(context.Context, desk) (wallet.Letter, error)
+
+	// submit sends the object. If it is nil, the object goes to --registry.
+	submit func(*client.Client, context.Context, []byte) (client.Result, error)
 }
 
 // desk is what an errand's sign function works with: a client of the registry, a key, and the time that the
@@ -72,6 +75,9 @@ func (a *app) write(ctx context.Context, e errand) (wallet.Letter, client.Result
 	if err := a.openOutbox(ctx, e); err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
+	if e.submit == nil {
+		e.submit = (*client.Client).Submit
+	}
 	for iat := a.Clock(); ; iat = a.later(ctx, iat) {
 		l, again := a.outbox.Letter()
 		what := "again what the same command signed before"
@@ -94,7 +100,7 @@ func (a *app) write(ctx context.Context, e errand) (wallet.Letter, client.Result
 			l, _ = a.outbox.Letter()
 		}
 		a.Say("%s: sending %s, which is kept in %s until it is answered", l.ID, what, a.outbox.Path())
-		result, err := c.Submit(ctx, []byte(l.Object))
+		result, err := e.submit(c, ctx, []byte(l.Object))
 		if err == nil && result.Op != l.Op {
 			err = registry.Errorf(registry.Unverifiable, "sent %s: the registry answered about %.80q", l.Op, result.Op)
 		}
@@ -217,7 +223,7 @@ func (a *app) operate(ctx context.Context, arg, keyFile string, next makeNext) (
 		}
 		return at.sign(d)
 	}
-	return a.write(ctx, errand{key, id, sign})
+	return a.write(ctx, errand{key: key, about: id, sign: sign})
 }
 
 func (at desk) sign(d *wallet.Draft) (wallet.Letter, error) {

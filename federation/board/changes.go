@@ -78,7 +78,14 @@ func facts(cs federation.Countries) (s sentences) {
 		s.add("%s is run by %q, contact %q", c.Code, c.Operator, c.Contact)
 		s.add("%s answers at %s", c.Code, strings.Join(c.Endpoints, ", "))
 		for _, l := range c.Logs {
-			s.add("%s signs its log with %s, by decision %q", c.Code, l.Key, l.Decision)
+			verb := "signs"
+			if l.Ended {
+				verb = "once signed"
+			}
+			s.add("%s %s its log with %s, by decision %q", c.Code, verb, l.Key, l.Decision)
+			if l.Successor != "" {
+				s.add("%s IS GIVEN TO ANOTHER OPERATOR with the log %s: the key %s may replace its policy", c.Code, l.Key, l.Successor)
+			}
 		}
 		for _, key := range c.Accreditation {
 			s.add("%s accredits with %s", c.Code, key)

@@ -72,7 +72,7 @@ func encode(v any) ([]byte, error) {
 }
 
 // SetCountry admits a country, or replaces its entry. Status and history of c are ignored. why is the period
-// with which a new country begins, and has the decision for each new log.
+// with which a new country begins, and has the decision for each new log. Logs that c lacks are marked as ended.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	all := &p.Countries.Countries
 	if why.Status = federation.Active; p.Countries.Find(c.Code) == nil {
@@ -83,8 +83,14 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	c.Status, c.History, c.Logs = old.Status, old.History, slices.Clone(c.Logs)
 	for i, l := range c.Logs {
 		c.Logs[i].Decision = why.Decision
-		if j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key }); j >= 0 {
-			c.Logs[i] = old.Logs[j]
+		if j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key }); j >= 0 &&
+			(l.Successor == "" || l.Successor == old.Logs[j].Successor) {
+			c.Logs[i].Decision, c.Logs[i].Successor = old.Logs[j].Decision, old.Logs[j].Successor
+		}
+	}
+	for _, l := range old.Logs {
+		if l.Ended = true; !slices.ContainsFunc(c.Logs, func(o federation.Log) bool { return o.Key == l.Key }) {
+			c.Logs = append(c.Logs, l)
 		}
 	}
 	*old = c

@@ -9,12 +9,13 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// asOf holds the values of Dcann-Index, Dcann-Staleness and Dcann-Sealed, which say how current an answer is.
+// asOf holds the values of Dcann-Index, Dcann-Staleness, Dcann-Sealed and Dcann-Stale, which say how current an answer is.
 // They are ready to be assigned.
-type asOf struct{ index, staleness, sealed []string }
+type asOf struct{ index, staleness, sealed, stale []string }
 
 func (at asOf) put(h http.Header) {
 	h["Dcann-Index"] = at.index
@@ -22,6 +23,20 @@ func (at asOf) put(h http.Header) {
 	if at.sealed != nil {
 		h[wire.HeaderSealed] = at.sealed
 	}
+	if at.stale != nil {
+		h[wire.HeaderStale], h["Access-Control-Expose-Headers"] = at.stale, []string{valueExposed[0] + ", " + wire.HeaderStale}
+	}
+}
+
+// proved returns how current a resolver's answer is. For that of a node, p is nil, and it returns at.
+func (s *Server) proved(at asOf, p *state.ProofView) asOf {
+	if p == nil {
+		return at
+	}
+	if at.staleness = stalenessValue(time.Duration(s.records.now()-p.AsOf)*time.Millisecond, true); p.Stale {
+		at.stale = []string{"true"}
+	}
+	return at
 }
 
 // failed returns err. If err means that something does not exist, failed also sets the headers of asOf,

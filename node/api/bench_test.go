@@ -377,7 +377,7 @@ func BenchmarkRender(b *testing.B) {
 		a := renderResolution(asResolution, v, 1)
 		f.keep(holder.id, asResolution, a)
 		for b.Loop() {
-			if _, ok := f.cached(holder.id, asResolution); !ok {
+			if _, ok := f.cached(holder.id, asResolution, false); !ok {
 				b.Fatal("not cached")
 			}
 		}

@@ -33,8 +33,9 @@ const (
 type rendered struct {
 	status  int
 	body    []byte
-	stamp   state.Stamp     // the versions it was made from; it is valid while all of them are current
-	expires registry.Millis // the time finalAt in the body, after which the body is no longer true; 0: never
+	stamp   state.Stamp      // the versions it was made from; it is valid while all of them are current
+	proof   *state.ProofView // instead of stamp, in a resolver
+	expires registry.Millis  // the time finalAt in the body, after which the body is no longer true; 0: never
 
 	// Header values, ready to be assigned. A header whose value is nil is left out.
 	contentType, length, etag, vary, coding []string
@@ -54,7 +55,7 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 	a := &rendered{
 		status: status, body: body, contentType: contentType, vary: vary,
 		etag:  []string{string(etag[:])},
-		stamp: v.Stamp,
+		stamp: v.Stamp, proof: v.Proof,
 	}
 	if vary == nil || len(body) > measured {
 		a.length = []string{strconv.Itoa(len(body))}
@@ -82,7 +83,7 @@ func (s *Server) send(c echo.Context, a *rendered, at asOf) error {
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed
 	h["Cache-Control"] = valueRevalidate
-	at.put(h)
+	s.proved(at, a.proof).put(h)
 	h["Etag"] = a.etag
 	if a.vary != nil {
 		h["Vary"] = a.vary
@@ -149,13 +150,20 @@ func (c *cache) again(id registry.ID, as representation) bool {
 // the cache's own node.
 const overhead = 600
 
+func (a *rendered) weight() uint32 {
+	if a.proof != nil { // with its stamp
+		return uint32(len(a.body) + 2*overhead)
+	}
+	return uint32(len(a.body) + overhead)
+}
+
 func newCache(maxBytes int64) (*cache, error) {
 	if maxBytes == 0 {
 		return nil, nil
 	}
 	answers, err := otter.New(&otter.Options[cacheKey, *rendered]{
 		MaximumWeight: uint64(maxBytes),
-		Weigher:       func(_ cacheKey, a *rendered) uint32 { return uint32(len(a.body) + overhead) },
+		Weigher:       func(_ cacheKey, a *rendered) uint32 { return a.weight() },
 	})
 	if err != nil {
 		return nil, err
@@ -170,13 +178,13 @@ func (c *cache) close() {
 }
 
 // cached returns the answer for id if the cache has one that is still true. All versions that it was made
-// from must be current, and it must not have expired.
-func (s *Server) cached(id registry.ID, as representation) (*rendered, bool) {
+// from must be current, and it must not have expired. A resolver cannot know that of a fresh answer.
+func (s *Server) cached(id registry.ID, as representation, fresh bool) (*rendered, bool) {
 	if s.cache == nil {
 		return nil, false
 	}
 	a, ok := s.cache.answers.GetIfPresent(cacheKey{id, as})
-	if !ok || !s.state.Current(a.stamp) || a.expires != 0 && s.now() > a.expires {
+	if !ok || fresh && a.proof != nil || !s.records.current(a) || a.expires != 0 && s.records.now() > a.expires {
 		return nil, false
 	}
 	return a, true

@@ -23,6 +23,9 @@ type Config struct {
 	// ZoneFile opens a file of the root zone, or returns fs.ErrNotExist. Default: there is none.
 	ZoneFile func(ctx context.Context, name string) (io.ReadCloser, error)
 
+	// Endpoints returns the base URLs of another country, for status 421. Default: none are known.
+	Endpoints func(registry.Country) []string
+
 	// Version is the version of the software, for /.well-known/dcann-registry. Default "dev".
 	Version string
 

@@ -25,7 +25,7 @@ func (s *Server) dereference(c echo.Context, req *resolution, v *state.View, at 
 			return refused(wire.InvalidDIDURL, err.Error())
 		}
 		if req.redirects() {
-			redirect(c, location, at)
+			redirect(c, location, s.proved(at, v.Proof))
 			return nil
 		}
 	}

@@ -91,6 +91,9 @@ func appendRelationship(dst []byte, name string, v *state.View, has func(*regist
 
 // appendDocumentMetadata writes wire.DocumentMetadata of v.
 func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []byte {
+	if v.Head == "" { // a proof of erasure has no times
+		return closeProved(append(dst, `{"deactivated":true`...), "proved", v)
+	}
 	seq, updated := v.VersionSeq, v.VersionTime
 	if v.Status == registry.Erased { // an erased record has no versions
 		seq, updated = v.Seq, v.Updated
@@ -116,7 +119,7 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if v.FinalAt != 0 && now <= v.FinalAt {
 		dst = appendSecond(appendName(dst, "finalAt"), v.FinalAt)
 	}
-	return append(dst, '}')
+	return closeProved(dst, "proved", v)
 }
 
 func appendSecond(dst []byte, at registry.Millis) []byte {

@@ -97,19 +97,19 @@ func (s *Server) reply(c echo.Context, rt *route, err error) {
 	h := c.Response().Header()
 	var at asOf
 	if out.status == http.StatusNotFound { // see asOf.failed
-		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed]}
+		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale]}
 	}
 	if out.again != nil {
-		out, at = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}, s.asOf()
+		out, at = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}, s.records.asOf()
 	}
 	clear(h)
 	if rt.vary != nil {
 		h["Vary"] = rt.vary
 	}
-	if at.index != nil {
+	common(h)
+	if at.staleness != nil {
 		at.put(h)
 	}
-	common(h)
 	h["Cache-Control"] = valueNoStore
 	if out.body != nil {
 		h["Content-Type"] = []string{out.contentType}
@@ -171,6 +171,9 @@ func (s *Server) problem(err error) wire.Problem {
 		err = registry.Errorf(registry.Unavailable, "no answer within the time of a request")
 	}
 	p := wire.ProblemOf(err)
+	if p.Status == http.StatusMisdirectedRequest && s.config.Endpoints != nil {
+		p.Endpoints = s.config.Endpoints(p.Country)
+	}
 	if p.Status == http.StatusServiceUnavailable && p.RetryAfter == 0 {
 		p.RetryAfter = 1 // DESIGN 10: Unavailable always says when to ask again
 	}
@@ -182,6 +185,7 @@ func (s *Server) logFailure(c echo.Context, rt *route, status int, err error) {
 	switch {
 	case status == http.StatusInternalServerError: // a defect, even if the client has gone
 		s.log.Error("request failed", args...)
+	case s.cluster == nil: // a resolver logs the failures of countries by itself, without identifiers
 	case c.Request().Context().Err() == nil: // otherwise the client has gone
 		s.log.Warn("request not answered", args...)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
@@ -89,7 +91,7 @@ func (s *Server) tile(c echo.Context) error {
 	return nil
 }
 
-// recordBundle answers GET /v1/records/{did}/bundle. A record that does not exist has a bundle, too.
+// recordBundle answers GET and POST /v1/records/{did}/bundle. A record that does not exist has a bundle, too.
 func (s *Server) recordBundle(c echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
@@ -100,15 +102,39 @@ func (s *Server) recordBundle(c echo.Context) error {
 		return err
 	}
 	want, err := bundleQuery(q)
+	if err == nil && c.Request().Method == http.MethodPost {
+		memory := hold{of: s.limits.memory, from: s.limits.source(c.Request())}
+		defer memory.release()
+		want.Disclosures, err = s.readDisclosures(c, &memory)
+	}
 	if err != nil {
 		return err
 	}
 	return s.bundle(c, q, fresh, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
-		if err := s.checkHome(id); err != nil {
-			return nil, err
+		if s.state.Policy() == nil {
+			return nil, s.noPolicy()
 		}
 		return s.state.Log().Bundle(ctx, id, want, step)
 	})
+}
+
+func (s *Server) readDisclosures(c echo.Context, memory *hold) (all []registry.Disclosure, _ error) {
+	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
+	if err != nil {
+		return nil, err
+	}
+	var body wire.Disclosures
+	if jws.DecodeJSON(text, &body) != nil || body.Disclosures == nil || len(body.Disclosures) > registry.MaxStrands {
+		return nil, invalid(`body: expected {"disclosures":[…]} with at most %d of them`, registry.MaxStrands)
+	}
+	for i, text := range body.Disclosures {
+		d, err := registry.ParseDisclosure(text)
+		if err != nil {
+			return nil, fmt.Errorf("disclosures[%d]: %w", i, err)
+		}
+		all = append(all, d)
+	}
+	return all, nil
 }
 
 func bundleQuery(q url.Values) (want proof.Query, err error) {

@@ -15,7 +15,6 @@ import (
 
 // submission returns the handler that takes one type of signed object.
 func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
-	command := state.CommandOf(how.Typ)
 	return func(c echo.Context) error {
 		q, err := query(c.Request(), wire.ParamSealed)
 		if err != nil {
@@ -25,15 +24,11 @@ func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
-		body, err := s.readSigned(c, how.Type, how.MaxBytes)
-		if err != nil {
-			return err
+		take := s.takeSigned
+		if withBundle[how.Path] != 0 && (how.Type == "" || wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)) {
+			take = s.takeWithBundle
 		}
-		object, err := s.parse(command, body)
-		if err != nil {
-			return err
-		}
-		result, err := s.submit(c.Request(), object)
+		result, err := take(c, how)
 		if err != nil {
 			return err
 		}
@@ -45,15 +40,56 @@ func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
 	}
 }
 
+func (s *Server) takeSigned(c echo.Context, how wire.Submission) (state.Result, error) {
+	body, err := s.readSigned(c, how.Type, how.MaxBytes, nil)
+	if err != nil {
+		return state.Result{}, err
+	}
+	return s.parseAndSubmit(c.Request(), state.CommandOf(how.Typ), body)
+}
+
+func (s *Server) parseAndSubmit(r *http.Request, command state.CommandType, body []byte) (state.Result, error) {
+	object, err := s.parse(command, body)
+	if err != nil {
+		return state.Result{}, err
+	}
+	return s.submit(r, object)
+}
+
+// withBundle has the paths that take a statement with the bundle of another country.
+var withBundle = map[string]state.CommandType{
+	wire.PathAcceptances: state.ForeignAcceptanceCommand, wire.PathArrivals: state.ArrivalCommand, wire.PathDepartures: state.DepartureCommand,
+}
+
+// takeWithBundle counts a bundle as one request for each KiB, which is about one signature to verify. Long ones
+// take turns.
+func (s *Server) takeWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
+	memory := hold{of: s.limits.memory, from: s.limits.source(c.Request())}
+	defer memory.release()
+	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
+	if err != nil {
+		return state.Result{}, err
+	}
+	if s.limits.charge(memory.from, len(body)>>10); len(body) > wire.MaxOperation {
+		select {
+		case s.proving <- struct{}{}:
+			defer func() { <-s.proving }()
+		case <-time.After(wire.MaxWait):
+			return state.Result{}, registry.Errorf(registry.Unavailable, "other long bundles are being verified: try again")
+		}
+	}
+	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
+}
+
 // readSigned reads the body of a signed object.
-func (s *Server) readSigned(c echo.Context, mediaType string, limit int) ([]byte, error) {
+func (s *Server) readSigned(c echo.Context, mediaType string, limit int, memory *hold) ([]byte, error) {
 	if err := expectType(c.Request(), mediaType); err != nil {
 		return nil, err
 	}
 	if err := untagged(c.Request()); err != nil {
 		return nil, err
 	}
-	return s.readBody(c, limit, nil)
+	return s.readBody(c, limit, memory)
 }
 
 // parse reads a signed object and computes whether its signature is right. A wrong one is refused later, by

@@ -138,8 +138,8 @@ func (s *Server) history(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.checkHome(id); err != nil {
-		return err
+	if s.state.Policy() == nil {
+		return s.noPolicy()
 	}
 	return s.page(c, at, limit, func(ctx context.Context, p *page) error { return s.renderHistory(ctx, p, id, after) })
 }
@@ -194,6 +194,10 @@ func appendHistoryEntry(dst []byte, e *state.HistoryEntry) []byte {
 	dst = appendUint(dst, "position", e.Position)
 	dst = appendTime(dst, "time", e.Time)
 	dst = strconv.AppendBool(appendName(dst, "undone"), e.Undone)
+	if e.Arrival != "" {
+		dst = appendTime(appendTime(dst, "closed", e.Move.Closed), "arrived", e.Move.Arrived)
+		dst = appendMember(dst, "arrival", e.Arrival)
+	}
 	return append(appendMember(dst, "operation", string(e.Operation.Bytes())), '}')
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // record answers GET /v1/records/{did}.
@@ -20,11 +21,11 @@ func (s *Server) record(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	at, err := s.gate(c.Request().Context(), fresh)
+	at, err := s.records.gate(c.Request().Context(), fresh)
 	if err != nil {
 		return err
 	}
-	a, err := s.recordAnswer(did)
+	a, err := s.recordAnswer(c.Request(), did, fresh.level == wire.Linearizable)
 	if err != nil {
 		return at.failed(c, err)
 	}
@@ -33,8 +34,8 @@ func (s *Server) record(c echo.Context) error {
 
 // recordAnswer returns the rendered record whose identifier is did. The error's kind is Invalid, NotFound,
 // Misdirected or Unavailable.
-func (s *Server) recordAnswer(did string) (*rendered, error) {
-	if a, ok := s.cached(registry.ID(did), asRecord); ok {
+func (s *Server) recordAnswer(r *http.Request, did string, fresh bool) (*rendered, error) {
+	if a, ok := s.cached(registry.ID(did), asRecord, fresh); ok {
 		s.metrics.hits.Inc()
 		return a, nil
 	}
@@ -42,12 +43,12 @@ func (s *Server) recordAnswer(did string) (*rendered, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.view(id)
+	v, err := s.records.view(r, wanted{id: id, fresh: fresh})
 	if err != nil {
 		return nil, err
 	}
 	s.metrics.misses.Inc()
-	now := s.now()
+	now := s.records.now()
 	a := newRendered(http.StatusOK, valueJSON, nil, appendRecord(make([]byte, 0, sizeHint(v)), v, now), v, now)
 	if s.worthKeeping(id, asRecord) {
 		s.keep(id, asRecord, a)
@@ -58,25 +59,6 @@ func (s *Server) recordAnswer(did string) (*rendered, error) {
 // sizeHint returns about how long the text of v will be, so that rendering allocates only once.
 func sizeHint(v *state.View) int {
 	return 640 + len(v.RecordJSON) + 300*len(v.Keys) + 640*len(v.Strands)
-}
-
-// view returns the newest state of id if id belongs to this country. The error's kind is NotFound,
-// Misdirected or Unavailable.
-func (s *Server) view(id registry.ID) (*state.View, error) {
-	if err := s.checkHome(id); err != nil {
-		return nil, err
-	}
-	return s.state.Record(id)
-}
-
-// checkHome refuses an identifier that belongs to another country, and names that country (DESIGN 3, 12). The
-// error's kind is Misdirected, or Unavailable if there is no policy yet.
-func (s *Server) checkHome(id registry.ID) error {
-	p := s.state.Policy()
-	if p == nil {
-		return s.noPolicy()
-	}
-	return s.state.Home().Check(id, p.Country)
 }
 
 // idParam returns the identifier in the path. The error's kind is Invalid.

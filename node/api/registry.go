@@ -39,8 +39,8 @@ func (s *Server) registry(c echo.Context) error {
 	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
 	return writeJSON(c, http.StatusOK, wire.Registry{
 		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
-		Incarnation: incarnation,
-		Country:     p.Country, Version: s.config.Version,
+		Incarnation: incarnation, Federated: s.state.Federated(),
+		Country: p.Country, Version: s.config.Version,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
 		Policy: *p,
 		Limits: wire.Limits{

@@ -12,6 +12,12 @@ func appendRecord(dst []byte, v *state.View, now registry.Millis) []byte {
 	dst = appendString(dst, v.ID)
 	dst = appendMember(dst, "kind", v.Kind)
 	dst = appendMember(dst, "status", v.Status)
+	if v.To != "" {
+		dst = appendMember(dst, "to", v.To)
+	}
+	if v.Head == "" { // a proof of erasure says no more
+		return closeProved(dst, "proof", v)
+	}
 	dst = appendMember(dst, "head", v.Head)
 	dst = appendUint(dst, "seq", v.Seq)
 	dst = appendTime(dst, "created", v.Created)
@@ -19,13 +25,23 @@ func appendRecord(dst []byte, v *state.View, now registry.Millis) []byte {
 	if v.FinalAt != 0 && now <= v.FinalAt {
 		dst = appendTime(dst, "finalAt", v.FinalAt)
 	}
-	dst = appendUint(dst, "position", v.Position)
+	if v.Proof == nil {
+		dst = appendUint(dst, "position", v.Position)
+	}
 	if v.Status == registry.Active {
 		dst = append(appendName(dst, "record"), oneLine(v.RecordJSON)...)
 		dst = appendStrands(dst, v.Strands)
 	}
 	if v.Organisation != nil {
 		dst = appendStanding(appendName(dst, "organisation"), v.Organisation)
+	}
+	return closeProved(dst, "proof", v)
+}
+
+// closeProved closes an object. For a resolver, it first writes wire.Proof under this name.
+func closeProved(dst []byte, name string, v *state.View) []byte {
+	if v.Proof != nil {
+		dst = append(appendName(dst, name), v.Proof.JSON...)
 	}
 	return append(dst, '}')
 }

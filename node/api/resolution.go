@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/labstack/echo/v4"
@@ -31,10 +32,9 @@ var valueVaryAccept = []string{"Accept"}
 func (s *Server) identifier(c echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
-	if r.URL.RawQuery == "" {
-		if as, ok := quickAccept(r.Header["Accept"]); ok && s.cluster.Bounded() == nil { // otherwise resolve decides
-			at := s.asOf()
-			if a, ok := s.cached(registry.ID(target), as); ok {
+	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
+		if at, open := s.records.open(); open { // otherwise resolve decides
+			if a, ok := s.cached(registry.ID(target), as, false); ok {
 				s.metrics.hits.Inc()
 				return s.send(c, a, at)
 			}
@@ -71,7 +71,7 @@ func (s *Server) resolve(c echo.Context, target string, body []byte) error {
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
-		return s.asOf().failed(c, rerr)
+		return s.records.asOf().failed(c, rerr)
 	}
 	err := s.answer(c, req)
 	if err == nil {
@@ -93,26 +93,30 @@ func (s *Server) resolve(c echo.Context, target string, body []byte) error {
 
 func (s *Server) answer(c echo.Context, req *resolution) (err error) {
 	defer recovered(&err)
-	at, err := s.gate(c.Request().Context(), req.fresh)
+	at, err := s.records.gate(c.Request().Context(), req.fresh)
 	if err != nil {
 		return err
 	}
+	fresh := req.noCache || req.fresh.level == wire.Linearizable
 	if req.plain() {
-		if a, ok := s.cached(req.id, req.as); ok {
+		if a, ok := s.cached(req.id, req.as, fresh); ok {
 			s.metrics.hits.Inc()
 			return s.send(c, a, at)
 		}
 	}
-	v, err := s.viewFor(req)
+	v, err := s.records.view(c.Request(), wanted{req.id, req.versionID, req.versionTime, fresh})
 	if err != nil {
 		return at.failed(c, err)
 	}
-	now := s.now()
+	if v.Status == registry.Moved {
+		return &registry.Error{Kind: registry.Misdirected, Country: v.To, Detail: fmt.Sprintf("%s has moved to country %s", v.ID, v.To)}
+	}
+	now := s.records.now()
 	if v.Status != registry.Active { // at the version that was asked for
 		return s.send(c, deactivated(req, v, now), at)
 	}
 	if req.partial() {
-		return at.failed(c, s.dereference(c, req, v, at, now))
+		return s.proved(at, v.Proof).failed(c, s.dereference(c, req, v, at, now))
 	}
 	a := renderResolution(req.as, v, now)
 	if req.plain() {
@@ -122,31 +126,6 @@ func (s *Server) answer(c echo.Context, req *resolution) (err error) {
 		}
 	}
 	return s.send(c, a, at)
-}
-
-func (s *Server) viewFor(req *resolution) (*state.View, error) {
-	if err := s.checkHome(req.id); err != nil {
-		return nil, err
-	}
-	switch {
-	case req.versionID != "":
-		return s.state.RecordAtVersion(req.id, req.versionID)
-	case req.versionTime != 0:
-		return s.state.RecordAtTime(req.id, req.versionTime)
-	}
-	return s.state.Record(req.id)
-}
-
-// Resolution returns the result of DID Resolution for a view, as a node sends it. So a document that was made
-// from a proof is the same as the node's.
-func Resolution(v *state.View, now registry.Millis) []byte {
-	if v.Created == 0 { // a proof of erasure has no times
-		return []byte(`{"didDocument":null,"didResolutionMetadata":{},"didDocumentMetadata":{"deactivated":true}}`)
-	}
-	if v.Status != registry.Active {
-		return deactivated(new(resolution), v, now).body
-	}
-	return renderResolution(asResolution, v, now).body
 }
 
 // renderResolution renders the document of v.

@@ -79,7 +79,7 @@ func (s *Server) resolveBatch(c echo.Context) error {
 	if err := memory.resize(2*len(body) + min(len(ids)/chunkSize, batchWidth+chunkAhead)*chunkBytes); err != nil {
 		return err
 	}
-	at, err := s.gate(r.Context(), fresh)
+	at, err := s.records.gate(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (s *Server) resolveBatch(c echo.Context) error {
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
 	at.put(w.header())
-	return s.resolveAll(r.Context(), ids, w, requestID(c))
+	return s.records.lines(c, ids, fresh, w, &memory)
 }
 
 // parseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
@@ -239,16 +239,15 @@ func (s *Server) renderChunk(part *chunk, request string) {
 	s.workers <- struct{}{} // limits all batches together, so that other requests get their turn
 	defer func() { <-s.workers }()
 	defer s.strain.rest(time.Now())
-	now := s.now()
 	for len(part.ids) > 0 && len(*part.out) < chunkBytes {
-		*part.out = s.appendResolved(*part.out, part.ids[0], now, request)
+		*part.out = s.appendResolved(*part.out, nil, part.ids[0], false, request)
 		part.ids = part.ids[1:]
 	}
 }
 
 // appendResolved writes one line (wire.ResolveLine). A panic becomes the error of that line, because it would
-// otherwise end the process in this goroutine.
-func (s *Server) appendResolved(dst []byte, did string, now registry.Millis, request string) (out []byte) {
+// otherwise end the process in this goroutine. Only a resolver needs r and fresh.
+func (s *Server) appendResolved(dst []byte, r *http.Request, did string, fresh bool, request string) (out []byte) {
 	start := len(dst)
 	defer func() {
 		if p := recover(); p != nil {
@@ -258,7 +257,7 @@ func (s *Server) appendResolved(dst []byte, did string, now registry.Millis, req
 	dst = append(dst, `{"id":`...)
 	dst = appendString(dst, did)
 	dst = append(dst, `,"status":200,"record":`...)
-	if a, ok := s.cached(registry.ID(did), asRecord); ok {
+	if a, ok := s.cached(registry.ID(did), asRecord, fresh); ok {
 		dst = append(dst, a.body...)
 		return append(dst, '}', '\n')
 	}
@@ -266,11 +265,11 @@ func (s *Server) appendResolved(dst []byte, did string, now registry.Millis, req
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}
-	v, err := s.view(id)
+	v, err := s.records.view(r, wanted{id: id, fresh: fresh})
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}
-	from := len(dst)
+	from, now := len(dst), s.records.now()
 	dst = appendRecord(dst, v, now)
 	if s.worthKeeping(id, asRecord) {
 		s.keep(id, asRecord, newRendered(http.StatusOK, valueJSON, nil, dst[from:], v, now))

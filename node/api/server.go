@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"net/http"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -14,11 +15,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Server answers the HTTP requests of one node. It is safe for concurrent use.
+// Server answers the HTTP requests of one node, or of a resolver. It is safe for concurrent use.
 type Server struct {
 	config  Config
-	cluster Cluster
-	state   *state.Store
+	records records
+	cluster Cluster      // nil in a resolver
+	state   *state.Store // the same
 	log     *slog.Logger
 	echo    *echo.Echo
 	routes  []*route
@@ -37,6 +39,7 @@ type Server struct {
 	// would lose its leadership.
 	workers chan struct{} // one token for each chunk of identifiers or short bundle; it may wait for the disk
 	parsing chan struct{} // one token for each signature being checked
+	proving chan struct{} // one token for each statement with a long bundle
 	paging  chan struct{} // one token for each page being rendered
 	strain  strain        // makes work that can wait pause while the machine is busy
 	tellers atomic.Int64  // streams that have a token of telling, or wait for one
@@ -50,18 +53,28 @@ type Server struct {
 
 // New returns the server of a node. It opens no files and no ports. Close the server before st.
 func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server, error) {
+	s, err := newBase(config, log)
+	if err != nil {
+		return nil, err
+	}
+	s.records, s.cluster, s.state = ownRecords{s}, cl, st
+	s.registerReads(s.ready)
+	s.register()
+	return s, nil
+}
+
+func newBase(config Config, log *slog.Logger) (*Server, error) {
 	config = config.withDefaults()
 	half := max(1, runtime.GOMAXPROCS(0)/2) // leaves processors to short requests, whatever else is asked for
 	s := &Server{
 		config:  config,
-		cluster: cl,
-		state:   st,
 		log:     log,
 		echo:    echo.New(),
 		metrics: newMetrics(config.Metrics),
 		lines:   make(chan struct{}, batchLines),
 		workers: make(chan struct{}, 8*runtime.GOMAXPROCS(0)),
 		parsing: make(chan struct{}, runtime.GOMAXPROCS(0)),
+		proving: make(chan struct{}, half),
 		paging:  make(chan struct{}, half),
 		telling: make(chan struct{}, half),
 		packing: make(chan struct{}, half),
@@ -76,7 +89,6 @@ func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server,
 	s.index.Store(new(indexHeader))
 	s.echo.HideBanner, s.echo.HidePort = true, true
 	s.echo.HTTPErrorHandler = s.fail
-	s.register()
 	s.strain.closed = s.closed
 	s.strain.crowd = func() int64 { return s.limits.pages.used.Load() + s.limits.resolves.used.Load() + s.tellers.Load() }
 	go s.strain.watch()
@@ -119,32 +131,37 @@ func (s *Server) Close() {
 	})
 }
 
-// register registers the routes (DESIGN 12). Every route with GET also has HEAD.
-func (s *Server) register() {
+// registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has HEAD.
+func (s *Server) registerReads(ready echo.HandlerFunc) {
 	get, post := []string{http.MethodGet, http.MethodHead}, []string{http.MethodPost}
 	s.route(get, wire.PathIdentifiers+"*", s.identifier).vary = valueVaryAccept
 	s.route(get, wire.PathIdentifiers[:len(wire.PathIdentifiers)-1], s.identifierMissing).vary = valueVaryAccept
 	s.route(post, wire.PathIdentifiers+"*", s.postIdentifier).vary = valueVaryAccept
 	s.route(get, wire.PathRecords+":did", s.record)
+	s.route(post, wire.PathResolve, s.resolveBatch).vary = valueVaryCoding
+	s.route(get, wire.PathOpenAPI, s.openAPI).vary = valueVaryCoding
+	s.route(get, wire.PathTerms, s.static("text/html; charset=utf-8", termsPage))
+	s.route(get, wire.PathContext, s.static(wire.TypeJSONLD, []byte(contextFile)))
+	s.route(get, wire.PathLive, s.live).unlimited = true
+	s.route(get, wire.PathReady, ready).unlimited = true
+	metrics := s.route(get, wire.PathMetrics, s.serveMetrics())
+	metrics.unlimited, metrics.vary = true, valueVaryBoth
+}
+
+// register registers the routes that only a node has.
+func (s *Server) register() {
+	get, post := []string{http.MethodGet, http.MethodHead}, []string{http.MethodPost}
 	s.route(get, wire.PathRecords+":did"+wire.SuffixOperations, s.history).vary = valueVaryCoding
-	s.route(get, wire.PathRecords+":did"+wire.SuffixBundle, s.recordBundle).vary = valueVaryCoding
+	s.route(slices.Concat(get, post), wire.PathRecords+":did"+wire.SuffixBundle, s.recordBundle).vary = valueVaryCoding
 	s.route(get, wire.PathSubjects+":subject"+wire.SuffixBundle, s.subjectBundle).vary = valueVaryCoding
 	s.route(get, wire.PathCheckpoint, s.checkpoint)
 	s.route(get, wire.PathTiles+"*", s.tile)
 	s.route(get, wire.PathZone+":file", s.zoneFile)
-	s.route(post, wire.PathResolve, s.resolveBatch).vary = valueVaryCoding
-	for _, how := range wire.Submissions {
+	for _, how := range append([]wire.Submission{{Path: wire.PathArrivals}, {Path: wire.PathDepartures}}, wire.Submissions...) {
 		s.route(post, how.Path, s.submission(how))
 	}
 	s.route(post, wire.PathBatch, s.operationBatch).vary = valueVaryCoding
 	s.route(get, wire.PathEvents, s.events).vary = valueVaryBoth
 	s.route(get, wire.PathOrganisations, s.organisations).vary = valueVaryCoding
 	s.route(get, wire.PathRegistry, s.registry)
-	s.route(get, wire.PathOpenAPI, s.openAPI).vary = valueVaryCoding
-	s.route(get, wire.PathTerms, s.static("text/html; charset=utf-8", termsPage))
-	s.route(get, wire.PathContext, s.static(wire.TypeJSONLD, []byte(contextFile)))
-	s.route(get, wire.PathLive, s.live).unlimited = true
-	s.route(get, wire.PathReady, s.ready).unlimited = true
-	metrics := s.route(get, wire.PathMetrics, s.serveMetrics())
-	metrics.unlimited, metrics.vary = true, valueVaryBoth
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // The methods of calls between nodes. Requests and replies are CBOR. A newer release adds fields at the end
@@ -48,8 +49,8 @@ func UnknownMethod(method string) error {
 	return fmt.Errorf("call %.40q: this release does not know it", method)
 }
 
-// MaxCall is the greatest size of a request or reply, in bytes.
-const MaxCall = 1 << 20
+// MaxCall is the greatest size of a request or reply, in bytes. The longest is a forwarded arrival.
+const MaxCall = proof.MaxAttached + 1<<10
 
 // None is a request or reply without content.
 type None struct{}

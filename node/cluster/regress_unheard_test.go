@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"sync/atomic"
@@ -39,9 +38,7 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 		return !known
 	})
 	eventually(t, "n1 leads", func() bool {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		_ = n2.TransferLeadership(ctx, "n1")
+		_ = n2.office.handOver("n1")
 		return n1.raft.State() == raft.Leader
 	})
 	return f, n1
@@ -73,9 +70,7 @@ func TestALeaderThatNobodyCanCallLetsGo(t *testing.T) {
 				}
 			}
 			// On a busy machine it may have been deposed before it found out.
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
-			_ = f.leader("n1").TransferLeadership(ctx, "n1")
+			_ = f.leader("n1").office.handOver("n1")
 			return false
 		})
 	})
@@ -88,9 +83,7 @@ func TestALeaderThatNobodyCanCallNorReplaceIsGivenUp(t *testing.T) {
 	eventually(t, "n1 ends", func() bool {
 		for _, name := range f.followers(n1) { // on a busy machine n1 may be deposed before it gives up
 			if n := f.server(name).node(); n != nil && n.office.leading() != nil {
-				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-				_ = n.TransferLeadership(ctx, "n1")
-				cancel()
+				_ = n.office.handOver("n1")
 			}
 		}
 		return n1.Err() != nil

@@ -58,7 +58,7 @@ type check func(now registry.Millis) (state.Proposal, *state.Result, error)
 func (w *writes) signed(o registry.Signed) submission {
 	op, ok := o.(*registry.Operation)
 	return submission{
-		kind: state.CommandOf(o.Message().Header().Typ), bytes: o.Bytes, hopeless: ok && op.Hopeless() != nil,
+		kind: state.CommandFor(o), bytes: o.Bytes, hopeless: ok && op.Hopeless() != nil,
 		check: func(now registry.Millis) (state.Proposal, *state.Result, error) { return w.data.State.Check(o, now) },
 	}
 }
@@ -116,7 +116,7 @@ const maxAttempts = 16
 
 // submitAsLeader is submit on the leader.
 func (w *writes) submitAsLeader(ctx context.Context, check check) (state.Result, error) {
-	for range maxAttempts {
+	for attempts := 0; attempts < maxAttempts; {
 		t := w.office.leading()
 		if err := w.checkWritable(t); err != nil {
 			return state.Result{}, err
@@ -133,8 +133,10 @@ func (w *writes) submitAsLeader(ctx context.Context, check check) (state.Result,
 		if known != nil {
 			return *known, known.Err
 		}
-		f := w.propose(ctx, t, p)
-		if !f.result.Moved {
+		switch f := w.propose(ctx, t, p); {
+		case f.result.Moved:
+			attempts++
+		case !f.result.More:
 			return f.result, f.err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"time"
 
@@ -37,6 +38,7 @@ type past struct {
 	next    uint32 // seq of its next operation, or of the next leaf of any other subject
 	class   class
 	early   bool // it is older than the log's first policy
+	leaving bool // its last leaf is a transfer
 }
 
 // class is the sort of subject that a type of leaf is about.
@@ -52,7 +54,7 @@ const (
 
 func classOf(t merkle.Type) class {
 	switch {
-	case merkle.TypeCreate <= t && t <= merkle.TypeErase, merkle.TypeActive <= t && t <= merkle.TypePending:
+	case merkle.TypeCreate <= t && t <= merkle.TypeArrived, merkle.TypeActive <= t && t <= merkle.TypePending:
 		return record
 	case t == merkle.TypeAccepted, t == merkle.TypeWithdrawn:
 		return strand
@@ -225,6 +227,12 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	switch {
 	case status == merkle.Erased:
 		return errors.New("it follows an erase, which is final")
+	case t == merkle.TypeMoved || t == merkle.TypeArrived || status == merkle.Moved:
+		return r.judgeMove(l, o, p)
+	case p.leaving && t != merkle.TypeRecover:
+		return errors.New("it follows a transfer: expected a recover, or that the passport is closed")
+	case t == merkle.TypeTransfer && standing != 0:
+		return errors.New("it transfers an organisation")
 	case (t == merkle.TypeCreate) != (o.Count == 0):
 		return fmt.Errorf("its record has %d leaves before it: expected a create as the first, and only there", o.Count)
 	case t >= merkle.TypeActive && t != merkle.TypeRevoked && standing == merkle.OrgRevoked:
@@ -241,8 +249,31 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	case status == merkle.Deactivated && t != merkle.TypeErase && t != merkle.TypeRecover:
 		return errors.New("it follows a deactivation: expected a recover or an erase")
 	}
-	p.changed = l.Time()
+	p.changed, p.leaving = l.Time(), t == merkle.TypeTransfer
 	return p.count(l)
+}
+
+// judgeMove checks what leaves show of DESIGN 14. Both a closing and an arrival have the seq of their transfer.
+func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
+	arrives, away := l.Type() == merkle.TypeArrived, o.Count == 0 || o.Standing == merkle.Moved
+	switch {
+	case arrives && !away:
+		return errors.New("a record arrives that is here already")
+	case arrives && (l.Seq() < max(1, uint64(p.next)) || l.Seq() >= math.MaxUint32):
+		return fmt.Errorf("its seq is %d: expected that of a transfer abroad", l.Seq())
+	case arrives:
+		p.next = uint32(l.Seq()) + 1
+		return nil
+	case away:
+		return errors.New("its record does not live here: expected an arrival")
+	case !p.leaving:
+		return errors.New("it closes a record without a transfer")
+	case l.Time()-p.changed <= r.window.Milliseconds():
+		return fmt.Errorf("it closes a passport %s after its transfer, which is final only after %s",
+			time.Duration(l.Time()-p.changed)*time.Millisecond, r.window)
+	}
+	p.leaving = false
+	return checkSeq(l, uint64(p.next-1))
 }
 
 // ReadLeaves reads n leaves of 82 bytes, and calls each with some thousands of them at a time.

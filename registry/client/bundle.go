@@ -18,7 +18,7 @@ import (
 // The error's kind is Misdirected, NotFound for an unknown version, or one that every read can have.
 func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, sealed bool) (joined *proof.Bundle, text []byte, err error) {
 	for range proof.MaxPages {
-		body, err := c.fetch(ctx, c.read(wire.BundlePath(id, q, sealed && joined == nil)), proof.MaxBundle)
+		body, err := c.fetch(ctx, c.read(wire.BundlePath(id, q, sealed && joined == nil)).disclosing(q.Disclosures), proof.MaxBundle)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -45,6 +45,19 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		}
 	}
 	return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: expected at most %d pages and %d bytes", id, proof.MaxPages, proof.MaxPagesBytes)
+}
+
+// disclosing puts disclosures into the body of a request for a bundle. In its address, proxies would log them.
+func (r call) disclosing(all []registry.Disclosure) call {
+	var body wire.Disclosures
+	for _, d := range all {
+		body.Disclosures = append(body.Disclosures, d.Text)
+	}
+	if len(all) > 0 {
+		r.method, r.typ = http.MethodPost, wire.TypeJSON
+		r.body, _ = wire.Encode(body) // they are base64url
+	}
+	return r
 }
 
 // showsVersion reports whether a page names the version that was asked for. Only the last page names one, and

@@ -19,6 +19,11 @@ type Options struct {
 	// registry's certificate, set RootCAs in its TLSClientConfig.
 	Transport http.RoundTripper
 
+	// Abroad makes the requests to other countries that a registry refers to. With it, Record, Resolve and
+	// ResolveDID follow status 421 and passports that have moved. A node chooses these addresses, so take a guarded
+	// transport, such as that of package federation/fetch. Default: nothing is followed.
+	Abroad http.RoundTripper
+
 	// Timeout is how long one request may take until its answer is read. For a stream it is how long the
 	// stream may be silent; a live one may be silent for at least two heartbeats. Default 30 s.
 	Timeout time.Duration
@@ -53,6 +58,7 @@ type Client struct {
 	bases   bases
 	http    *http.Client
 	options Options
+	hops    int // how many registries have referred to the next one
 	// index is the highest Dcann-Index of this client's own writes. Its reads wait for it. nil: no writes.
 	index atomic.Pointer[wire.Cursor]
 }
@@ -105,7 +111,12 @@ func NewTransport() *http.Transport {
 func (c *Client) Base() string { return c.bases.current() }
 
 // Close closes the idle connections.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() {
+	c.http.CloseIdleConnections()
+	if c.options.Abroad != nil {
+		(&http.Client{Transport: c.options.Abroad}).CloseIdleConnections()
+	}
+}
 
 // call describes one request, which may be made several times.
 type call struct {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"io"
 	"iter"
 	"net/http"
@@ -17,10 +18,18 @@ import (
 func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error) {
 	var r wire.Record
 	if _, err := c.do(ctx, c.read(wire.RecordPath(id)), maxAnswer, &r); err != nil {
+		if next := c.Follow(err); next != nil {
+			return next.Record(ctx, id)
+		}
 		return wire.Record{}, err
 	}
 	if r.ID != id {
 		return wire.Record{}, registry.Errorf(registry.Unverifiable, "asked for %s: the registry answered with %.80q", id, r.ID)
+	}
+	if r.Status == registry.Moved && c.options.Abroad != nil {
+		if home, err := c.Home(ctx, id); home != c && !errors.Is(err, registry.Misdirected) {
+			return home.Record(ctx, id)
+		}
 	}
 	return r, nil
 }
@@ -109,7 +118,7 @@ func (c *Client) resolve(ctx context.Context, ids []registry.ID, each func(wire.
 				return registry.Errorf(registry.Unverifiable, "batch: the registry answered with %.80q out of order", answer.ID)
 			}
 			ids = ids[1:] // answered: not to be asked again
-			if err := each(answer); err != nil {
+			if err := each(c.followed(ctx, answer)); err != nil {
 				return stopped{err}
 			}
 			return nil
@@ -140,6 +149,9 @@ func (c *Client) ResolveDID(ctx context.Context, did string) (wire.Resolution, e
 		result = wire.Resolution{}
 		return c.resolveDID(ctx, did, &result)
 	})
+	if next := c.Follow(err); next != nil {
+		return next.ResolveDID(ctx, did)
+	}
 	if err == nil && result.Metadata.Error != nil {
 		return result, resolutionError(result.Metadata.Error)
 	}

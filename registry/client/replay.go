@@ -1,9 +1,12 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -19,7 +22,7 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 	if err != nil {
 		return nil, nil, err
 	}
-	history = registry.ReplayPast(id.Country(), about.Policy)
+	size := 0
 	for entry, err := range c.Operations(ctx, id) {
 		if err != nil {
 			return nil, nil, err
@@ -27,10 +30,20 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 		if entry.Operation == "" {
 			return nil, nil, registry.Errorf(registry.Gone, "%s was erased", id)
 		}
-		if err := replay(history, id, entry); err != nil {
+		if size > proof.MaxPagesBytes {
+			return nil, nil, registry.Errorf(registry.Unverifiable, "history of %s: expected at most %d bytes", id, proof.MaxPagesBytes)
+		}
+		entries, size = append(entries, entry), size+len(entry.Operation)+len(entry.Arrival)+256
+	}
+	history = registry.ReplayPast(id.Country(), policyOfStay(about.Policy, id.Country(), entries))
+	for i, entry := range entries {
+		err := replay(history, id, entry)
+		if err == nil && entry.Arrival != "" {
+			err = arrive(history, entry, policyOfStay(about.Policy, history.Lineage().LastMove().To, entries[i+1:]))
+		}
+		if err != nil {
 			return nil, nil, registry.Errorf(registry.Unverifiable, "the registry's history of %s does not hold at seq %d: %v", id, entry.Seq, err)
 		}
-		entries = append(entries, entry)
 	}
 	if history.Lineage() == nil {
 		return nil, nil, registry.Errorf(registry.NotFound, "%s has no operations", id)
@@ -55,4 +68,24 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 		return registry.Errorf(registry.Unverifiable, "operation %s is there twice", op.Name)
 	}
 	return err
+}
+
+// policyOfStay returns the policy for the entries up to the next move. The policy of a country that the passport
+// has left is not known here. But its recovery window was over when it closed the passport.
+func policyOfStay(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
+	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
+		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000
+	}
+	p.Country = country
+	return p
+}
+
+// arrive appends the move that has followed a transfer.
+func arrive(history *registry.Replay, transfer wire.HistoryEntry, recipient registry.Policy) error {
+	a, err := registry.ParseArrival([]byte(transfer.Arrival))
+	if err = cmp.Or(err, history.Close(transfer.Closed.Millis())); err != nil {
+		return err
+	}
+	history.SetPolicy(&recipient)
+	return history.Arrive(a, transfer.Arrived.Millis())
 }

@@ -31,7 +31,10 @@ type Result struct {
 // submitting again finds it out.
 func (c *Client) Submit(ctx context.Context, object []byte) (Result, error) {
 	how := wire.SubmissionOf(object)
-	r := post(how.Path, how.Type, object)
+	return c.submit(ctx, post(how.Path, how.Type, object))
+}
+
+func (c *Client) submit(ctx context.Context, r call) (Result, error) {
 	var done Result
 	r.tries = &done.Tries
 	res, err := c.do(ctx, r, maxAnswer, &done.Submitted)

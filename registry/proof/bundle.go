@@ -36,6 +36,9 @@ type Query struct {
 	From       uint64        // how many leaves of the record the asker has proved before: Subject.From
 	PolicyFrom uint64        // the same for the policy
 	Version    registry.OpID // show the strands of this operation instead of the present ones
+
+	// Disclosures are granted strands that the asker knows. The bundle shows them like public ones.
+	Disclosures []registry.Disclosure
 }
 
 // Seal is what a seal says of the map at its place in the log.
@@ -52,6 +55,13 @@ type History struct {
 	From    uint64      `json:"from,omitzero"`
 	Entries []Entry     `json:"entries,omitempty"`
 	More    bool        `json:"more,omitzero"` // the history goes on: see Join
+
+	// Closings has a proof for each arrival of a passport. Only the last page has them.
+	Closings []Closing `json:"closings,omitempty"`
+
+	// To is the country to which a passport has moved. Once the donor has purged the entries, nothing here proves
+	// it: the recipient's bundle does.
+	To registry.Country `json:"to,omitzero"`
 }
 
 // Entry is a signed object that was accepted, and what its leaf has besides.
@@ -99,6 +109,9 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 		histories = append(histories[:len(histories):len(histories)], *b.Record)
 	}
 	for _, h := range histories {
+		if len(h.Closings) > registry.MaxMoves {
+			return nil, wrong("%s has %d closings: expected at most %d", h.name(), len(h.Closings), registry.MaxMoves)
+		}
 		if len(h.Entries) > MaxEntries {
 			return nil, wrong("%s has %d entries on one page: expected at most %d", h.name(), len(h.Entries), MaxEntries)
 		}
@@ -114,6 +127,13 @@ func (h *History) name() string {
 		return "the policy"
 	}
 	return string(h.ID)
+}
+
+// Country returns the country whose log the bundle claims to be of, or "". That proves nothing.
+func (b *Bundle) Country() registry.Country {
+	claimed, _ := b.Checkpoint()
+	country, _ := SplitOrigin(claimed.Origin)
+	return country
 }
 
 // JSON returns the bundle as a registry sends it. ParseBundle reads it again.

@@ -1,9 +1,11 @@
 package proof
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 )
 
@@ -13,11 +15,15 @@ type policies []inForce
 
 type inForce struct {
 	*registry.Policy
-	from registry.Millis
+	from   registry.Millis
+	signer jws.Multikey
 }
 
 // policy checks the history of the policy.
 func (v *verifier) policy(h *History) error {
+	if h.ID != "" || h.Closings != nil || h.To != "" {
+		return wrong("the policy has members that only a record has")
+	}
 	s, err := v.history(h, merkle.PolicyKey(string(v.log.country)), v.applyPolicy)
 	if err != nil {
 		return err
@@ -30,7 +36,7 @@ func (v *verifier) policy(h *History) error {
 		return wrong("the policy names other keys for checkpoints than the trust file has for %s", v.answer.Origin)
 	}
 	v.policies = s.policies
-	return nil
+	return v.trust.checkAdmitted(s.Policy())
 }
 
 // applyPolicy judges one entry. The log begins with the policy that was then in force, whatever its version
@@ -45,6 +51,10 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	} else {
 		err = p.Check(current)
 	}
+	if errors.Is(err, registry.Forbidden) && v.trust.Succeeds(v.log.country, p.Signer, v.seal.Epoch) &&
+		!slices.ContainsFunc(s.policies, func(old inForce) bool { return old.signer == p.Signer }) {
+		err = p.CheckSuccession(s.Policy())
+	}
 	if err != nil {
 		return err
 	}
@@ -52,7 +62,7 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 		return wrong("the policy is of country %s: expected %s", p.Country, v.log.country)
 	}
 	n := len(s.policies)
-	s.policies = append(s.policies[:n:n], inForce{&p.Policy, e.Time})
+	s.policies = append(s.policies[:n:n], inForce{&p.Policy, e.Time, p.Signer})
 	return s.add(merkle.TypePolicy, s.Opening.Count, e, e.Salt)
 }
 

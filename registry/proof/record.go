@@ -13,19 +13,26 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	if h.ID == "" {
 		return nil, wrong("a record of the bundle has no id")
 	}
-	if c := h.ID.Country(); c != v.log.country {
+	// A passport of foreign birth must come with its history, which shows that it has moved here.
+	before := v.known(merkle.RecordKey(string(h.ID)))
+	if c := v.home.Of(h.ID); c != v.log.country && len(h.Closings) == 0 && !h.More && before.From() == 0 {
 		return nil, wrong("%s belongs to country %q, and the checkpoint is of %s, the log of country %q", h.ID, c, v.answer.Origin, v.log.country)
+	}
+	if err := v.openClosings(h); err != nil {
+		return nil, err
 	}
 	if len(h.Entries) > 0 && v.policies == nil {
 		return nil, wrong("%s: the bundle does not prove the policy that its entries are judged by", h.ID)
 	}
 	s, err := v.history(h, merkle.RecordKey(string(h.ID)), func(s *Subject, e *Entry) error { return v.apply(s, h.ID, e) })
+	if err == nil {
+		err = v.checkPlace(h, s)
+	}
 	if err != nil {
 		return nil, err
 	}
-	before := v.known(s.Key)
 	switch {
-	case s.Status() == "" && s.Opening.Count > 0 && s.Opening.Standing != merkle.Moved:
+	case s.Status() == "" && s.Opening.Count > 0:
 		return nil, wrong("%s has standing %d in the map, which this version does not know", h.ID, s.Opening.Standing)
 	case s.Status() == registry.Erased:
 		return s, checkErased(h, s, before)
@@ -43,6 +50,8 @@ func checkErased(h *History, s, before *Subject) error {
 	least := uint64(3) // create, deactivate, erase
 	if before != nil {
 		switch before.Status() {
+		case registry.Moved:
+			least = before.Opening.Count + 3
 		case registry.Active:
 			least = before.Opening.Count + 2
 		case registry.Deactivated:
@@ -61,10 +70,20 @@ func checkErased(h *History, s, before *Subject) error {
 // apply judges one entry of a record by the rules of DESIGN 6.
 func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if s.history == nil {
-		s.history = registry.ReplayPast(v.log.country, *v.policies[0].Policy)
+		s.history, s.country = registry.ReplayPast(id.Country(), *v.policies[0].Policy), id.Country()
 	}
-	if l := s.history.Lineage(); l != nil && l.Kind == registry.Organisation && typOf(e.JWS) == registry.TypStatus {
+	under, err := v.stay(s)
+	switch l := s.history.Lineage(); {
+	case err != nil:
+		return err
+	case l == nil:
+	case l.Kind == registry.Organisation && typOf(e.JWS) == registry.TypStatus:
 		return v.applyStatus(s, id, e)
+	case e.Standing != nil: // changeStanding judges that
+	case l.Status == registry.Moved:
+		return v.arrive(s, e)
+	case l.Leaving() && e.JWS == s.history.Operations()[l.Seq].Operation.Message().Compact():
+		return v.close(s, e, under)
 	}
 	op, err := s.history.Parse([]byte(e.JWS + "~"))
 	if err != nil {
@@ -73,7 +92,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if op.ID != id {
 		return wrong("the operation is about %s", op.ID)
 	}
-	policy := v.policies.at(e.Time)
+	policy := under.at(e.Time)
 	if err := policy.checkIat(op.Iat, e.Time); err != nil {
 		return err
 	}

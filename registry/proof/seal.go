@@ -194,7 +194,6 @@ func wrong(format string, args ...any) error {
 var (
 	ErrStale = errors.New("the seal is too old")           // signed and cosigned, but more than MaxAge ago
 	ErrFewer = errors.New("a subject has too few entries") // fewer than were proved before
-	ErrMoved = errors.New("the passport has moved")        // as the map says; this release cannot follow it
 )
 
 // because adds a reason to an error, and leaves its text as it is.

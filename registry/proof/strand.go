@@ -18,6 +18,11 @@ type Strand struct {
 	Endpoints []string                  // where the data are; empty if Withheld says why
 	Withheld  registry.Withheld
 	Lapsed    bool // the provider accepted, with a key that it has removed, or retired as of that time
+
+	// Last is the last statement about the strand in the log, or nil. If Withheld is ProviderForeign or
+	// ProviderUnproved, its signature was not checked: see registry.Acceptance.Stands.
+	Last   *registry.Acceptance
+	Logged registry.Millis // registry time of Last
 }
 
 func (v *verifier) strands(b *Bundle) error {
@@ -29,7 +34,7 @@ func (v *verifier) strands(b *Bundle) error {
 		return v.version(b, history)
 	}
 	var record *registry.Record
-	if history != nil && history.Lineage().Status == registry.Active {
+	if history != nil && history.Lineage().Status != registry.Deactivated { // the strands of a closed passport travel with it
 		record = history.InForce()
 	}
 	return v.strandsIn(b, record, &v.answer.Strands)
@@ -78,11 +83,10 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if err != nil {
 		return s, err
 	}
-	if d.Strand.Provider.Country() != v.log.country && proved.Opening.Count == 0 && p.Last == nil && p.Chain == nil {
-		s.Withheld = registry.NotAccepted // this log can prove no more of a provider of another country
-		return s, nil
+	provider, foreign := v.answer.Record(d.Strand.Provider), d.Strand.Provider.Country() != v.log.country
+	if foreign {
+		provider = new(Subject) // this log can prove nothing of it
 	}
-	provider := v.answer.Record(d.Strand.Provider)
 	if provider == nil {
 		return s, wrong("%s: the bundle does not prove its provider, %s", what, d.Strand.Provider)
 	}
@@ -94,7 +98,14 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if err != nil {
 		return s, wrong("%s: %v", what, err)
 	}
-	s.place(provider)
+	switch {
+	case !foreign:
+		s.place(provider)
+	case s.Last == nil:
+		s.Withheld = registry.NotAccepted
+	default:
+		s.Withheld = registry.Withhold(&registry.AcceptanceState{Accepted: s.Last.Accepted}, registry.ProviderView{Foreign: true})
+	}
 	return s, nil
 }
 
@@ -118,7 +129,7 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 	if !proved.endsIn(typ, p.Last, *p.Chain) {
 		return wrong("the statement of its provider is not the last one in the log")
 	}
-	if provider == nil {
+	if s.Last, s.Logged = a, p.Last.Time; provider == nil {
 		return nil
 	}
 	stands, err := signed(a, p.Last.Time, provider)
@@ -129,13 +140,10 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 	return err
 }
 
-// signed checks the signature of an acceptance. It stands while its key is listed in the provider's record.
-// If the key is retired, only older acceptances stand (DESIGN 6).
+// signed checks that the provider has signed a statement, and reports whether it still stands.
 func signed(a *registry.Acceptance, at registry.Millis, provider *registry.Replay) (stands bool, err error) {
-	record := provider.InForce()
-	if err = a.Verify(record); err == nil {
-		key, _ := record.Key(a.KeyID)
-		return key.Retired == nil || at.Unix() < *key.Retired, nil
+	if stands, err = a.Stands(provider.InForce(), at); err == nil {
+		return stands, nil
 	}
 	for _, o := range provider.Operations() { // a key that is gone
 		if r := o.Operation.Record; r != nil && a.Verify(r) == nil {

@@ -19,6 +19,10 @@ type Subject struct {
 	standings uint64             // how many such leaves it has
 	policies  policies           // of the policy
 
+	country  registry.Country                    // whose log Opening is of; empty if the Subject was only remembered
+	left     map[registry.Country]merkle.Opening // see Left
+	arrivals int
+
 	older *Subject // the last one with a history, if this one has none
 }
 
@@ -33,11 +37,14 @@ func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *S
 }
 
 // From returns how many entries the asker already has: the parameter from of the next request. s can be nil.
-func (s *Subject) From() uint64 {
-	if s = s.full(); s != nil {
-		return s.Opening.Count
+func (s *Subject) From() (n uint64) {
+	if s = s.full(); s == nil {
+		return 0
 	}
-	return 0
+	for _, o := range s.left {
+		n += o.Count
+	}
+	return n + s.Opening.Count
 }
 
 // full returns s if it has a history. Otherwise it returns what was last proved with one, or nil.
@@ -58,6 +65,8 @@ func (s *Subject) Status() registry.Status {
 		return registry.Deactivated
 	case merkle.Erased:
 		return registry.Erased
+	case merkle.Moved:
+		return registry.Moved
 	}
 	return ""
 }
@@ -112,7 +121,7 @@ func leafOf(t merkle.Type, k merkle.Key, seq uint64, e *Entry, salt Bytes32) (me
 
 var actTypes = map[registry.Act]merkle.Type{
 	registry.Create: merkle.TypeCreate, registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
-	registry.Deactivate: merkle.TypeDeactivate, registry.Erase: merkle.TypeErase,
+	registry.Deactivate: merkle.TypeDeactivate, registry.Erase: merkle.TypeErase, registry.Transfer: merkle.TypeTransfer,
 }
 
 var standingTypes = map[registry.OrgStatus]merkle.Type{

@@ -26,6 +26,9 @@ type Trust struct {
 	groups    map[string]group
 	quorum    string            // name of a witness or group; "none" if no cosignature is needed
 	sum       [sha256.Size]byte // of the file
+
+	successors map[successor]uint64 // the epoch from which on each has the log
+	zone       *Zone                // nil without a root zone
 }
 
 // origin is a log. After a change of its key, the log has several keys.
@@ -59,8 +62,9 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 		return nil, registry.Errorf(registry.Invalid, "trust file of %d bytes: expected at most %d", len(text), MaxTrust)
 	}
 	p := trustParser{
-		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}, sum: sha256.Sum256(text)},
-		used:  map[string]bool{}, keys: map[string]string{}, anyLog: anyLog,
+		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}, sum: sha256.Sum256(text),
+			successors: map[successor]uint64{}},
+		used: map[string]bool{}, keys: map[string]string{}, anyLog: anyLog,
 	}
 	for i, line := range strings.Split(string(text), "\n") {
 		if err := p.line(line); err != nil {
@@ -111,6 +115,9 @@ func (p *trustParser) line(line string) error {
 		return bad("control character at byte %d", i)
 	}
 	words := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' })
+	if len(words) > 0 && words[0] == successorWord {
+		return p.successor(words[1:])
+	}
 	if len(words) == 0 || words[0][0] == '#' {
 		return nil
 	}

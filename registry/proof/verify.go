@@ -46,9 +46,13 @@ func (a *Answer) Record(id registry.ID) *Subject { return a.subjects[merkle.Reco
 //
 // The error's kind is Unverifiable, and its message names the first thing that is wrong.
 func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
-	if known == nil {
-		known = func(merkle.Key) *Subject { return nil }
-	}
+	return VerifyAt(nil, b, trust, known, now)
+}
+
+// VerifyAt is Verify for an asker who has proved where a passport has moved. A log can then also say that a
+// passport of foreign birth was erased, or has moved on and was purged. Verify refuses that, since such a bundle
+// has no history to show that the passport ever lived there.
+func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	c, err := b.Sealed().open(trust)
 	if err == nil {
 		err = c.checkTime(c.Time, trust, now)
@@ -56,10 +60,8 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 	if err != nil {
 		return nil, err
 	}
-	v := verifier{
-		answer: &Answer{Checkpoint: c.Checkpoint, subjects: make(map[merkle.Key]*Subject, 2)},
-		log:    c.log, seal: b.Seal, known: known,
-	}
+	v := newVerifier(c, b.Seal, trust, known)
+	v.home = home
 	if err := v.all(b); err != nil {
 		return nil, err
 	}
@@ -71,8 +73,26 @@ type verifier struct {
 	answer   *Answer
 	log      *origin
 	seal     Seal
-	known    Known
+	trust    *Trust
+	home     registry.Home
+	before   Known    // can be nil
 	policies policies // nil if the bundle does not prove them
+	closings []closed // of the record that is being checked
+}
+
+func newVerifier(c *opened, seal Seal, trust *Trust, known Known) *verifier {
+	return &verifier{
+		answer: &Answer{Checkpoint: c.Checkpoint, subjects: make(map[merkle.Key]*Subject, 2)},
+		log:    c.log, seal: seal, trust: trust, before: known,
+	}
+}
+
+// known returns what the asker has proved of a subject in this country, or nil.
+func (v *verifier) known(k merkle.Key) *Subject {
+	if v.before == nil {
+		return nil
+	}
+	return v.before(k).in(v.log.country)
 }
 
 func (v *verifier) all(b *Bundle) error {
@@ -91,11 +111,7 @@ func (v *verifier) all(b *Bundle) error {
 		if err != nil {
 			return err
 		}
-		if s.Opening.Standing == merkle.Moved {
-			return because{wrong("the log says that %s has moved to another country, and this release cannot follow it",
-				b.Record.ID), ErrMoved}
-		}
-		if s.history == nil && s.Status() != "" && s.Status() != registry.Erased {
+		if s.history == nil && (s.Status() == registry.Active || s.Status() == registry.Deactivated) {
 			return missing(b.Record, s)
 		}
 	}
@@ -150,7 +166,7 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	}
 	s := before
 	if before == nil || before.Opening != opening {
-		s = &Subject{Key: k, Opening: opening, origin: v.answer.Origin}
+		s = &Subject{Key: k, Opening: opening, origin: v.answer.Origin, country: v.log.country}
 		if s.Status() != registry.Erased {
 			s.older = before.full()
 		}
@@ -172,7 +188,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 		}
 		return proved, nil
 	}
-	before, s := v.known(k), &Subject{Key: k}
+	before, s := v.known(k), &Subject{Key: k, country: v.log.country}
 	if h.From > 0 {
 		if before.From() != h.From {
 			return nil, wrong("%s: the entries begin after %d others, and the asker knows %d", h.name(), h.From, before.From())
@@ -183,13 +199,14 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 	for i := range h.Entries {
 		e := &h.Entries[i]
 		if e.Time < s.last || e.Time > v.seal.Time {
-			return nil, wrong("%s, entry %d: its time %d is not between those of the entry before and of the seal", h.name(), s.Opening.Count, e.Time)
+			return nil, wrong("%s, entry %d: its time %d is not between those of the entry before and of the seal", h.name(), s.From(), e.Time)
 		}
 		if err := apply(s, e); err != nil {
-			return nil, wrong("%s, entry %d: %v", h.name(), s.Opening.Count, err)
+			return nil, wrong("%s, entry %d: %v", h.name(), s.From(), err)
 		}
 		s.last = e.Time
-		if before != nil && before.origin == s.origin && before.Opening.Count == s.Opening.Count && before.Opening != s.Opening {
+		if before != nil && before.origin == s.origin && s.country == v.log.country &&
+			before.Opening.Count == s.Opening.Count && before.Opening != s.Opening {
 			return nil, rewritten(h.name(), s.Opening.Count)
 		}
 	}

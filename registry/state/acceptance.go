@@ -1,6 +1,11 @@
 package state
 
-import "github.com/dcann/dcann/registry"
+import (
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/registry"
+)
 
 // judgeAcceptance judges a provider's statement about a strand. AcceptanceState.Check lists the kinds of
 // error.
@@ -8,17 +13,27 @@ import "github.com/dcann/dcann/registry"
 // Without a good signature it does not look for a known acceptance. Otherwise anyone could guess what a
 // provider has signed and learn from the answer which passport has the granted strand.
 func judgeAcceptance(g grounds, acc *registry.Acceptance) (verdict, error) {
-	if err := g.home.Check(acc.Sub, g.policy.Country); err != nil {
-		return verdict{}, err
-	}
-	env := registry.AcceptanceEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy}
-	var err error
 	if g.issuer != nil {
-		env.Provider = g.issuer.lineage
-		if env.ProviderRecord, err = g.issuer.inForce(); err != nil {
+		provider, err := g.issuer.inForce()
+		if err != nil {
 			return verdict{}, err
 		}
+		return judgeAcceptanceBy(g, acc, g.issuer.lineage, provider)
 	}
+	v, err := judgeAcceptanceBy(g, acc, nil, nil)
+	if errors.Is(err, registry.NotFound) && g.home.Of(acc.Iss) != g.policy.Country {
+		err = fmt.Errorf("%w; a provider of another country sends its bundle with the statement", err)
+	}
+	return v, err
+}
+
+// judgeAcceptanceBy is judgeAcceptance with the provider and its record. Both are nil if it is not known.
+func judgeAcceptanceBy(g grounds, acc *registry.Acceptance, provider *registry.Lineage, keys *registry.Record) (verdict, error) {
+	passport, err := g.resident(acc.Sub)
+	if err != nil {
+		return verdict{}, err
+	}
+	env := registry.AcceptanceEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, Provider: provider, ProviderRecord: keys}
 	if g.proposing {
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
@@ -26,10 +41,6 @@ func judgeAcceptance(g grounds, acc *registry.Acceptance) (verdict, error) {
 		if known, err := knownStatement(g, acc.Name); known != nil || err != nil {
 			return verdict{known: known}, err
 		}
-	}
-	passport, err := loadRecord(g, acc.Sub)
-	if err != nil {
-		return verdict{}, err
 	}
 	var strand *strandRow
 	var last *registry.AcceptanceState
@@ -45,8 +56,22 @@ func judgeAcceptance(g grounds, acc *registry.Acceptance) (verdict, error) {
 
 // acceptance puts a statement about a strand of passport in force. next is the state of the strand after it.
 func (a *applier) acceptance(acc *registry.Acceptance, passport *record, strand *strandRow, next registry.AcceptanceState) (Result, error) {
+	res, err := a.enterAcceptance(acc, passport.ref, strand, next, 0)
+	if err != nil {
+		return res, err
+	}
+	if strand.public() { // the change of any other strand must stay invisible (DESIGN 7)
+		passport.Position = res.Position
+		a.touch(passport.ref)
+	}
+	return res, a.w.setRow(passport.ref.key(), &passport.recordRow)
+}
+
+// enterAcceptance stores a statement with its journal entry, and updates strand. For nth, see entryOf.
+func (a *applier) enterAcceptance(acc *registry.Acceptance, passport ref, strand *strandRow,
+	next registry.AcceptanceState, nth byte) (Result, error) {
 	digest := acc.Strand.Bytes()
-	key := func(count uint64) []byte { return passport.ref.acceptance(digest, count) }
+	key := func(count uint64) []byte { return passport.acceptance(digest, count) }
 	count := next.Count - 1
 	if a.carriesOver() {
 		// The count is right, unless level 1 lost it. Level 1 does not look for a free key. There, the row of
@@ -61,14 +86,6 @@ func (a *applier) acceptance(acc *registry.Acceptance, passport *record, strand 
 	if next.Accepted {
 		typ = registry.EntryAccepted
 	}
-	res, err := a.addStatement(&acc.Statement, passport.ref, key(count), entryOf{typ: typ, subject: strand.disclosure().Subject(acc.Sub), seq: count})
-	if err != nil {
-		return res, err
-	}
 	strand.Accepted = newAcceptedRow(next)
-	if strand.public() { // the change of any other strand must stay invisible (DESIGN 7)
-		passport.Position = res.Position
-		a.touch(passport.ref)
-	}
-	return res, a.w.setRow(passport.ref.key(), &passport.recordRow)
+	return a.addStatement(&acc.Statement, passport, key(count), entryOf{typ: typ, subject: strand.disclosure().Subject(acc.Sub), seq: count, nth: nth})
 }

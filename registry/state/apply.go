@@ -153,12 +153,12 @@ func noPolicy() error {
 	return registry.Errorf(registry.Unavailable, "registry has no policy yet")
 }
 
-// salt returns the salt of the current command (DESIGN 8): SHA-256(seed ‖ command number 8). A command's
-// second journal entry has the salt SHA-256(seed ‖ command number 8 ‖ 1).
-func (a *applier) salt(second bool) [32]byte {
+// salt returns the salt of the current command (DESIGN 8): SHA-256(seed ‖ command number 8). Further journal
+// entries of a command have the salt SHA-256(seed ‖ command number 8 ‖ nth 1).
+func (a *applier) salt(nth byte) [32]byte {
 	b := binary.BigEndian.AppendUint64(a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)], uint64(a.command))
-	if second {
-		b = append(b, 1)
+	if nth > 0 {
+		b = append(b, nth)
 	}
 	return sha256.Sum256(b)
 }
@@ -170,13 +170,13 @@ type entryOf struct {
 	object  *objectRef          // set for an organisation or a policy
 	seq     uint64
 	message jws.Message
-	second  bool // this is the command's second entry
+	nth     byte // tells the entries of one command apart; 0 for the first
 	unsalty bool // do not store the salt
 }
 
 // enter appends a journal entry and returns its position and registry time.
 func (a *applier) enter(e entryOf) (position uint64, now registry.Millis) {
-	salt := a.salt(e.second)
+	salt := a.salt(e.nth)
 	row := journalRow{object: e.object, entry: JournalEntry{
 		Type: e.typ, Subject: e.subject, Seq: e.seq, Time: a.now, Salt: &salt, Commitment: commitment(salt, e.message),
 	}}

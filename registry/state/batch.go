@@ -73,6 +73,7 @@ type Result struct {
 	Index    uint64
 	Known    bool
 	Moved    bool
+	More     bool          // one page of an arrival is done: Err says so, and the proposer must check and propose again
 	ID       registry.ID   // of the record; empty for what is about no record
 	Op       registry.OpID // name of the signed object; empty if nothing was signed
 	Seq      uint64        // JournalEntry.Seq, or the version, level or incarnation number

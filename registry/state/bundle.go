@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,10 +21,10 @@ var ErrUnpublished = registry.Errorf(registry.Unavailable,
 		"see that its witnesses answer, or set checkpoint-key on all voters and run dcann cluster upgrade")
 
 // Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13).
-// It shows public strands only. step is called for each entry and strand, and its error ends the work.
+// It shows public strands, and q.Disclosures. step is called for each entry and strand, and its error ends the work.
 //
-// The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is
-// NotFound for a version that the record did not have then, and Conflict if q claims to know entries that the
+// The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is Misdirected for a record that never lived
+// here, NotFound for a version that the record did not have then, and Conflict if q claims to know entries that the
 // published log does not have.
 func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step func() error) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
@@ -38,8 +39,8 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
-		if country := l.s.Policy().Country; subject == merkle.PolicyKey(string(country)) {
-			return p.policies(country, 0)
+		if subject == merkle.PolicyKey(string(p.country)) {
+			return p.policies(0)
 		}
 		opening, proved, err := p.lookUp(subject)
 		p.bundle.Subject = &proof.Lookup{Key: proof.Bytes32(subject), Map: proved}
@@ -54,11 +55,12 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 // the sealed map counts. No older rows are held for it, since they would hold up erasure.
 type prover struct {
 	committed
-	home   registry.Home
-	under  *Publication
-	bundle *proof.Bundle
-	bytes  int // of the entries in bundle
-	step   func() error
+	home    registry.Home
+	country registry.Country
+	under   *Publication
+	bundle  *proof.Bundle
+	bytes   int // of the entries in bundle
+	step    func() error
 }
 
 // prove lets fill complete a bundle under the published checkpoint.
@@ -86,9 +88,9 @@ func (l Log) proveUnder(under *Publication, fill func(*prover) error) (*proof.Bu
 	snap := l.s.snapshot()
 	defer snap.close()
 	p := &prover{committed: committed{snap.Snapshot}, under: under, bundle: &proof.Bundle{V: 1, Log: under.sealProof, Seal: under.seal}}
-	p.home = l.s.home
+	p.home, p.country = l.s.home, l.s.Policy().Country
 	var row checkpointRow
-	if err := p.row(checkpointKey(under.Epoch), &row); err != nil {
+	if err := mustRead(p, checkpointKey(under.Epoch), &row); err != nil {
 		return nil, err
 	}
 	if !bytes.HasSuffix(row.Command, []byte(under.Note)) {
@@ -102,15 +104,6 @@ func (l Log) proveUnder(under *Publication, fill func(*prover) error) (*proof.Bu
 
 func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error) {
 	return trees.Prove(p, *p.under.subjects, subject)
-}
-
-// row reads a row that must exist.
-func (p *prover) row(key []byte, row any) error {
-	found, err := p.view(key, func(v []byte) error { return decodeRow(v, row) })
-	if err == nil && !found {
-		err = fmt.Errorf("a row of space %c is missing", key[0])
-	}
-	return err
 }
 
 // journal reads an entry of the journal, which must exist.
@@ -144,9 +137,11 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	switch {
 	case err != nil:
 		return err
-	case q.From > opening.Count:
-		return unknownEntries("from", q.From, opening.Count)
-	case opening.Count == 0 || opening.Standing.Record() == merkle.Erased:
+	case opening.Count == 0 && q.From == 0:
+		return p.home.Check(id, p.country)
+	case opening.Count == 0:
+		return cmp.Or(p.home.Check(id, p.country), unknownEntries("from", q.From, 0))
+	case opening.Standing.Record() == merkle.Erased:
 		return nil
 	}
 	rec, err := loadRecord(p, id)
@@ -157,25 +152,33 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 		return errors.New("a record of the map has no row")
 	case rec.lineage.Status == registry.Erased:
 		return registry.Errorf(registry.Unavailable, "%s was erased after the published checkpoint: try again", id)
+	case len(rec.lineage.Moves) > 0:
+		return p.moved(rec, opening, q)
+	case q.From > opening.Count:
+		return unknownEntries("from", q.From, opening.Count)
 	}
 	if q.From < opening.Count {
-		if err := p.policies(p.home.Of(id), q.PolicyFrom); err != nil {
+		if err := p.policies(q.PolicyFrom); err != nil {
 			return err
 		}
 		if err := p.history(rec, q.From, opening.Count); err != nil || h.More {
 			return err
 		}
 	}
-	seq := opening.Count - 1 // of a passport, each leaf is an operation
+	return p.contents(rec, opening.Count-1, opening, q) // of a passport, each leaf is an operation
+}
+
+// contents adds what follows the history. seq is that of the last operation under the seal.
+func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q proof.Query) (err error) {
 	if q.Version != "" {
 		if seq, err = p.version(rec, q.Version); err != nil {
 			return err
 		}
 	}
-	if rec.lineage.Kind != registry.Passport || opening.Standing.Record() != merkle.Active {
+	if rec.lineage.Kind != registry.Passport || opening.Standing.Record() == merkle.Deactivated && q.Version == "" {
 		return nil
 	}
-	return p.strands(rec, seq)
+	return p.strands(rec, seq, q.Disclosures)
 }
 
 func unknownEntries(parameter string, from, count uint64) error {
@@ -199,8 +202,8 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 }
 
 // policies adds the history of the policy, without the first from entries.
-func (p *prover) policies(country registry.Country, from uint64) error {
-	opening, proved, err := p.lookUp(merkle.PolicyKey(string(country)))
+func (p *prover) policies(from uint64) error {
+	opening, proved, err := p.lookUp(merkle.PolicyKey(string(p.country)))
 	if err == nil && from > opening.Count {
 		err = unknownEntries("policy_from", from, opening.Count)
 	}
@@ -211,7 +214,7 @@ func (p *prover) policies(country registry.Country, from uint64) error {
 	p.bundle.Policy = h
 	for n := from; n < opening.Count; n++ {
 		var row statementRow
-		if err := p.row(policyEntryKey(n), &row); err != nil {
+		if err := mustRead(p, policyEntryKey(n), &row); err != nil {
 			return err
 		}
 		e, err := p.entry(row.Position, row.Message.message().Compact())
@@ -229,28 +232,34 @@ const pageBytes = proof.MaxBundle / 4
 
 // history adds a page of the entries of a record that has count leaves, without the first from leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
-	h := p.bundle.Record
 	var w walk // of an organisation, only a walk from the start tells which leaves are operations
 	if rec.lineage.Kind == registry.Passport {
 		w.operations = from
 	}
-	for h.From = from; w.leaves() < count; {
-		if n := len(h.Entries); n == proof.MaxEntries || n > 0 && p.bytes >= pageBytes {
-			h.More = true
-			break
-		}
+	for p.bundle.Record.From = from; w.leaves() < count && !p.pageEnds(); {
 		before := w.leaves()
 		e, err := w.next(p, rec)
 		switch {
 		case err != nil:
 			return err
 		case before >= from:
-			h.Entries, p.bytes = append(h.Entries, e), p.bytes+len(e.JWS)
+			p.add(e)
 		case w.leaves() > from:
 			return registry.Errorf(registry.Conflict, "from is %d, between the two leaves of one operation: expected a count that a bundle has proved", from)
 		}
 	}
 	return nil
+}
+
+// pageEnds reports whether the record's next entry belongs on another page, and says so in the bundle.
+func (p *prover) pageEnds() bool {
+	h := p.bundle.Record
+	h.More = len(h.Entries) == proof.MaxEntries || len(h.Entries) > 0 && p.bytes >= pageBytes
+	return h.More
+}
+
+func (p *prover) add(e proof.Entry) {
+	p.bundle.Record.Entries, p.bytes = append(p.bundle.Record.Entries, e), p.bytes+len(e.JWS)
 }
 
 // walk goes through the entries of a record in the order of the journal. It counts the leaves behind it.
@@ -293,8 +302,8 @@ func (w *walk) next(p *prover, rec *record) (e proof.Entry, err error) {
 	return e, err
 }
 
-// strands adds the public strands of the record that operation seq carried, and their providers.
-func (p *prover) strands(rec *record, seq uint64) error {
+// strands adds the public and the known strands of the record that operation seq carried, and their providers.
+func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
 	row, err := operationAt(p, rec, seq)
 	if err != nil || row.recordJSON() == nil {
 		return err
@@ -307,6 +316,8 @@ func (p *prover) strands(rec *record, seq uint64) error {
 	for _, digest := range op.Record.Strands {
 		if s := held[digest]; s != nil && err == nil {
 			err = p.strand(rec, s.disclosure())
+		} else if i := slices.IndexFunc(known, func(d registry.Disclosure) bool { return d.Digest == digest }); i >= 0 && err == nil {
+			err = p.strand(rec, known[i])
 		}
 	}
 	return err
@@ -326,7 +337,8 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 		var row statementRow
 		found, err := p.view(rec.ref.acceptance(d.Digest.Bytes(), opening.Count-1), func(v []byte) error { return decodeRow(v, &row) })
 		// If level 1 has lost the strand's count, its leaves have other numbers than a verifier expects.
-		if err != nil || !found || row.Position >= uint64(p.under.Size) {
+		// A statement from before the passport's last arrival does not count, and may have been purged.
+		if n := rec.arrivals(); err != nil || !found || row.Position >= uint64(p.under.Size) || n > 0 && row.Time < rec.lineage.Moves[n-1].Arrived {
 			return err
 		}
 		last, err := p.entry(row.Position, row.Message.message().Compact())
@@ -342,7 +354,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	b, provider := p.bundle, d.Strand.Provider
 	b.Strands = append(b.Strands, placed)
 	listed := provider == rec.id || slices.ContainsFunc(b.Providers, func(h proof.History) bool { return h.ID == provider })
-	if listed || p.home.Of(provider) != p.home.Of(rec.id) {
+	if listed || p.home.Of(provider) != p.country {
 		return nil
 	}
 	_, proved, err = p.lookUp(merkle.RecordKey(string(provider)))

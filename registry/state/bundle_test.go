@@ -24,7 +24,7 @@ import (
 // signed returns the command that publishes c. All tests sign with the same key.
 func (w *world) signed(c proof.Checkpoint) Command {
 	w.t.Helper()
-	private, public, err := note.GenerateKey(bytes.NewReader(make([]byte, 32)), c.Origin)
+	private, public, err := note.GenerateKey(bytes.NewReader(append([]byte(w.country), make([]byte, 32)...)), c.Origin)
 	must(w.t, err)
 	signer, err := note.NewSigner(private)
 	must(w.t, err)

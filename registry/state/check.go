@@ -43,7 +43,7 @@ func (p *shown) dated(r reader, known *Result, err error) (*Result, error) {
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
 	p := s.shown.Load()
-	row := rowOf(CommandOf(o.Message().Header().Typ))
+	row := rowOf(CommandFor(o))
 	switch {
 	case row == nil:
 		return Proposal{}, nil, registry.Errorf(registry.Invalid, "header.typ %.40q: no registry accepts it", o.Message().Header().Typ)
@@ -55,7 +55,8 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	if err := allow(additions, o, p.counters.Level); err != nil {
 		return Proposal{}, nil, err
 	}
-	g := grounds{home: s.home, moment: p.at(now), policy: p.policy, counters: p.counters, proposing: true}
+	g := grounds{home: s.home, moment: p.at(now), policy: p.policy, counters: p.counters, proposing: true,
+		zone: s.abroad, epoch: p.incarnations.Present().Number}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create { // mostly finds no row
 		r := &prober{db: s.db}
 		defer r.close()
@@ -73,6 +74,9 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	known, err := p.dated(g, v.known, err)
 	if err != nil || known != nil {
 		return Proposal{}, known, err
+	}
+	if v.instead != nil {
+		return Proposal{*v.instead}, nil, nil
 	}
 	c := Command{Type: row.command, Bytes: o.Bytes(), object: o}
 	if g.issuer != nil {

@@ -47,6 +47,14 @@ func CommandOf(typ string) CommandType {
 	return commands[i].command
 }
 
+// CommandFor returns the type under which Parse reads the Bytes of o.
+func CommandFor(o registry.Signed) CommandType {
+	if o, ok := o.(*attached); ok {
+		return o.command
+	}
+	return CommandOf(o.Message().Header().Typ)
+}
+
 // level applies a command that raises the level.
 func (a *applier) level(c *Command) (Result, error) {
 	if len(c.Bytes) != 4 {

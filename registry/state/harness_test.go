@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -38,6 +39,8 @@ type world struct {
 	index uint64
 	log   []Entry
 	acc   jws.PrivateKey // accreditation key
+
+	country registry.Country // empty: testCountry
 }
 
 func newKey(t failer, alg jws.Algorithm) jws.PrivateKey {
@@ -225,7 +228,7 @@ func (w *world) op(p *person, act registry.Act, k int, undo registry.OpID, r *re
 	w.t.Helper()
 	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1, Iat: w.now.Unix(), Undo: undo, Record: r}
 	if act == registry.Create {
-		c.Country, c.Seq = testCountry, 0
+		c.Country, c.Seq = cmp.Or(w.country, testCountry), 0
 	}
 	op, err := c.Sign(p.keys[k], d...)
 	must(w.t, err)

@@ -1,8 +1,10 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -15,20 +17,23 @@ type HistoryEntry struct {
 	Seq, Position uint64
 	Time          registry.Millis
 	Undone        bool // a recovery took it off
+
+	Move    registry.Move // of a transfer after which the passport has arrived
+	Arrival string        // the statement of that arrival
 }
 
 // History returns up to limit operations of a record, in order. It begins after the operation number *after,
 // or with the first operation if after is nil. more reports whether others follow. The error's kind is
-// NotFound, or Gone for an erased record.
+// Misdirected, NotFound, or Gone for an erased record.
 func (s *Store) History(id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool, err error) {
 	snap := s.snapshot()
 	defer snap.close()
-	return readHistory(committed{snap.Snapshot}, id, after, limit)
+	return s.readHistory(committed{snap.Snapshot}, id, after, limit)
 }
 
-func readHistory(r committed, id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool, err error) {
+func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool, err error) {
 	rec, err := loadRecord(r, id)
-	switch {
+	switch err = cmp.Or(err, s.elsewhere(id, rec)); {
 	case err != nil:
 		return nil, false, err
 	case rec == nil:
@@ -100,5 +105,11 @@ func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest
 			}
 		}
 	}
-	return HistoryEntry{Operation: op, Seq: seq, Position: row.Position, Time: row.Time, Undone: row.Undone}, nil
+	e := HistoryEntry{Operation: op, Seq: seq, Position: row.Position, Time: row.Time, Undone: row.Undone}
+	if n := slices.IndexFunc(rec.lineage.Moves, func(m registry.Move) bool { return m.Seq == seq && m.Arrived != 0 }); n >= 0 {
+		var move moveRow
+		move, err = loadMove(r, rec.ref, n)
+		e.Move, e.Arrival = rec.lineage.Moves[n], move.Arrival
+	}
+	return e, err
 }

@@ -85,7 +85,7 @@ func (a *applier) incarnation(c *Command) (Result, error) {
 // begin adds an incarnation. Its number is at least the registry time. So two registries that continue from
 // the same backup, or a registry that was founded anew, do not use one number for different entries.
 func (a *applier) begin(position, index uint64) (Result, error) {
-	salt := a.salt(false)
+	salt := a.salt(0)
 	i := Incarnation{
 		Number: max(a.shown.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,

@@ -10,7 +10,7 @@ import (
 
 var actEntries = map[registry.Act]registry.EntryType{
 	registry.Create: registry.EntryCreate, registry.Update: registry.EntryUpdate, registry.Recover: registry.EntryRecover,
-	registry.Deactivate: registry.EntryDeactivate, registry.Erase: registry.EntryErase,
+	registry.Deactivate: registry.EntryDeactivate, registry.Erase: registry.EntryErase, registry.Transfer: registry.EntryTransfer,
 }
 
 var standingEntries = map[registry.OrgStatus]registry.EntryType{
@@ -32,7 +32,7 @@ type JournalEntry struct {
 	Subject    registry.SubjectKey
 	Seq        uint64
 	Time       registry.Millis // of the Raft entry; later than in entries of earlier Raft entries
-	Salt       *[32]byte       // nil for an erasure or a seal, and once the subject is erased
+	Salt       *[32]byte       // nil for an erasure, a seal, moved and arrived, and once the subject is erased
 	Commitment [32]byte        // SHA-256(salt ‖ compact JWS)
 	ID         registry.ID     // of an organisation; empty for any other subject
 	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones

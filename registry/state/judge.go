@@ -26,17 +26,14 @@ type moment struct {
 // judgeOperation makes the checks of DESIGN 6 in their order, from status 421 on. The error's kind is one
 // that Lineage.Check lists.
 func judgeOperation(g grounds, op *registry.Operation) (verdict, error) {
-	if err := g.home.Check(op.ID, g.policy.Country); err != nil {
-		return verdict{}, err
-	}
-	rec, err := loadRecord(g, op.ID)
+	rec, err := g.resident(op.ID)
 	if err != nil {
 		return verdict{}, err
 	}
 	if known, err := knownOperation(g, rec, op); known != nil || err != nil {
 		return verdict{known: known}, err
 	}
-	env := registry.Env{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy}
+	env := g.env(nil)
 	var lineage *registry.Lineage
 	var failed error // error of the store in a callback that cannot return it
 	if rec != nil {
@@ -64,6 +61,9 @@ func judgeOperation(g grounds, op *registry.Operation) (verdict, error) {
 	j := judged{Verified: v, before: rec}
 	if err == nil && g.proposing {
 		err = checkName(g, g.counters.Level, j)
+	}
+	if err == nil && g.proposing && op.Act == registry.Transfer {
+		err = checkTransfer(g, op, rec)
 	}
 	return verdict{apply: func(a *applier) (Result, error) { return a.operation(j) }}, err
 }
@@ -121,6 +121,11 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	}
 	if err == nil {
 		err = row.check()
+	}
+	if err == nil && row.Position == carried { // it has entered this journal with the arrival
+		var move moveRow
+		move, err = loadMove(r, rec.ref, rec.arrivals()-1)
+		row.Position = move.Position
 	}
 	if err != nil {
 		return nil, fmt.Errorf("operation %d of %s: %w", seq, rec.id, err)

@@ -11,7 +11,9 @@ import (
 const (
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: an acceptance or withdrawal
 	spaceStrand     = 'b' // ref ‖ strand: acceptance of a strand whose disclosure was dropped
+	spaceSalt       = 'c' // ref ‖ seq 8: salt of an operation that came with an arrival
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure that only undoable operations need
+	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
 	spaceJournal    = 'j' // position 8
 	spaceStatement  = 'k' // name 32: a statement that was accepted
 	spaceLocal      = 'l' // local to this node, not in the hashes
@@ -21,6 +23,7 @@ const (
 	spaceStatus     = 's' // ref ‖ count 8: a status statement
 	spaceDue        = 't' // time 8 ‖ what 1 ‖ ref ‖ …: work that is due after this registry time
 	spaceVersion    = 'v' // ref ‖ name 32: seq of an operation in 'o'
+	spaceAway       = 'w' // ref: when the rows of a passport that lives elsewhere are purged
 	spaceIndex      = 'x' // indexes of organisations: see organisation.go
 	spaceScrub      = 'y' // index 8 ‖ key: its old versions must leave the files; local
 )
@@ -64,6 +67,8 @@ func (r ref) under(space byte, parts ...[]byte) []byte {
 }
 
 func (r ref) operation(seq uint64) []byte { return r.under(spaceOperation, be64(seq)) }
+func (r ref) salt(seq uint64) []byte      { return r.under(spaceSalt, be64(seq)) }
+func (r ref) move(n int) []byte           { return r.under(spaceMove, []byte{byte(n)}) }
 func (r ref) status(count uint64) []byte  { return r.under(spaceStatus, be64(count)) }
 func (r ref) version(op registry.OpID) []byte {
 	d := op.Digest()
@@ -90,6 +95,8 @@ const (
 	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
 	purgeErased    = 2 // remove the rows of an erased record; at time 0, so due at once
 	refoldNames    = 3 // rewrite the index of names from ref on; at time 0, so due at once
+	closeMoved     = 4 // close a passport whose transfer is final
+	purgeAway      = 5 // see awayRow
 )
 
 func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
@@ -104,7 +111,7 @@ func dueParts(k []byte) (t registry.Millis, what byte, r ref, strand []byte, ok 
 		return 0, 0, r, nil, false
 	}
 	t, what, r, strand = registry.Millis(binary.BigEndian.Uint64(k[1:])), k[9], ref(k[10:]), k[10+len(r):]
-	return t, what, r, strand, (what == purgeErased || what == refoldNames) && len(strand) == 0 || what == dropDisclosure && len(strand) == 32
+	return t, what, r, strand, purgeErased <= what && what <= purgeAway && len(strand) == 0 || what == dropDisclosure && len(strand) == 32
 }
 
 // scrubKey returns the row in spaceScrub for key k, which the entry at index changed or deleted.

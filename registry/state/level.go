@@ -13,13 +13,16 @@ import (
 // a member, a rule or a table.
 const (
 	firstLevel = 1
-	MaxLevel   = 5 // the newest level that this release knows
+	MaxLevel   = 6 // the newest level that this release knows
 
 	// LogLevel brings the log: policies are entries of the journal, and seals too. Checkpoints are published.
 	LogLevel = 4
 
 	// zoneLevel brings entries for the versions of the root zone.
 	zoneLevel = 5
+
+	// abroadLevel brings statements of foreign providers, moves, and the first policy of another operator.
+	abroadLevel = 6
 )
 
 // CommandType says what a command does.
@@ -38,6 +41,12 @@ const (
 	SealCommand        CommandType = 8  // Bytes: none; seals all journal entries before it
 	CheckpointCommand  CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
 	ZoneCommand        CommandType = 10 // Bytes: the text of a registry.ZoneVersion
+
+	// Clients send the first three as proof.Attach makes them.
+	ForeignAcceptanceCommand CommandType = 11 // Bytes: a foreignAcceptance
+	ArrivalCommand           CommandType = 12 // Bytes: an arrivalPage
+	DepartureCommand         CommandType = 13 // Bytes: a departure
+	SuccessionCommand        CommandType = 14 // Bytes: the compact JWS of a policy
 )
 
 // String returns the name of what the command carries.
@@ -67,6 +76,13 @@ var commands = []commandRow{
 	{command: SealCommand, name: "seal", level: LogLevel, apply: (*applier).seal},
 	{command: CheckpointCommand, name: "checkpoint", level: LogLevel, apply: (*applier).checkpoint},
 	{command: ZoneCommand, name: "zone version", level: zoneLevel, apply: (*applier).zone},
+	withBundle(commandRow{command: ForeignAcceptanceCommand, name: "acceptance from abroad", level: abroadLevel},
+		registry.ParseAcceptance, checkForeignAcceptance, (*applier).foreignAcceptance),
+	withBundle(commandRow{command: ArrivalCommand, name: "arrival", level: abroadLevel},
+		registry.ParseArrival, checkArrival, (*applier).arrivalPage),
+	withBundle(commandRow{command: DepartureCommand, name: "proof of arrival", level: abroadLevel},
+		registry.ParseArrival, checkDeparture, (*applier).departure),
+	{command: SuccessionCommand, name: "policy of another operator", level: abroadLevel, apply: (*applier).succession},
 }
 
 // addition is something that signed objects may contain only from a certain level on. A release that does not
@@ -79,13 +95,13 @@ type addition struct {
 	in func(object any) bool
 }
 
-// additions lists everything added after level 1. A member "motto" of records would be
-//
-//	{3, "record.motto", func(o any) bool {
-//		op, ok := o.(*registry.Operation)
-//		return ok && op.Record != nil && op.Record.Motto != ""
-//	}},
-var additions = []addition{}
+// additions lists everything added after level 1.
+var additions = []addition{
+	{abroadLevel, "a transfer", func(o any) bool {
+		op, ok := o.(*registry.Operation)
+		return ok && op.Act == registry.Transfer
+	}},
+}
 
 // allow refuses an object with an addition of a higher level than the state's. Only proposers call it. Apply
 // does not: a committed object was allowed, and a node that cannot read it stops. The error's kind is

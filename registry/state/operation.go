@@ -25,6 +25,9 @@ func (a *applier) operation(j judged) (Result, error) {
 		next.Op = newOperationRow(op, position, now)
 		err = a.replace(j, next)
 	}
+	if err == nil && op.Act == registry.Transfer {
+		err = a.schedule(now.Add(a.shown.policy.Window()), closeMoved, ref)
+	}
 	return res, err
 }
 
@@ -145,15 +148,23 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 	if i < 0 {
 		return nil, nil
 	}
-	s, err := newStrandRow(sent[i])
-	if err != nil || before == nil {
+	return a.discloseAgain(before, sent[i])
+}
+
+// discloseAgain returns the row for a disclosure that is not held. Its provider may have accepted the strand
+// before the disclosure was dropped. rec is nil for a new record.
+func (a *applier) discloseAgain(rec *record, d registry.Disclosure) (*strandRow, error) {
+	s, err := newStrandRow(d)
+	if err != nil || rec == nil {
 		return &s, err
 	}
-	// The provider may have accepted the strand before its disclosure was dropped.
-	key, accepted := next.ref.strand(digest.Bytes()), new(acceptedRow)
+	key, accepted := rec.ref.strand(d.Digest.Bytes()), new(acceptedRow)
 	found, err := a.w.view(key, func(v []byte) error { return decodeRow(v, accepted) })
 	if err != nil || !found {
 		return &s, err
+	}
+	if accepted.Time < rec.lineage.LastMove().Arrived { // the provider may have withdrawn abroad
+		accepted = &acceptedRow{Count: accepted.Count}
 	}
 	s.Accepted = accepted
 	return &s, a.w.del(key)

@@ -26,7 +26,7 @@ func (a *applier) organisationChanged(j judged, next *record) error {
 	}
 	if derived := acc.Standing(op.Record, named); derived != standing.Standing {
 		next.Position, standing.Since = a.enter(entryOf{
-			typ: standingEntries[derived], seq: standing.Count, message: op.Message(), second: true,
+			typ: standingEntries[derived], seq: standing.Count, message: op.Message(), nth: 1,
 			object: &objectRef{ref: next.ref, seq: op.Seq},
 		})
 		standing.Standing = derived

@@ -45,7 +45,7 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || s.home.Of(id) != policy.Country {
 		if s.foreign == nil {
-			return new(organisation), nil
+			return &organisation{ProviderView: registry.ProviderView{Foreign: true}}, nil
 		}
 		st.include(s.versions.look(slotOf(ref)))
 		return &organisation{ProviderView: s.foreign(id)}, nil

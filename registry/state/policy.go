@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -26,7 +27,13 @@ func judgePolicy(g grounds, p *registry.SignedPolicy) (verdict, error) {
 			return verdict{known: &Result{Known: true, Op: p.Name, Seq: p.Version}}, err
 		}
 	}
-	return verdict{apply: func(a *applier) (Result, error) { return a.policy(p) }}, p.Check(g.policy)
+	refusal := p.Check(g.policy)
+	if g.proposing && g.policy != nil && errors.Is(refusal, registry.Forbidden) {
+		if given, err := succeeds(g, p); given || err != nil {
+			return verdict{instead: &Command{Type: SuccessionCommand, Bytes: p.Bytes()}}, cmp.Or(err, p.CheckSuccession(g.policy))
+		}
+	}
+	return verdict{apply: func(a *applier) (Result, error) { return a.policy(p) }}, refusal
 }
 
 // policy puts p in force.

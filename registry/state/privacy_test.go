@@ -226,7 +226,7 @@ func TestAHistoryTellsNoGrantedStrandByItsReads(t *testing.T) {
 	}
 	reads := func(p *person) int {
 		r := &countingReader{Reader: w.s.db}
-		_, _, err := readHistory(committed{r}, p.id, nil, 100)
+		_, _, err := w.s.readHistory(committed{r}, p.id, nil, 100)
 		must(t, err)
 		return r.n
 	}

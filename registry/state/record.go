@@ -13,9 +13,9 @@ import (
 // The codes of kinds, statuses and acts in rows. A code never gets another meaning.
 var (
 	kindCodes   = []registry.RecordKind{1: registry.Passport, 2: registry.Organisation}
-	statusCodes = []registry.Status{1: registry.Active, 2: registry.Deactivated, 3: registry.Erased}
+	statusCodes = []registry.Status{1: registry.Active, 2: registry.Deactivated, 3: registry.Erased, 4: registry.Moved}
 	actCodes    = []registry.Act{
-		1: registry.Create, 2: registry.Update, 3: registry.Recover, 4: registry.Deactivate, 5: registry.Erase,
+		1: registry.Create, 2: registry.Update, 3: registry.Recover, 4: registry.Deactivate, 5: registry.Erase, 6: registry.Transfer,
 	}
 )
 
@@ -56,6 +56,9 @@ func lineageToRow(l registry.Lineage) lineageRow {
 	for i, c := range l.Recent {
 		row.Recent[i] = recentRow{Time: c.Time, Act: codeOf(actCodes, c.Act)}
 	}
+	for _, m := range l.Moves {
+		row.Moves = append(row.Moves, lineageMove{Seq: m.Seq, To: m.To, Closed: m.Closed, Arrived: m.Arrived})
+	}
 	return row
 }
 
@@ -90,6 +93,9 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 		}
 		l.Recent = append(l.Recent, counted)
 	}
+	for _, m := range row.Moves {
+		l.Moves = append(l.Moves, registry.Move{Seq: m.Seq, To: m.To, Closed: m.Closed, Arrived: m.Arrived})
+	}
 	return l, nil
 }
 
@@ -117,11 +123,19 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 	return rec, nil
 }
 
+// home adds the moves of the record to what is given from outside. rec can be nil.
+func (rec *record) home(given registry.Home) registry.Home {
+	if rec == nil {
+		return given
+	}
+	return given.After(rec.lineage)
+}
+
 // check refuses a row without the parts that other code relies on.
 func (rec *record) check() error {
 	l := rec.lineage
 	switch {
-	case l.Status == registry.Erased:
+	case l.Status == registry.Erased, l.Status == registry.Moved && rec.Op == nil:
 		return nil
 	case rec.Op == nil:
 		return fmt.Errorf("there is no operation")
@@ -180,10 +194,10 @@ func (rec *record) opName() registry.OpID {
 	return registry.OpID(rec.Op.Message.message().Name())
 }
 
-// inForce returns what the rules need of the record in force, or nil if the record was erased. For a passport
+// inForce returns what the rules need of the record in force, or nil if rec is nil or a tombstone. For a passport
 // that is only the kind, the rotation and the keys.
 func (rec *record) inForce() (*registry.Record, error) {
-	if rec.lineage.Status == registry.Erased {
+	if rec == nil || rec.Op == nil {
 		return nil, nil
 	}
 	if rec.lineage.Kind == registry.Organisation {
@@ -243,6 +257,9 @@ func (a *acceptedRow) state() *registry.AcceptanceState {
 	}
 	return &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: a.Time, Count: a.Count}
 }
+
+// outlived reports whether the last statement is of an earlier stay. a can be nil.
+func (a *acceptedRow) outlived() bool { return a != nil && a.Time == 0 }
 
 func newAcceptedRow(s registry.AcceptanceState) *acceptedRow {
 	return &acceptedRow{Accepted: s.Accepted, Iat: s.Iat, Time: s.Time, Count: s.Count}

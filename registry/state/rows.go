@@ -45,6 +45,23 @@ type lineageRow struct {
 	RecordSeq uint64
 	Stack     []stackRow
 	Recent    []recentRow
+	Moves     []lineageMove `cbor:"-"` // see movedRow
+}
+
+// movedRow is how a recordRow with moves is stored. Its first byte is movedVersion.
+type movedRow struct {
+	_      struct{} `cbor:",toarray"`
+	Record *recordRow
+	Moves  []lineageMove
+}
+
+const movedVersion = 2
+
+type lineageMove struct {
+	_               struct{} `cbor:",toarray"`
+	Seq             uint64
+	To              registry.Country
+	Closed, Arrived registry.Millis
 }
 
 type stackRow struct {
@@ -109,6 +126,7 @@ type strandValue struct {
 	Tags       []string
 }
 
+// acceptedRow has only Count if the last statement is of an earlier stay of the passport.
 type acceptedRow struct {
 	_        struct{} `cbor:",toarray"`
 	Accepted bool
@@ -229,7 +247,11 @@ var modes = func() cborModes {
 func encodeRow(row any) ([]byte, error) {
 	var b bytes.Buffer
 	b.Grow(2048)
-	b.WriteByte(rowVersion)
+	version := byte(rowVersion)
+	if rec, ok := row.(*recordRow); ok && len(rec.Lineage.Moves) > 0 {
+		version, row = movedVersion, &movedRow{Record: rec, Moves: rec.Lineage.Moves}
+	}
+	b.WriteByte(version)
 	if err := modes.enc.NewEncoder(&b).Encode(row); err != nil {
 		return nil, err
 	}
@@ -237,13 +259,27 @@ func encodeRow(row any) ([]byte, error) {
 }
 
 func decodeRow(value []byte, row any) error {
-	switch {
+	switch rec, _ := row.(*recordRow); {
 	case len(value) == 0 || len(value) > maxRow:
 		return fmt.Errorf("row has %d bytes: expected 1 to %d", len(value), maxRow)
+	case value[0] == movedVersion && rec != nil:
+		moved := movedRow{Record: rec}
+		err := modes.dec.Unmarshal(value[1:], &moved)
+		rec.Lineage.Moves = moved.Moves
+		return err
 	case value[0] != rowVersion:
 		return fmt.Errorf("row has version %d: expected %d", value[0], rowVersion)
 	}
 	return modes.dec.Unmarshal(value[1:], row)
+}
+
+// mustRead reads a row that must exist.
+func mustRead(r reader, key []byte, row any) error {
+	found, err := r.view(key, func(v []byte) error { return decodeRow(v, row) })
+	if err == nil && !found {
+		err = fmt.Errorf("a row of space %c is missing", key[0])
+	}
+	return err
 }
 
 func messageParts(m jws.Message) messageRow {

@@ -38,6 +38,8 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 			v.SetString(string(registry.Deactivated))
 		case jws.Multikey, registry.OrgStatus, string:
 			v.SetString("text" + string(rune('a'+*n)))
+		case registry.Country:
+			v.SetString("xb")
 		default:
 			t.Fatalf("a field of type %s", v.Type())
 		}
@@ -59,11 +61,11 @@ func TestRowsHoldEverything(t *testing.T) {
 	n := 0
 	var l registry.Lineage
 	fill(t, reflect.ValueOf(&l).Elem(), &n)
-	value, err := encodeRow(lineageToRow(l))
+	value, err := encodeRow(&recordRow{Lineage: lineageToRow(l)})
 	must(t, err)
-	var row lineageRow
+	var row recordRow
 	must(t, decodeRow(value, &row))
-	got, err := row.lineage(l.ID)
+	got, err := row.Lineage.lineage(l.ID)
 	must(t, err)
 	if !reflect.DeepEqual(*got, l) {
 		t.Errorf("lineage\n%+v, want\n%+v", *got, l)

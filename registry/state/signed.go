@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -33,15 +34,11 @@ func signed[T registry.Signed](row commandRow, parse, replay func([]byte) (T, er
 		if err != nil {
 			return Result{}, c.unreadable(err)
 		}
-		g := grounds{home: a.home, reader: a.w, moment: a.at(), policy: a.shown.policy, counters: a.counters}
+		g := a.grounds()
 		if g.issuer, err = loadIssuer(g, o); err != nil {
 			return Result{}, err
 		}
-		v, err := judge(g, o)
-		if err != nil || v.known != nil {
-			return resultOf(v.known), err
-		}
-		return v.apply(a)
+		return a.carryOut(judge(g, o))
 	}
 	return row
 }
@@ -63,6 +60,22 @@ type grounds struct {
 	// those for names. A proposer also verifies the signature with a key of issuer, and pins that record. So
 	// Apply need not verify it again.
 	proposing bool
+	zone      Zone   // only when proposing
+	epoch     uint64 // of the log; only when proposing
+}
+
+func (a *applier) grounds() grounds {
+	return grounds{home: a.home, reader: a.w, moment: a.at(), policy: a.shown.policy, counters: a.counters}
+}
+
+func (g grounds) env(inForce *registry.Record) registry.Env {
+	return registry.Env{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, InForce: inForce}
+}
+
+// resident returns a record, or nil if there is none. The error's kind is Misdirected if it does not live here.
+func (g grounds) resident(id registry.ID) (*record, error) {
+	rec, err := loadRecord(g, id)
+	return rec, cmp.Or(err, rec.home(g.home).Check(id, g.policy.Country))
 }
 
 // verdict says what becomes of an object that is not refused: it was accepted before, with the result known,
@@ -70,6 +83,15 @@ type grounds struct {
 type verdict struct {
 	known *Result
 	apply func(*applier) (Result, error)
+
+	instead *Command // if set, this is proposed instead of the object
+}
+
+func (a *applier) carryOut(v verdict, refusal error) (Result, error) {
+	if refusal != nil || v.known != nil {
+		return resultOf(v.known), refusal
+	}
+	return v.apply(a)
 }
 
 // Parse reads an object that a command of type t carries, as a client sent it. It checks size and form.

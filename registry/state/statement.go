@@ -71,5 +71,5 @@ func erasedSpaces() []byte {
 			spaces = append(spaces, commands[i].space)
 		}
 	}
-	return append(spaces, spaceOperation, spaceVersion)
+	return append(spaces, spaceOperation, spaceVersion, spaceSalt, spaceMove)
 }

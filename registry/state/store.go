@@ -19,6 +19,7 @@ import (
 type Store struct {
 	home    registry.Home
 	foreign ForeignProviders
+	abroad  Zone
 
 	db       *pebble.DB
 	disk     *disk
@@ -71,7 +72,7 @@ func Open(dir string, o Options) (*Store, error) {
 		return nil, fmt.Errorf("open the state in %s: %w", dir, plain(err))
 	}
 	s := &Store{db: db, disk: d, readOnly: o.ReadOnly, versions: newVersionTable(), orgs: newOrganisationCache(), chunk: logChunk}
-	s.home, s.foreign = o.Home, o.Foreign
+	s.home, s.foreign, s.abroad = o.Home, o.Foreign, o.Zone
 	s.growth.tell(true, true, true)
 	if err := s.load(); err != nil {
 		d.close()
@@ -249,8 +250,13 @@ func (s *Store) ErasureIndex() uint64 { return s.shown.Load().applied.Erasure }
 // comes, the leader proposes a tick.
 func (s *Store) DueTick(now registry.Millis) bool { return s.shown.Load().firstDue < now }
 
-// Home says which country is responsible for a record now.
-func (s *Store) Home() registry.Home { return s.home }
+// elsewhere returns an error of kind Misdirected if a record does not live here. rec is nil if there is no row.
+func (s *Store) elsewhere(id registry.ID, rec *record) error {
+	if policy := s.Policy(); policy != nil {
+		return rec.home(s.home).Check(id, policy.Country)
+	}
+	return nil
+}
 
 // Checkpoint writes a copy of the present state to dir, which must not exist. Open can open the copy. The
 // state is flushed first. If dir is on the same file system, and that has hard links, the data files are

@@ -25,11 +25,16 @@ func (a *applier) erase(before, tombstone *record) error {
 		return err
 	}
 	a.w.scrub(before.ref.key())
-	a.w.due(0)
-	if err := a.w.set(dueKey(0, purgeErased, before.ref, nil), []byte{}); err != nil {
+	if err := a.schedule(0, purgeErased, before.ref); err != nil {
 		return err
 	}
 	return a.w.setRow(tombstone.ref.key(), &tombstone.recordRow)
+}
+
+// schedule makes work on a record due once registry time is later than t.
+func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
+	a.w.due(t)
+	return a.w.set(dueKey(t, what, of, nil), []byte{})
 }
 
 // unsalt removes the salt from a journal entry. Without the salt nobody can test a guess against the
@@ -81,7 +86,12 @@ func (a *applier) doDue(key []byte, budget int) (int, error) {
 	case !ok:
 		return 0, fmt.Errorf("due row %x is not known", key)
 	case what == purgeErased:
-		return a.purge(key, ref, budget)
+		n, _, err := a.purge(key, ref, erasedSpaces(), budget)
+		return n, err
+	case what == purgeAway:
+		return a.purgeAway(key, ref, budget)
+	case what == closeMoved:
+		return 1, a.closeIfFinal(key, ref)
 	case what == refoldNames:
 		return a.refold(key, ref, budget)
 	}
@@ -110,25 +120,25 @@ func (a *applier) doDue(key []byte, budget int) (int, error) {
 	return 1, a.w.setRow(ref.key(), &rec.recordRow)
 }
 
-// purge removes up to budget rows of an erased record. After the last one it also removes the due row.
-func (a *applier) purge(due []byte, r ref, budget int) (int, error) {
-	n := 0
-	for _, space := range erasedSpaces() {
+// purge removes up to budget rows of a record from these spaces. After the last one it also removes the due
+// row, and done is true.
+func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
+	for _, space := range spaces {
 		keys, err := a.w.under(r.under(space), budget-n)
 		if err != nil {
-			return n, err
+			return n, false, err
 		}
 		for _, key := range keys {
 			if err := a.purgeRow(r, key); err != nil {
-				return n, err
+				return n, false, err
 			}
 			n++
 		}
 		if n >= budget {
-			return n, nil // there may be more: keep the due row
+			return n, false, nil // there may be more: keep the due row
 		}
 	}
-	return n + 1, a.w.del(due)
+	return n + 1, true, a.w.del(due)
 }
 
 func (a *applier) purgeRow(r ref, key []byte) error {
@@ -144,7 +154,7 @@ func (a *applier) purgeRow(r ref, key []byte) error {
 		if _, err = a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err == nil {
 			err = a.w.del(dueKey(row.Until, dropDisclosure, r, key[1+len(r):]))
 		}
-	case spaceStrand, spaceVersion:
+	case spaceStrand, spaceVersion, spaceSalt, spaceMove:
 	default: // a statement
 		var row statementRow
 		if _, err = a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err == nil {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,12 +13,13 @@ import (
 
 // View is a record at one of its versions. The caller may modify it, except StrandView.Endpoints.
 //
-// An erased record has only ID, Kind, Status, Head, Seq, Created, Updated, Position and Stamp. A deactivated
+// An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A deactivated
 // record still has its last content. The caller decides who may see that.
 type View struct {
 	ID     registry.ID
 	Kind   registry.RecordKind
-	Status registry.Status // at this version
+	Status registry.Status  // at this version
+	To     registry.Country // where a passport has moved, or will once its transfer is final
 
 	Head             registry.OpID // present head; Seq, Created, Updated and FinalAt are present values too
 	Seq              uint64
@@ -39,6 +41,16 @@ type View struct {
 
 	Position uint64 // of the last operation, status, or acceptance of a public strand
 	Stamp    Stamp  // covers this record and the providers of its public strands
+
+	Proof *ProofView // only a resolver sets it, instead of Position and Stamp
+}
+
+// ProofView is what a resolver knows of a View that it has proved.
+type ProofView struct {
+	JSON    []byte // wire.Proof
+	AsOf    registry.Millis
+	Stale   bool
+	Current func() bool // as Store.Current
 }
 
 // StrandView is a disclosed strand, with the state of its acceptance and the provider's endpoints.
@@ -60,7 +72,7 @@ type OrganisationView struct {
 
 // Record returns the record as it is now. It reads one row, and one more for each provider that is not
 // cached. If a change is committed meanwhile, the view may show only part of it; its Stamp is then out of
-// date. The error's kind is NotFound if there is no such record.
+// date. The error's kind is NotFound if there is no such record, or Misdirected if it never lived here.
 func (s *Store) Record(id registry.ID) (*View, error) {
 	ref, ok := refOf(id)
 	if !ok {
@@ -72,7 +84,7 @@ func (s *Store) Record(id registry.ID) (*View, error) {
 		return nil, err
 	}
 	if rec == nil {
-		return nil, notFound(id)
+		return nil, cmp.Or(s.elsewhere(id, nil), notFound(id))
 	}
 	return s.view(rec, stamp)
 }
@@ -95,7 +107,10 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 		ID: rec.id, Kind: l.Kind, Status: l.Status, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
 		Position: rec.Position, Stamp: stamp,
 	}
-	if l.Status == registry.Erased {
+	if move := l.LastMove(); move.Arrived == 0 {
+		v.To = move.To
+	}
+	if l.Status == registry.Erased || l.Status == registry.Moved {
 		return v, nil
 	}
 	if policy := s.Policy(); policy != nil {
@@ -135,6 +150,9 @@ func (s *Store) showStrand(v *View, row *strandRow) error {
 		return err
 	}
 	sv := StrandView{Disclosure: row.disclosure(), Acceptance: row.Accepted.state()}
+	if row.Accepted.outlived() {
+		sv.Acceptance = nil
+	}
 	sv.Withheld = registry.Withhold(sv.Acceptance, p.ProviderView)
 	if sv.Withheld == "" {
 		sv.Endpoints = p.Endpoints
@@ -192,9 +210,9 @@ func (s *Store) at(id registry.ID, find func(reader, *record) (uint64, error)) (
 		return nil, err
 	}
 	if rec == nil {
-		return nil, notFound(id)
+		return nil, cmp.Or(s.elsewhere(id, nil), notFound(id))
 	}
-	if rec.lineage.Status == registry.Erased {
+	if rec.lineage.Status == registry.Erased || rec.lineage.Status == registry.Moved {
 		return s.view(rec, stamp)
 	}
 	seq, err := find(r, rec)

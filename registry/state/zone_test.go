@@ -81,7 +81,7 @@ func TestHomeAndForeignProvidersComeFromOutside(t *testing.T) {
 		t.Errorf("an operation on a passport that lives elsewhere: %v", err)
 	}
 	replay := registry.NewReplay(s.Policy())
-	replay.SetHome(s.Home())
+	replay.SetHome(s.home)
 	if _, err := replay.Apply(w.op(alice, registry.Deactivate, 0, "", nil), w.now); !errors.Is(err, registry.Misdirected) {
 		t.Errorf("the same in a Replay: %v", err)
 	}

@@ -177,7 +177,7 @@ func Compare(kept, today *proof.Bundle) error {
 	switch {
 	case err != nil:
 		return err
-	case now.Count < before.Count:
+	case now.Count < before.Count && kept.Country() == today.Country(): // after a move, the entries are compared
 		return registry.Errorf(registry.Unverifiable, "%s has %d entries in the log, and %d were proved before: the registry has lost or hides a change", id, now.Count, before.Count)
 	case now == before:
 		return nil

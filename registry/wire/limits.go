@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // The limits of the HTTP interface (DESIGN 12). They are part of the contract. The OpenAPI file or
@@ -12,6 +13,8 @@ const (
 	MaxHeaderBytes  = 16 << 10                     // request line and headers together
 	MaxOperation    = registry.MaxOperation        // body of one operation
 	MaxStatement    = registry.MaxStatement        // body of one status or acceptance
+	MaxAttached     = proof.MaxAttached            // body of a statement with a bundle
+	MaxDisclosures  = 256 << 10                    // body of a request for a bundle
 	MaxOptions      = 4 << 10                      // body of DID Resolution by POST
 	MaxResolve      = 10_000                       // identifiers in one batch
 	MaxResolveBytes = 1 << 20                      // body of one batch of identifiers

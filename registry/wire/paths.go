@@ -63,6 +63,10 @@ const (
 	// linearizable, or if the node is the only voter. It is StalenessUnknown if the node has not heard from a
 	// leader since it started.
 	HeaderStaleness = "Dcann-Staleness"
+
+	// HeaderStale is "true" if a resolver gives an earlier answer, because a country cannot be reached.
+	// HeaderStaleness has its age.
+	HeaderStale = "Dcann-Stale"
 	// HeaderSealed is the size of the published log: entries at lower positions can be proved. It is absent
 	// while nothing is published.
 	HeaderSealed = "Dcann-Sealed"

@@ -41,6 +41,9 @@ var kinds = []struct {
 	{registry.Quota, http.StatusTooManyRequests, "Too many requests"},
 	{registry.Unverifiable, http.StatusBadGateway, "An answer could not be proved"},
 	{registry.Unavailable, http.StatusServiceUnavailable, "This cannot be answered now"},
+	{registry.Suspended, http.StatusForbidden, "The root zone has suspended this country"},
+	{registry.InTransit, http.StatusConflict, "The passport is between two countries"},
+	{registry.Stale, http.StatusServiceUnavailable, "The country's answer is too old"},
 	{registry.Internal, http.StatusInternalServerError, "The registry failed"},
 }
 
@@ -96,6 +99,7 @@ type Problem struct {
 	Instance   string           `json:"instance,omitzero"` // urn:request: + the request's ID
 	Head       registry.OpID    `json:"head,omitzero"`
 	Country    registry.Country `json:"country,omitzero"`
+	Endpoints  []string         `json:"endpoints,omitempty"` // of Country, if the node follows a root zone
 	RetryAfter int64            `json:"retryAfter,omitzero"`
 	After      string           `json:"after,omitzero"`
 	MinIndex   string           `json:"minIndex,omitzero"`
@@ -110,7 +114,7 @@ func ProblemOf(err error) Problem {
 	case errors.As(err, &own) && own.Kind != registry.Internal:
 		p := problemOfKind(own.Kind)
 		p.Detail, p.Head, p.Country = err.Error(), own.Head, own.Country
-		p.After, p.MinIndex = own.After, own.MinIndex
+		p.After, p.MinIndex, p.Endpoints = own.After, own.MinIndex, own.Endpoints
 		if own.RetryAfter > 0 {
 			p.RetryAfter = int64((own.RetryAfter + time.Second - 1) / time.Second)
 		}
@@ -154,7 +158,7 @@ func (p Problem) Err() *registry.Error {
 		detail = fmt.Sprintf("HTTP status %d", p.Status)
 	}
 	return &registry.Error{
-		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, After: p.After, MinIndex: p.MinIndex,
+		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After, MinIndex: p.MinIndex,
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), maxRetry)) * time.Second,
 	}
 }

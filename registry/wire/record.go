@@ -7,14 +7,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Record is the answer to GET /v1/records/{did}. A deactivated or erased record has neither Record nor
+// Record is the answer to GET /v1/records/{did}. A deactivated, erased or moved record has neither Record nor
 // Strands (DESIGN 12).
 type Record struct {
 	ID       registry.ID         `json:"id"`
 	Kind     registry.RecordKind `json:"kind"`
 	Status   registry.Status     `json:"status"`
-	Head     registry.OpID       `json:"head"` // the newest operation, which is the prev of the next one
-	Seq      uint64              `json:"seq"`  // of the head
+	To       registry.Country    `json:"to,omitzero"` // where a passport has moved, or is about to move
+	Head     registry.OpID       `json:"head"`        // the newest operation, which is the prev of the next one
+	Seq      uint64              `json:"seq"`         // of the head
 	Created  Time                `json:"created"`
 	Updated  Time                `json:"updated"`          // registry time of the head
 	FinalAt  Time                `json:"finalAt,omitzero"` // until then, a stronger key can undo the head
@@ -23,6 +24,26 @@ type Record struct {
 	Strands  []Strand            `json:"strands,omitzero"` // the public ones; passports only
 
 	Organisation *Standing `json:"organisation,omitzero"` // organisations only
+	Proof        *Proof    `json:"proof,omitzero"`        // only from a resolver, which leaves Position out
+}
+
+// Proof says what a resolver's answer rests on.
+type Proof struct {
+	Origin string `json:"origin"` // of the log
+	Size   int64  `json:"size"`
+	AsOf   Time   `json:"asOf"`   // the record may have changed since
+	Quorum string `json:"quorum"` // the witness or group that cosigned; "none" if the trust file demands none
+
+	// Stale says that a country could not be asked, so that the answer is an earlier one. AsOf gives its age.
+	Stale bool `json:"stale,omitzero"`
+
+	// Restarted is the origin of an earlier log of the same registry that this resolver has seen. The
+	// registry was restored since, and may have lost changes that this resolver never saw.
+	Restarted string `json:"restarted,omitzero"`
+
+	// ZoneStale says that the root zone was not confirmed for over a day. Its board may have decided
+	// otherwise since.
+	ZoneStale bool `json:"zoneStale,omitzero"`
 }
 
 // Strand is a public strand of a passport. It has Endpoint or Withheld, never both.
@@ -84,6 +105,11 @@ type HistoryEntry struct {
 	Time      Time          `json:"time"`
 	Undone    bool          `json:"undone"`
 	Operation string        `json:"operation,omitzero"`
+
+	// Only for a transfer after which the passport has moved: the two registry times, and the holder's statement.
+	Closed  Time   `json:"closed,omitzero"`
+	Arrived Time   `json:"arrived,omitzero"`
+	Arrival string `json:"arrival,omitzero"`
 }
 
 // ResolveLine is one line of the answer to POST /v1/resolve. The lines have the order of the request.
@@ -134,6 +160,7 @@ type Registry struct {
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
 	Incarnation       *Incarnation     `json:"incarnation,omitzero"` // absent at level 1
+	Federated         bool             `json:"federated,omitzero"`   // it takes passports and providers of other countries
 	Policy            registry.Policy  `json:"policy"`
 	Limits            Limits           `json:"limits"`
 }

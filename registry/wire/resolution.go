@@ -34,6 +34,7 @@ type DocumentMetadata struct {
 	NextUpdate    string        `json:"nextUpdate,omitzero"`
 	Undone        bool          `json:"undone,omitzero"`  // extension: a recovery undid this version
 	FinalAt       string        `json:"finalAt,omitzero"` // extension: until then the head can be undone
+	Proved        *Proof        `json:"proved,omitzero"`  // extension: only from a resolver
 }
 
 // Dereferencing is the result of dereferencing a DID URL. Content is JSON null if there is none.

@@ -15,6 +15,18 @@ const (
 	PathAcceptances = "/v1/acceptances"
 )
 
+// These paths take an arrival with a bundle (proof.Attach), as TypeJSON. PathAcceptances takes the statement of a
+// foreign provider in the same form.
+const (
+	PathArrivals   = "/v1/arrivals"   // at the recipient, with the donor's bundle
+	PathDepartures = "/v1/departures" // at the donor, with the recipient's bundle
+)
+
+// Disclosures is the body of POST /v1/records/{did}/bundle: see proof.Query.
+type Disclosures struct {
+	Disclosures []string `json:"disclosures"`
+}
+
 // Submission says how clients send one type of signed object to a registry, by POST.
 type Submission struct {
 	Typ      string // of the object's JWS

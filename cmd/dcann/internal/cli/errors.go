@@ -36,7 +36,7 @@ func ExitCode(err error) int {
 		return ExitOK
 	case errors.As(err, &usage):
 		return ExitUsage
-	case errors.Is(err, registry.Unavailable):
+	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Stale):
 		return ExitUnavailable
 	}
 	return ExitRefused

@@ -5,8 +5,13 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -49,16 +54,30 @@ func (s *Session) ClientThatReads(how wire.Consistency) (*client.Client, error) 
 
 // ClientWith makes a client with these options. It adds the transport and the user agent.
 func (s *Session) ClientWith(o client.Options) (*client.Client, error) {
+	return s.ClientAt(s.Registry, "--registry", o)
+}
+
+// ClientAt is ClientWith for the URL in another flag. The client follows a registry to other countries. Only a
+// registry on this machine may refer to an address that is not public, or not https.
+func (s *Session) ClientAt(base, flag string, o client.Options) (*client.Client, error) {
 	t, err := s.Transport()
 	if err != nil {
 		return nil, err
 	}
 	o.Transport, o.UserAgent = t, "dcann/"+s.Version
-	c, err := client.New(s.Registry, o)
+	if o.Abroad = t; slices.ContainsFunc(strings.Split(base, ","), isRemote) {
+		o.Abroad = fetch.NewTransport(s.tls)
+	}
+	c, err := client.New(base, o)
 	if err != nil {
-		return nil, Usage(fmt.Errorf("--registry: %w", err))
+		return nil, Usage(fmt.Errorf("%s: %w", flag, err))
 	}
 	return c, nil
+}
+
+func isRemote(base string) bool {
+	u, err := url.Parse(base)
+	return err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
 }
 
 // Describe fetches the registry's description of itself: its country, its policy, and what else is in force.

@@ -21,11 +21,14 @@ type ZoneFlags struct {
 	root   string
 }
 
-// Add adds --zone and --zone-root.
+// Add adds --zone and --zone-root. Several commands may share them.
 func (z *ZoneFlags) Add(f *pflag.FlagSet) {
-	z.flags = f
-	f.StringSliceVar(&z.places, "zone", nil, "`URL` or directory of the root zone; several with commas between (DCANN_ZONE)")
-	f.StringVar(&z.root, "zone-root", "", "`file` with a root of the zone that you trust, such as 1.root.json (DCANN_ZONE_ROOT)")
+	if z.flags == nil {
+		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
+		z.flags.StringSliceVar(&z.places, "zone", nil, "`URL` or directory of the root zone; several with commas between (DCANN_ZONE)")
+		z.flags.StringVar(&z.root, "zone-root", "", "`file` with a root of the zone that you trust, such as 1.root.json (DCANN_ZONE_ROOT)")
+	}
+	f.AddFlagSet(z.flags)
 }
 
 // ErrNoZone says that neither flag is set.

@@ -35,7 +35,9 @@ func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
 on it, each step with the curl command for it and what it answers: a vault provider is
 accredited, a person makes a passport, a company is led to the vault, the node that leads is
 killed while the vault moves, a key is stolen and the passport taken back, the killed node
-comes back, and is caught with an altered store. Every step verifies what it says.
+comes back, and is caught with an altered store. Then a board admits a second country, and a
+resolver proves a strand across the border. That country is cut off and suspended, and a
+passport moves away from it. Every step verifies what it says.
 
 Then the registry keeps running, for you to try on, until you interrupt it. Nothing leaves
 this machine; without --data nothing stays.`,
@@ -86,7 +88,7 @@ func (d *demo) run(ctx context.Context, http string) error {
 		return err
 	}
 	defer nodes.stop()
-	if err := nodes.start(ctx); err != nil {
+	if err := start(ctx, nodes.nodes...); err != nil {
 		if ctx.Err() != nil {
 			return nil // interrupted before it began
 		}
@@ -153,10 +155,11 @@ its nodes can be asked. Try, in another terminal:
   dcann resolve %s
   dcann passport history %s
   dcann watch
+  curl %s/v1/records/%s
   dcann key new --out me.pem && dcann passport create --rotation me.pem
   dcann cluster status --config %s
   dcann cluster transfer --config %s
 
 Interrupt with Ctrl-C to end it.
-`, first.url, s.provider, s.passport, first.config, first.config)
+`, first.url, s.provider, s.passport, s.resolver.url, s.bob, first.config, first.config)
 }

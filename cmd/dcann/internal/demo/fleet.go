@@ -37,6 +37,8 @@ type fleet struct {
 	dcann Dcann
 	dir   string // as dcann cluster init writes it
 	nodes []*process
+
+	others []*process // the second country and the resolver, once the story has started them
 }
 
 // openFleet creates the cluster below the demonstration's data, or opens the one that an earlier
@@ -116,11 +118,11 @@ func freeAddresses(n int) (list []string, err error) {
 	return nil, fmt.Errorf("no free port between 20000 and 32000 in %d tries: %w", tries, err)
 }
 
-// start starts all nodes and waits until they answer.
-func (c *fleet) start(ctx context.Context) error {
+// start starts nodes and waits until they answer.
+func start(ctx context.Context, nodes ...*process) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for _, n := range c.nodes {
+	for _, n := range nodes {
 		if err := os.Remove(n.ready); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -128,7 +130,7 @@ func (c *fleet) start(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, n := range c.nodes {
+	for _, n := range nodes {
 		if err := n.wait(ctx); err != nil {
 			return err
 		}
@@ -139,7 +141,7 @@ func (c *fleet) start(ctx context.Context) error {
 // stop stops all nodes at the same time, each with time for a clean shutdown.
 func (c *fleet) stop() {
 	var work sync.WaitGroup
-	for _, n := range c.nodes {
+	for _, n := range slices.Concat(c.nodes, c.others) {
 		work.Go(func() { n.signal(syscall.SIGTERM, 2*node.DefaultShutdownGrace) })
 	}
 	work.Wait()
@@ -169,7 +171,7 @@ func (c *fleet) watch(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			c.Say("node %s has ended; start it again with: dcann serve --config %s", n.name, n.config)
+			c.Say("node %s has ended; start it again with: dcann serve --config %s %s", n.name, n.config, strings.Join(n.args, " "))
 		}
 	}
 	return errors.New("all nodes have ended")

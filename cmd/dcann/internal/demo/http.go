@@ -47,6 +47,8 @@ type story struct {
 	strand             registry.Disclosure
 	theft, recovery    registry.OpID
 	killed             *process
+	second, resolver   *process
+	bob                registry.ID
 	index              string // Dcann-Index of the last write
 }
 

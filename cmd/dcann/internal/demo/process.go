@@ -20,7 +20,7 @@ import (
 const minFree = "32MiB"
 
 // process is a node of the demonstration. It runs dcann serve in a process of its own, from this same
-// binary.
+// binary. Without config it is the resolver.
 type process struct {
 	name   string
 	config string // its node.yaml
@@ -28,10 +28,22 @@ type process struct {
 	ready  string // file
 	log    string // file
 	env    []string
+	args   []string // further ones
 
 	url, admin string // set once it answers
 	cmd        *exec.Cmd
 	ended      chan struct{} // closed when the process has ended
+}
+
+// command returns the arguments of dcann.
+func (n *process) command() (args []string) {
+	if n.config != "" {
+		args = []string{"serve", "--config", n.config, "--ready-file", n.ready, "--min-free", minFree}
+	}
+	if n.http != "" {
+		args = append(args, "--http", n.http)
+	}
+	return append(args, n.args...)
 }
 
 // start starts the process. On Linux the process ends when this one ends, even if this one is killed.
@@ -45,11 +57,7 @@ func (n *process) start() error {
 		return err
 	}
 	defer log.Close()
-	args := []string{"serve", "--config", n.config, "--ready-file", n.ready, "--min-free", minFree}
-	if n.http != "" {
-		args = append(args, "--http", n.http)
-	}
-	cmd := exec.Command(program, args...)
+	cmd := exec.Command(program, n.command()...)
 	cmd.Args[0] = "dcann" // whatever the name of this binary
 	cmd.Env, cmd.Stderr = n.env, log
 	endWithParent(cmd)

@@ -34,6 +34,11 @@ func (s *story) play(ctx context.Context) error {
 		{"the killed node comes back", s.nodeComesBack},
 		{"everything is on record", s.everythingIsOnRecord},
 		{"a node with an altered store is caught", s.alteredStoreIsCaught},
+		{"a board admits two countries", s.boardAdmits},
+		{"a strand crosses the border", s.strandCrossesBorder},
+		{"a country is cut off", s.countryIsCutOff},
+		{"the country is suspended", s.countryIsSuspended},
+		{"a passport moves house", s.passportMoves},
 	} {
 		s.begin(scene.title)
 		if err := scene.play(ctx); err != nil {

@@ -157,6 +157,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 	}
 	f := c.Flags()
 	f.StringVar(&keyFile, "key", "", "key file of an accreditation key in force to sign with")
+	successor := f.Bool("successor", false, "the root zone has given the registry to you: --key replaces the accreditation keys in force")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	parts.add(f)
 	f.Lookup("accreditation").Usage = "all accreditation keys from now on: key files or Multikeys"
@@ -170,7 +171,9 @@ place of all accreditation keys: name the keys that stay, too.`,
 			return err
 		}
 		p := who.Policy
-		if mine := key.Public().Multikey(); !slices.Contains(p.Accreditation, mine) {
+		if mine := key.Public().Multikey(); *successor {
+			p.Accreditation, p.Checkpoint = []jws.Multikey{mine}, nil
+		} else if !slices.Contains(p.Accreditation, mine) {
 			return cli.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
 		}
 		p.Version++

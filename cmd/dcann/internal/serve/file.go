@@ -11,9 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
 // maxConfigFile is the largest size of a configuration file, in bytes.
@@ -60,7 +61,7 @@ func setFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	for name, value := range values {
 		f := flags.Lookup(name)
 		if f == nil || name == "config" || name == "help" {
-			return cli.Usagef("%s: there is no setting %q: the names are those of the flags of dcann serve", path, name)
+			return cli.Usagef("%s: there is no setting %q: the names are those of the command's flags", path, name)
 		}
 		if f.Changed {
 			continue

@@ -155,12 +155,12 @@ func queueLog(a *cli.Session) *logQueue {
 // Logger returns the logger of another server than a node, in the format of --output. As with a node, nothing
 // that is written to stderr waits for its reader from now on.
 func Logger(a *cli.Session) *slog.Logger {
-	log, _ := (&serveFlags{logLevel: "info", logFormat: a.Output}).logger(queueLog(a)) // both values are valid
+	log, _ := (&serverFlags{logLevel: "info", logFormat: a.Output}).logger(queueLog(a)) // both values are valid
 	return log
 }
 
 // logger makes the logger of a node, with the level and format that the flags name. It writes to a queue.
-func (s *serveFlags) logger(to *logQueue) (*slog.Logger, error) {
+func (s *serverFlags) logger(to *logQueue) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
 		return nil, cli.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)

@@ -22,22 +22,44 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// serverFlags are the flags that both a node and a resolver have.
+type serverFlags struct {
+	file                string // --config
+	proxies             []string
+	logFormat, logLevel string
+}
+
+func (s *serverFlags) add(f *pflag.FlagSet) {
+	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and DCANN_* win over it")
+	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
+	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
+	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
+}
+
+func (s *serverFlags) trustedProxies() (networks []netip.Prefix, _ error) {
+	for _, text := range s.proxies {
+		network, err := netip.ParsePrefix(text)
+		if err != nil {
+			return nil, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8", text)
+		}
+		networks = append(networks, network)
+	}
+	return networks, nil
+}
+
 // serveFlags are the flags of dcann serve: the settings of node.Config, and how the process logs and reports
 // that it is ready.
 type serveFlags struct {
+	serverFlags
 	config    node.Config
 	country   string
-	proxies   []string
 	nodes     []string
-	file      string // --config
 	readyFile string
-	logFormat string
-	logLevel  string
 }
 
 func (s *serveFlags) add(f *pflag.FlagSet) {
 	c := &s.config
-	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and DCANN_* win over it")
+	s.serverFlags.add(f)
 	f.StringVar(&c.Data, "data", "", "directory that holds the registry; one process at a time")
 	f.StringVar(&c.Name, "name", node.DefaultName, "name of this node, for ever")
 	f.StringVar(&c.HTTP, "http", node.DefaultHTTP, "public address, host:port; port 0 picks a free one")
@@ -63,11 +85,8 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.IntVar(&c.RequestsPerSecond, "requests-per-second", 0, "limit of one address (0 or not set: 1000, negative: none)")
 	f.IntVar(&c.CreationsPerHour, "creations-per-hour", 0, "limit of one address (0 or not set: 100, negative: none)")
 	f.BoolVar(&c.LimitLoopback, "limit-loopback", false, "apply these limits to this machine too")
-	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
 	s.addCluster(f)
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
-	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
-	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
 	mark(f, isPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
 		"node-ca", "ready-file")
 	mark(f, isSocket, "admin")
@@ -124,12 +143,9 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 // nodeConfig returns the validated Config that the flags describe. Its errors are usage errors.
 func (s *serveFlags) nodeConfig() (node.Config, error) {
 	s.config.Country, s.config.Parts = registry.Country(s.country), parts()
-	for _, text := range s.proxies {
-		network, err := netip.ParsePrefix(text)
-		if err != nil {
-			return node.Config{}, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8", text)
-		}
-		s.config.TrustedProxies = append(s.config.TrustedProxies, network)
+	var err error
+	if s.config.TrustedProxies, err = s.trustedProxies(); err != nil {
+		return node.Config{}, err
 	}
 	for _, text := range s.nodes {
 		peer, err := ParsePeer(text)

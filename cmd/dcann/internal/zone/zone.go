@@ -33,7 +33,7 @@ Each change takes three steps: somebody writes a proposal (init the first time, 
 enough members sign it, and somebody publishes it. The proposal is one file, which can travel
 on a stick together with the zone's directory. Between changes, dcann zone keep must run.`,
 		newKeyCommand(s), newInitCommand(s), newProposeCommand(s), newSignCommand(s), newPublishCommand(s),
-		newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
+		newEntryCommand(s), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
 }
 
 func newKeyCommand(s *cli.Session) *cobra.Command {

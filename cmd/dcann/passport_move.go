@@ -1,0 +1,245 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// mover is one run of dcann passport move. It keeps no state: the two registries say which step is next.
+type mover struct {
+	*app
+	id                  registry.ID
+	to                  registry.Country
+	keyFile, toRegistry string
+	wait                time.Duration
+
+	signer           cli.Signer
+	donor, recipient *client.Client
+}
+
+func newPassportMoveCommand(a *app) *cobra.Command {
+	m := mover{app: a}
+	c := &cobra.Command{
+		Use:   "move --key FILE --to COUNTRY DID",
+		Short: "move a passport to the registry of another country",
+		Long: `Moves a passport, which keeps its identifier, its history and its strands. --registry is the
+registry that it leaves. There are four steps:
+
+  1. You sign a transfer. For 72 hours the passport resolves as before, and cannot be changed.
+     A key that is stronger than --key can undo it (dcann passport recover).
+  2. The old registry closes the passport. It does not resolve until step 3, so do not be late.
+  3. This command brings the proof of that to the new registry, with the granted strands that
+     your wallet directory keeps. What their providers have accepted stays accepted.
+  4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
+
+Type the same command again at any time: it goes on with the next step. While step 1 lasts, the
+exit code is 3. A passport can move four times.`,
+		Example: `  dcann passport move --key alice.pem --to de did:dcann:fr:b…
+  dcann passport move --key alice.pem --to de --wait 73h did:dcann:fr:b…`,
+		Args: cli.Exactly("DID"),
+	}
+	f := c.Flags()
+	f.StringVar(&m.keyFile, "key", "", keyHelp)
+	to := f.String("to", "", "the country to move to: two letters, lower case")
+	f.StringVar(&m.toRegistry, "to-registry", "", "base URL of its registry (default: as the old registry has it from the root zone)")
+	f.DurationVar(&m.wait, "wait", time.Minute, "wait for step 2 if it is at most so far away")
+	a.zone.Add(f)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if m.to, err = registry.ParseCountry(*to); err != nil {
+			return cli.Usagef("--to: %w", err)
+		}
+		if m.id, err = cli.ParseID(args[0]); err != nil {
+			return err
+		}
+		if m.signer, err = a.Key(m.keyFile); err != nil {
+			return err
+		}
+		if m.donor, err = a.ClientThatReads(wire.Linearizable); err != nil {
+			return err
+		}
+		defer m.donor.Close()
+		if err = m.run(c.Context()); err != nil && c.Context().Err() != nil {
+			err = registry.Errorf(registry.Unavailable, "interrupted")
+		}
+		if errors.Is(err, registry.Unavailable) {
+			err = fmt.Errorf("%w: type the same command again to go on", err)
+		}
+		return err
+	}
+	cli.Required(c, "key", "to")
+	return c
+}
+
+func (m *mover) run(ctx context.Context) error {
+	from, err := m.donor.Registry(ctx)
+	if err != nil {
+		return err
+	}
+	if from.Country == m.to {
+		return cli.Usagef("--registry is that of country %s, and so is --to: expected the registry that the passport leaves", m.to)
+	}
+	if err := m.findRecipient(ctx); err != nil {
+		return err
+	}
+	defer m.recipient.Close()
+	if err := m.leave(ctx); err != nil {
+		return err
+	}
+	arrival, err := m.arrive(ctx, from.Country)
+	if err != nil {
+		return err
+	}
+	there, err := m.recipient.SubjectBundle(ctx, merkle.RecordKey(string(m.id)), true)
+	if err != nil {
+		return err
+	}
+	if err := m.keepArrival(ctx); err != nil {
+		m.Say("WARNING: it has arrived, but no proof of that is kept: %v", err)
+	}
+	result, err := m.donor.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
+	if err != nil {
+		return fmt.Errorf("it has arrived, but country %s does not know that yet: %w", from.Country, err)
+	}
+	m.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country, m.recipient.Base())
+	shown := map[string]any{"id": m.id, "country": m.to, "registry": m.recipient.Base(), "arrival": result.Op}
+	return m.Show(shown, func(w io.Writer) { _ = cli.PrintLine(w, "%s", m.recipient.Base()) })
+}
+
+// findRecipient makes sure that the new registry takes passports. After step 2 there is no way back.
+func (m *mover) findRecipient(ctx context.Context) (err error) {
+	if m.recipient, err = m.registryOf(ctx, m.donor, m.to, m.toRegistry, "--to-registry"); err != nil {
+		return err
+	}
+	who, err := m.recipient.Registry(ctx)
+	switch {
+	case err != nil:
+		return err
+	case who.Country != m.to:
+		return cli.Usagef("%s is the registry of country %s: expected that of %s", m.recipient.Base(), who.Country, m.to)
+	case !who.Federated:
+		return registry.Errorf(registry.Forbidden, "the registry of country %s takes no passports now: it is not an active member "+
+			"of a root zone, or has to be upgraded", m.to)
+	}
+	return nil
+}
+
+// registryOf returns a client of another country: at url, which is the value of a flag, or where c refers to.
+func (a *app) registryOf(ctx context.Context, c *client.Client, country registry.Country, url, flag string) (*client.Client, error) {
+	if url != "" {
+		return a.ClientAt(url, flag, client.Options{Timeout: a.Timeout, Retry: a.Retry, Consistency: wire.Linearizable})
+	}
+	_, err := c.History(ctx, registry.NewID(country, registry.OpIDOf([32]byte{1})), nil, 1) // nobody has this one
+	if next := c.Follow(err); next != nil {
+		return next, nil
+	}
+	if err == nil || errors.Is(err, registry.Misdirected) {
+		err = registry.Errorf(registry.Forbidden, "%s knows no active country %s: it follows no root zone, or the zone has none", c.Base(), country)
+	}
+	return nil, err
+}
+
+// leave returns nil once the donor has closed the passport.
+func (m *mover) leave(ctx context.Context) error {
+	for signed, waiting := false, false; ; {
+		history, err := m.replay(ctx, m.donor, m.id)
+		if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Misdirected && e.Country == m.to {
+			m.Say("2/4: the passport is closed in its old country")
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		l := history.Lineage()
+		final := l.Updated.Add(history.Window())
+		left := final.Time().Sub(m.Now())
+		switch {
+		case !l.Leaving() && (signed || waiting):
+			return registry.Errorf(registry.Conflict, "the transfer was undone: see dcann passport history %s", m.id)
+		case !l.Leaving():
+			signed, err = true, m.transfer(ctx)
+		case l.LastMove().To != m.to:
+			return registry.Errorf(registry.Conflict, "%s is moving to %s already: go on with --to %[2]s, or see dcann passport recover --help",
+				m.id, l.LastMove().To)
+		case left > m.wait || -left > m.Timeout:
+			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s", wire.Time(final))
+		case !waiting:
+			waiting = true
+			m.Say("1/4: the transfer is signed; waiting until it is final, at %s", wire.Time(final))
+		default:
+			select {
+			case <-time.After(max(left, 200*time.Millisecond)):
+			case <-ctx.Done():
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (m *mover) transfer(ctx context.Context) error {
+	_, _, err := m.operate(ctx, string(m.id), m.keyFile, func(_ context.Context, _ desk, history *registry.Replay) (*wallet.Draft, error) {
+		return wallet.Transfer(history, m.to), expect(history, registry.Passport)
+	})
+	m.closeOutbox(err == nil)
+	m.outbox = nil
+	return err
+}
+
+// arrive brings the passport to the recipient, unless it is there. It returns the statement of the arrival.
+func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
+	granted, err := m.Wallet.Strands(m.id)
+	if err != nil {
+		return "", err
+	}
+	closing, err := wallet.FetchClosing(granted, func(q proof.Query) (*proof.Bundle, []byte, error) {
+		return m.donor.Bundle(ctx, m.id, q, true)
+	})
+	if err != nil {
+		return "", err
+	}
+	arrival, err := closing.Arrival(m.signer.PrivateKey, from, m.Now())
+	if err != nil {
+		return "", err
+	}
+	// Another run may have brought it. The recipient's proof in step 4 decides.
+	_, err = m.recipient.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
+	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {
+		if _, away := m.recipient.Home(ctx, m.id); away == nil {
+			err = nil
+		}
+	}
+	if err == nil {
+		m.Say("3/4: it has arrived in country %s", m.to)
+	}
+	return arrival, err
+}
+
+// keepArrival keeps the recipient's proof. A wallet that has taken the donor's word for its key now takes the
+// recipient's too.
+func (m *mover) keepArrival(ctx context.Context) error {
+	if m.Wallet == "" {
+		return nil
+	}
+	t, err := m.proveToday(ctx, m.recipient, m.id, m.donor, m.recipient)
+	if err != nil {
+		return err
+	}
+	if m.sayNews(m.id, t.news) {
+		return changedElsewhere(m.id)
+	}
+	return m.Wallet.KeepProof(m.id, t.kept, t.pages, t.trust.text)
+}

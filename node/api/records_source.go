@@ -1,0 +1,67 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// records is where a Server finds what it renders: in the state of a node, or with a resolver.
+type records interface {
+	// gate is Server.gate. open is the same for a read without options, but returns false instead of waiting.
+	gate(context.Context, freshness) (asOf, error)
+	open() (asOf, bool)
+	asOf() asOf
+
+	// now returns the time for which answers are rendered.
+	now() registry.Millis
+
+	// view returns a record. The error has a kind of package registry.
+	view(*http.Request, wanted) (*state.View, error)
+
+	// current reports whether a rendered answer is still true.
+	current(*rendered) bool
+
+	// lines writes the answer to a batch. An error means that it is incomplete.
+	lines(c echo.Context, ids []string, f freshness, w *stream, memory *hold) error
+}
+
+// wanted is a record at one of its versions.
+type wanted struct {
+	id      registry.ID
+	version registry.OpID
+	time    registry.Millis
+	fresh   bool // past all caches
+}
+
+// ownRecords are those of a node.
+type ownRecords struct{ *Server }
+
+func (o ownRecords) open() (asOf, bool) {
+	if o.cluster.Bounded() != nil {
+		return asOf{}, false
+	}
+	return o.asOf(), true
+}
+
+func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
+	switch {
+	case o.state.Policy() == nil:
+		return nil, o.noPolicy()
+	case w.version != "":
+		return o.state.RecordAtVersion(w.id, w.version)
+	case w.time != 0:
+		return o.state.RecordAtTime(w.id, w.time)
+	}
+	return o.state.Record(w.id)
+}
+
+func (o ownRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
+
+func (o ownRecords) lines(c echo.Context, ids []string, _ freshness, w *stream, _ *hold) error {
+	return o.resolveAll(c.Request().Context(), ids, w, requestID(c))
+}

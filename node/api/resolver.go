@@ -1,0 +1,231 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// ResolverConfig is what the Server of a resolver needs beside its Config. Zero numbers mean the defaults.
+type ResolverConfig struct {
+	Resolver *resolver.Resolver
+
+	// Ready returns what /readyz says: why the resolver cannot work, or else a warning, which may be empty.
+	Ready func() (warning string, err error)
+
+	// Deadline is how long one identifier may wait for registries.
+	Deadline time.Duration
+
+	// MissesPerSecond is how often one address may make the resolver ask a registry, in the long run. A whole
+	// batch may miss at once. Negative: no limit.
+	MissesPerSecond int
+}
+
+// The defaults of ResolverConfig.
+const (
+	DefaultDeadline        = 3 * time.Second
+	DefaultMissesPerSecond = 100
+)
+
+// NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution, records,
+// batches and monitoring.
+func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
+	s, err := newBase(config, log)
+	if err != nil {
+		return nil, err
+	}
+	positive(&rc.Deadline, DefaultDeadline)
+	p := &provedRecords{server: s, ResolverConfig: rc}
+	if positive(&rc.MissesPerSecond, DefaultMissesPerSecond); rc.MissesPerSecond > 0 {
+		p.misses = newRates(float64(rc.MissesPerSecond), float64(missesAtOnce*rc.MissesPerSecond))
+	}
+	s.metrics.limited.WithLabelValues("misses")
+	s.records = p
+	s.registerReads(p.ready)
+	return s, nil
+}
+
+// missesAtOnce is the burst of misses, in seconds of their rate. By default it is a batch with its providers.
+const missesAtOnce = 120
+
+// provedRecords are those of a resolver.
+type provedRecords struct {
+	ResolverConfig
+	server *Server
+	misses *rates
+}
+
+func (p *provedRecords) ready(c echo.Context) error {
+	switch warning, err := p.Ready(); {
+	case err != nil:
+		return notReady(err)
+	case warning != "":
+		return text(c, "ok, but "+warning+"\n")
+	}
+	return text(c, "ok\n")
+}
+
+func (p *provedRecords) gate(_ context.Context, f freshness) (asOf, error) {
+	if f.minIndex != (wire.Cursor{}) {
+		return asOf{}, invalid("min_index: a resolver has no index: ask with consistency=linearizable, which passes its cache")
+	}
+	return asOf{}, nil
+}
+
+func (p *provedRecords) open() (asOf, bool)       { return asOf{}, true }
+func (p *provedRecords) asOf() asOf               { return asOf{} }
+func (p *provedRecords) now() registry.Millis     { return registry.MillisOf(p.server.config.Clock.Now()) }
+func (p *provedRecords) current(a *rendered) bool { return a.proof.Current() }
+
+func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
+	defer cancel()
+	stamp := new(resolver.Stamp)
+	found, err := p.Resolver.Find(ctx, string(w.id), resolver.Query{
+		Version: w.version, Time: w.time, Fresh: w.fresh, Stamp: stamp, Miss: func(registry.Country) error { return p.miss(r) },
+	})
+	switch e, failed := errors.AsType[*resolver.Error](err); {
+	case failed && e.Kind == resolver.Gone:
+		found = e.Result
+	case failed:
+		return nil, e.Refusal()
+	case err != nil:
+		return nil, err
+	}
+	v := viewOf(found)
+	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale,
+		Current: func() bool { return p.Resolver.Current(stamp) }}
+	v.Proof.JSON, err = wire.Encode(found.Proof)
+	return v, err
+}
+
+// miss counts a question to a registry. The error's kind is Quota.
+func (p *provedRecords) miss(r *http.Request) error {
+	wait := p.misses.take(p.server.limits.source(r), 1, time.Now())
+	if wait == 0 {
+		return nil
+	}
+	p.server.metrics.limited.WithLabelValues("misses").Inc()
+	return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
+		Detail: "this address has asked for too many identifiers that are not in the resolver's cache"}
+}
+
+// viewOf returns a proved record as a node would see it. An erased one has only ID, Kind and Status.
+func viewOf(r *resolver.Result) *state.View {
+	v := &state.View{
+		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To, Head: r.Head, Seq: r.Seq,
+		Created: r.Created.Millis(), Updated: r.Updated.Millis(), FinalAt: r.FinalAt.Millis(),
+		Version: r.Head, VersionSeq: r.Seq, VersionTime: r.Updated.Millis(), Keys: r.Keys(), RecordJSON: r.Record,
+	}
+	if old := r.Version; old != nil {
+		v.Version, v.VersionSeq, v.VersionTime, v.Undone = old.Op, old.Seq, old.Time.Millis(), old.Undone
+		v.NextVersion, v.NextUpdate = old.Next, old.NextTime.Millis()
+	}
+	if o := r.Organisation; o != nil {
+		v.Organisation = &state.OrganisationView{Standing: o.Status, Epoch: o.Epoch, Reason: o.Reason,
+			Record: &registry.Record{Endpoints: r.Endpoints()}}
+	}
+	for _, s := range r.Strands {
+		shown := state.StrandView{Acceptance: &registry.AcceptanceState{Accepted: s.Accepted}, Withheld: s.Withheld}
+		shown.Digest = s.Digest
+		shown.Strand = registry.Strand{ID: s.ID, Provider: s.Provider, Path: s.Path, Visibility: s.Visibility, Class: s.Class, Tags: s.Tags}
+		for _, url := range s.Endpoint {
+			shown.Endpoints = append(shown.Endpoints, registry.Endpoint{URL: strings.TrimSuffix(url, s.Path+"/")})
+		}
+		v.Strands = append(v.Strands, shown)
+	}
+	return v
+}
+
+// Resolution returns the result of DID Resolution for a proved record, as a node sends it.
+func Resolution(r *resolver.Result) []byte {
+	if r.Status != registry.Active {
+		return deactivated(new(resolution), viewOf(r), r.Proof.AsOf.Millis()).body
+	}
+	return renderResolution(asResolution, viewOf(r), r.Proof.AsOf.Millis()).body
+}
+
+// A resolver's batch is grouped by country. Each has goroutines of its own, so a slow country holds up only the
+// writing, which keeps the order of the request.
+const (
+	batchFetches   = 64      // goroutines of a batch, unless it has more countries
+	countryFetches = 16      // of these for one country, at most
+	batchKeeps     = 2 << 10 // bytes for each identifier, for lines that wait to be written
+)
+
+// line is a line of a batch. It is ready when done is closed. If text is nil then, there was no room for it.
+type line struct {
+	text []byte
+	done chan struct{}
+}
+
+func (p *provedRecords) lines(c echo.Context, ids []string, f freshness, w *stream, memory *hold) error {
+	if err := memory.resize(int(memory.size) + len(ids)*batchKeeps); err != nil {
+		return err
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, stop := context.WithCancel(c.Request().Context())
+	defer stop()
+	r, request := c.Request().WithContext(ctx), requestID(c)
+	lines, groups := make([]line, len(ids)), map[registry.Country][]int{}
+	for i, did := range ids {
+		var country registry.Country
+		if id, err := registry.ParseID(did); err == nil {
+			country = id.Country()
+		}
+		lines[i].done, groups[country] = make(chan struct{}), append(groups[country], i)
+	}
+	var kept atomic.Int64
+	for _, group := range groups {
+		var taken atomic.Int64
+		for range min(len(group), countryFetches, max(1, batchFetches/len(groups))) {
+			running.Go(func() {
+				for n := int(taken.Add(1)); n <= len(group); n = int(taken.Add(1)) {
+					i := group[n-1]
+					if ctx.Err() == nil {
+						lines[i].text = p.server.appendResolved(nil, r, ids[i], f.level == wire.Linearizable, request)
+					}
+					if size := int64(len(lines[i].text)); kept.Add(size) > int64(len(ids)*batchKeeps) {
+						lines[i].text = nil
+						kept.Add(-size)
+					}
+					close(lines[i].done)
+					runtime.Gosched() // short requests go first
+				}
+			})
+		}
+	}
+	var out []byte
+	for i := range lines {
+		w.untimed(func() {
+			if <-lines[i].done; lines[i].text == nil { // it is in the cache now
+				out = p.server.appendResolved(out, r, ids[i], false, request)
+			}
+		})
+		kept.Add(-int64(len(lines[i].text)))
+		if out, lines[i].text = append(out, lines[i].text...), nil; len(out) < chunkBytes/2 && i < len(lines)-1 {
+			continue
+		}
+		if ctx.Err() != nil || w.write(out) != nil {
+			return ctx.Err() // nil if the client has gone
+		}
+		out = out[:0]
+	}
+	_ = w.end()
+	return nil
+}

@@ -1,0 +1,192 @@
+// Package resolving is the server that dcann resolver runs (DESIGN 14). It wires a follower of the root zone, a
+// resolver with its cache on disk, and the HTTP interface of a node. It decides nothing about an answer: package
+// resolver does.
+//
+// Its directory has zone/ with the root zone, records/ with answers and counts, logs/ with the largest checkpoint
+// of each log, and evidence/ with a file for each log that was proved to lie.
+package resolving
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
+)
+
+// Config has the settings of a Server. A zero duration or number means its default.
+type Config struct {
+	Data        string            // the directory; the caller has locked it
+	Zone        federation.Config // without Dir; its clock is that of the resolver too
+	ZoneRefresh time.Duration
+	Trust       *proof.Trust // see resolver.Demanding; can be nil
+
+	// MinFree is the free space below which nothing new is stored, in bytes. On a disk that is quite full, Pebble
+	// would end the process.
+	MinFree uint64
+
+	// These are as in resolver.Options. NodeTimeout is its Timeout.
+	Refresh, MaxStale, NodeTimeout time.Duration
+
+	HTTP            api.Config    // without Metrics
+	Deadline        time.Duration // see api.ResolverConfig
+	MissesPerSecond int           // the same
+}
+
+// DefaultMinFree leaves room for a flush and a compaction.
+const DefaultMinFree = 256 << 20
+
+// DefaultNodeTimeout leaves time for a second node within api.DefaultDeadline.
+const DefaultNodeTimeout = 2 * time.Second
+
+// Server is a validating resolver. Call Open, then Run while it serves requests, then Close.
+type Server struct {
+	http.Handler
+	config   Config
+	log      *slog.Logger
+	zone     *federation.Follower
+	store    *store
+	resolver *resolver.Resolver
+	api      *api.Server
+
+	fetches *prometheus.CounterVec
+	mu      sync.Mutex
+	failing map[registry.Country]resolver.Kind // how the last fetch has ended, if not well
+	told    map[string]time.Time               // when a country's failure of some kind was last logged
+}
+
+// Open reads what the resolver knew before. It asks nobody. The error's kind is Invalid for a wrong root, or a
+// damaged copy of the zone.
+func Open(c Config, log *slog.Logger) (s *Server, err error) {
+	c.Zone.Dir, c.HTTP.Metrics = federation.Dir(filepath.Join(c.Data, "zone")), prometheus.NewRegistry()
+	if c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale); c.Zone.Now == nil {
+		c.Zone.Now = time.Now
+	}
+	s = &Server{config: c, log: log, failing: map[registry.Country]resolver.Kind{}, told: map[string]time.Time{}}
+	if s.zone, err = federation.NewFollower(c.Zone); err != nil {
+		return nil, fmt.Errorf("zone-root: %w", err)
+	}
+	if err := s.zone.Load(); err != nil {
+		return nil, err
+	}
+	if s.store, err = openStore(c.Data, cmp.Or(c.MinFree, DefaultMinFree), c.Zone.Now, log); err != nil {
+		return nil, err
+	}
+	s.resolver = resolver.New(resolver.Demanding(s.zone, cmp.Or(c.Trust, new(proof.Trust))), resolver.Options{
+		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: cmp.Or(c.NodeTimeout, DefaultNodeTimeout),
+		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now,
+	})
+	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
+		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
+		[]string{"country", "result"})
+	c.HTTP.Metrics.MustRegister(s.fetches, node.ZoneMetrics(s.zone), collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
+			Help: "Files with evidence against a log. Page when above 0."}, func() float64 { return float64(s.evidence()) }))
+	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Ready: s.ready, Deadline: c.Deadline,
+		MissesPerSecond: c.MissesPerSecond}, log)
+	if err != nil {
+		return nil, errors.Join(err, s.store.db.Close())
+	}
+	s.Handler = s.api.Handler()
+	return s, nil
+}
+
+// Run follows the root zone and tends the cache, until ctx is done.
+func (s *Server) Run(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() {
+		s.zone.Run(ctx, cmp.Or(s.config.ZoneRefresh, federation.DefaultRefresh), node.ZoneReporter(s.zone, s.log))
+	})
+	for syncs, sweeps := time.Tick(time.Second), time.After(time.Minute); ; {
+		var err error
+		select {
+		case <-syncs:
+			err = s.store.sync()
+		case <-sweeps:
+			sweeps, err = time.After(time.Hour), s.store.sweep(ctx, max(s.config.MaxStale, proof.MaxAge))
+		case <-ctx.Done():
+			return
+		}
+		if err != nil {
+			s.log.Error("the cache has failed", "error", err)
+		}
+	}
+}
+
+// Close closes the cache. Run and all requests must have ended.
+func (s *Server) Close() error {
+	s.api.Close()
+	s.resolver.Close()
+	s.zone.Close()
+	return s.store.db.Close()
+}
+
+// identifiers must not reach the log: they tell whom a company has asked for.
+var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
+
+// fetched counts a fetch. It logs each sort of failure of a country once a minute.
+func (s *Server) fetched(country registry.Country, e *resolver.Error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e == nil || e.Kind == resolver.Absent {
+		s.fetches.WithLabelValues(string(country), "proved").Inc()
+		delete(s.failing, country)
+		return
+	}
+	result, level, args := string(e.Kind), slog.LevelWarn, []any{"country", country, "kind", string(e.Kind)}
+	if e.Lie != nil {
+		result, level = "lie", slog.LevelError
+		args = append(args, "evidence", s.store.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim)))
+	}
+	s.fetches.WithLabelValues(string(country), result).Inc()
+	if s.failing[country] = e.Kind; time.Since(s.told[string(country)+result]) > time.Minute {
+		s.told[string(country)+result] = time.Now()
+		s.log.Log(context.Background(), level, "a country gives no proved answer",
+			append(args, "error", identifiers.ReplaceAllString(e.Detail, "a record"))...)
+	}
+}
+
+// evidence counts the files of evidence.
+func (s *Server) evidence() int {
+	all, _ := os.ReadDir(filepath.Join(s.config.Data, string(resolver.Evidence)))
+	return len(slices.DeleteFunc(all, func(f fs.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
+}
+
+// ready implements api.ResolverConfig.Ready. A country that fails is only a warning: the others are served.
+func (s *Server) ready() (string, error) {
+	if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) { // no zone, or an expired one
+		return "", err
+	}
+	warnings := s.zone.Zone().Warnings(s.config.Zone.Now())
+	if n := s.evidence(); n > 0 {
+		warnings = append(warnings, fmt.Sprintf("there is evidence of lies (%d): see dcann evidence", n))
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, country := range slices.Sorted(maps.Keys(s.failing)) {
+		warnings = append(warnings, fmt.Sprintf("country %s was %s when it was last asked", country, s.failing[country]))
+	}
+	return strings.Join(warnings, "; "), s.store.checkSpace()
+}

@@ -1,0 +1,132 @@
+package resolving
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/resolver"
+)
+
+// store is a resolver.Cache for millions of records. What grows with them is in Pebble: a key is the first letter of
+// the shelf and the resolver's key, and a value begins with the Unix time of its writing, in 8 bytes. Checkpoints and
+// evidence are few, and stay files that people can read.
+type store struct {
+	resolver.Dir
+	db      *pebble.DB
+	now     func() time.Time
+	reserve uint64
+	locks   [256]sync.Mutex // by the first byte of a key
+}
+
+func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
+	o := &pebble.Options{CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log}}
+	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
+	path := filepath.Join(dir, "records")
+	db, err := pebble.Open(path, o)
+	if err != nil {
+		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, move it away; the resolver then forgets what it has proved", path, err)
+	}
+	return &store{Dir: resolver.Dir(dir), db: db, now: now, reserve: reserve}, nil
+}
+
+// rowKey returns nil for a shelf of files.
+func rowKey(s resolver.Shelf, k resolver.Key) []byte {
+	if s != resolver.Answers && s != resolver.Counts && s != resolver.Homes {
+		return nil
+	}
+	return append([]byte{s[0]}, k[:]...)
+}
+
+// Get implements resolver.Cache.
+func (s *store) Get(shelf resolver.Shelf, k resolver.Key) ([]byte, error) {
+	key := rowKey(shelf, k)
+	if key == nil {
+		return s.Dir.Get(shelf, k)
+	}
+	value, closer, err := s.db.Get(key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer closer.Close()
+	return bytes.Clone(value[8:]), nil
+}
+
+// Update implements resolver.Cache. It waits for the disk, unless it stores an answer.
+func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte) []byte) error {
+	key := rowKey(shelf, k)
+	if key == nil {
+		return s.Dir.Update(shelf, k, change)
+	}
+	s.locks[k[0]].Lock()
+	defer s.locks[k[0]].Unlock()
+	old, err := s.Get(shelf, k)
+	if err != nil {
+		return err
+	}
+	value := change(old)
+	switch {
+	case bytes.Equal(value, old):
+		return nil
+	case value == nil: // a dropped answer must not come back
+		return s.db.Delete(key, pebble.Sync)
+	}
+	if err := s.checkSpace(); err != nil {
+		return err
+	}
+	row := append(binary.BigEndian.AppendUint64(nil, uint64(s.now().Unix())), value...)
+	return s.db.Set(key, row, &pebble.WriteOptions{Sync: shelf != resolver.Answers})
+}
+
+func (s *store) checkSpace() error {
+	if free, err := files.Free(string(s.Dir)); err == nil && free < s.reserve {
+		return fmt.Errorf("the resolver's disk has %d MiB free: expected at least %d MiB", free>>20, s.reserve>>20)
+	}
+	return nil
+}
+
+// sync makes the answers durable.
+func (s *store) sync() error {
+	if s.checkSpace() != nil {
+		return nil // nothing was written
+	}
+	return s.db.LogData(nil, pebble.Sync)
+}
+
+// sweep deletes the answers that are older than age. If one is renewed meanwhile, it is only fetched again.
+func (s *store) sweep(ctx context.Context, age time.Duration) error {
+	space, limit := resolver.Answers[0], s.now().Add(-age).Unix()
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{space}, UpperBound: []byte{space + 1}})
+	if err != nil {
+		return err
+	}
+	for it.First(); it.Valid() && err == nil && ctx.Err() == nil; it.Next() {
+		if int64(binary.BigEndian.Uint64(it.Value())) < limit {
+			err = s.db.Delete(it.Key(), pebble.NoSync)
+		}
+	}
+	return errors.Join(err, it.Close())
+}
+
+type pebbleLog struct{ log *slog.Logger }
+
+func (pebbleLog) Infof(string, ...any) {}
+func (p pebbleLog) Errorf(format string, args ...any) {
+	p.log.Error("the cache has failed", "error", fmt.Sprintf(format, args...))
+}
+func (pebbleLog) Fatalf(format string, args ...any) {
+	panic(fmt.Sprintf("the resolver's cache has failed: "+format, args...))
+}

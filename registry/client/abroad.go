@@ -1,0 +1,71 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// maxEndpoints is how many nodes of another country are tried.
+const maxEndpoints = 16
+
+// Follow returns a client for the country that an error of kind Misdirected names. It returns nil for any other
+// error, without Options.Abroad, and if the error has no usable endpoints.
+func (c *Client) Follow(err error) *Client {
+	e, ok := errors.AsType[*registry.Error](err)
+	if !ok || e.Kind != registry.Misdirected || c.options.Abroad == nil || c.hops > registry.MaxMoves {
+		return nil
+	}
+	o := c.options
+	o.Transport = o.Abroad
+	next, _ := New(strings.Join(e.Endpoints[:min(len(e.Endpoints), maxEndpoints)], ","), o)
+	if next != nil {
+		next.hops = c.hops + 1
+	}
+	return next
+}
+
+// Home returns a client for the registry in which a record lives: c, or one that Follow has led to. The error's
+// kind is Misdirected if that is none, as for a passport between two countries.
+func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
+	_, err := c.History(ctx, id, nil, 1)
+	if next := c.Follow(err); next != nil {
+		return next.Home(ctx, id)
+	}
+	if errors.Is(err, registry.Gone) {
+		err = nil
+	}
+	return c, err
+}
+
+// followed returns a line of a batch. If that refers to another country, it returns that country's answer.
+func (c *Client) followed(ctx context.Context, l wire.ResolveLine) wire.ResolveLine {
+	var next *Client
+	switch {
+	case l.Problem != nil:
+		next = c.Follow(l.Problem.Err())
+	case l.Record != nil && l.Record.Status == registry.Moved && c.options.Abroad != nil:
+		next = c
+	}
+	if next == nil {
+		return l
+	}
+	record, err := next.Record(ctx, registry.ID(l.ID))
+	if err != nil {
+		p := wire.ProblemOf(err)
+		return wire.ResolveLine{ID: l.ID, Status: p.Status, Problem: &p}
+	}
+	return wire.ResolveLine{ID: l.ID, Status: http.StatusOK, Record: &record}
+}
+
+// SubmitWith sends a statement with the bundle of another country that it rests on. path is
+// wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. pages is the text that Bundle returns. The errors
+// are those of Submit.
+func (c *Client) SubmitWith(ctx context.Context, path, statement string, pages []byte) (Result, error) {
+	return c.submit(ctx, post(path, wire.TypeJSON, proof.Attach(statement, pages)))
+}

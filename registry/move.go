@@ -1,0 +1,246 @@
+package registry
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// A passport moves to another country in three steps (DESIGN 14). Its holder signs a transfer, which a
+// stronger key can undo. When the recovery window is over, the donor closes the passport. The holder then
+// brings the proof of that to the recipient, with an Arrival. Between the last two steps nobody can change it.
+
+// Limits of moves.
+const (
+	MaxMoves = 4 // of one passport
+
+	// MaxMovingBytes is how long all operations of a passport may be together, without disclosures, for it to
+	// move. That is about 3,000 usual ones.
+	MaxMovingBytes = 4 << 20
+)
+
+// Move is a transfer that was not undone.
+type Move struct {
+	Seq     uint64 // of the transfer
+	To      Country
+	Closed  Millis // registry time of the donor; 0 while the donor is still the home
+	Arrived Millis // registry time of the recipient; 0 until then, and at the donor
+}
+
+// LastMove returns the newest move, or the zero Move. l can be nil.
+func (l *Lineage) LastMove() Move {
+	if l == nil || len(l.Moves) == 0 {
+		return Move{}
+	}
+	return l.Moves[len(l.Moves)-1]
+}
+
+// Leaving reports whether the head is a transfer that the donor has not closed yet. l can be nil.
+func (l *Lineage) Leaving() bool { return l.LastMove().To != "" && l.LastMove().Closed == 0 }
+
+// closedMoves returns the moves that can no longer be undone. l can be nil.
+func (l *Lineage) closedMoves() []Move {
+	if l == nil {
+		return nil
+	}
+	n := len(l.Moves)
+	if l.Leaving() {
+		n--
+	}
+	if n == 0 {
+		return nil
+	}
+	return l.Moves[:n:n]
+}
+
+// After returns a Home that also knows where the record of l has moved. l can be nil.
+func (h Home) After(l *Lineage) Home {
+	moves := l.closedMoves()
+	if moves == nil {
+		return h
+	}
+	return func(id ID) Country {
+		if id == l.ID {
+			return moves[len(moves)-1].To
+		}
+		return h.Of(id)
+	}
+}
+
+// movesAfter returns the moves that stand after op. Only a recover can follow a transfer, and that undoes it.
+func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
+	switch moves := l.closedMoves(); {
+	case op.Act != Transfer:
+		return moves, nil
+	case l.Kind != Passport:
+		return nil, Errorf(Forbidden, "transfer: only passports move")
+	case op.To == here:
+		return nil, invalid("payload.to is %s, where the passport lives: expected another country", op.To)
+	case len(moves) == MaxMoves:
+		return nil, Errorf(Forbidden, "transfer: the passport has moved %d times, and resolvers follow it no further", MaxMoves)
+	default:
+		return append(moves, Move{Seq: op.Seq, To: op.To}), nil
+	}
+}
+
+// Close returns the lineage after the donor has closed the passport at now. The error's kind is Conflict.
+func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
+	if !l.Leaving() {
+		return Lineage{}, Errorf(Conflict, "the passport is closed without a transfer")
+	}
+	if now <= l.Updated.Add(window) {
+		return Lineage{}, Errorf(Conflict, "the passport is closed while its transfer can be undone: expected more than %s after it", window)
+	}
+	next := *l
+	next.Status, next.Stack, next.Recent, next.Moves = Moved, nil, nil, slices.Clone(l.Moves)
+	next.Moves[len(next.Moves)-1].Closed = now
+	return next, nil
+}
+
+// TypArrival is the JWS type of an Arrival.
+const TypArrival = "dcann-arrival+jwt"
+
+// ArrivalContent is the payload of a holder's request that the recipient take a closed passport.
+type ArrivalContent struct {
+	V    int     `json:"v"`
+	Sub  ID      `json:"sub"`
+	From Country `json:"from"` // the donor
+	Seal Digest  `json:"seal"` // root of the donor's map in the seal that proves the closing
+	Iat  int64   `json:"iat"`
+}
+
+// Sign returns the signed statement. signer is a key of the rotation in the transfer's record.
+func (c ArrivalContent) Sign(signer jws.Signer) (jws.Message, error) {
+	c.V = 1
+	return signStatement(signer, string(signer.Public().Multikey()), TypArrival, c)
+}
+
+// Arrival is an arrival statement of the right form. CheckSigner reports a bad signature. It is immutable.
+type Arrival struct {
+	Statement
+	ArrivalContent
+	Signer    jws.Multikey
+	signature error
+}
+
+// ParseArrival checks the size and form of an arrival. The error's kind is TooLarge or Invalid.
+func ParseArrival(raw []byte) (a *Arrival, err error) {
+	a = new(Arrival)
+	if a.Statement, err = parseStatement(raw, TypArrival, &a.ArrivalContent); err != nil {
+		return nil, err
+	}
+	if a.V != 1 || a.Iat <= 0 {
+		return nil, invalid("v, iat: expected 1, and seconds since 1970")
+	}
+	if _, err := ParseID(string(a.Sub)); err != nil {
+		return nil, invalid("sub: %v", err)
+	}
+	if _, err := ParseCountry(string(a.From)); err != nil {
+		return nil, invalid("from: %v", err)
+	}
+	if _, err := ParseDigest(string(a.Seal)); err != nil {
+		return nil, invalid("seal: %v", err)
+	}
+	a.Signer = jws.Multikey(a.message.Header().Kid)
+	key, err := parseMultikey(a.Signer)
+	if err != nil {
+		return nil, invalid("header.kid: %v", err)
+	}
+	a.signature = a.message.Verify(key)
+	return a, nil
+}
+
+// CheckSigner checks that a key of this rotation has signed. The error's kind is Forbidden or BadSignature.
+func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
+	if !slices.Contains(rotation, a.Signer) {
+		return Errorf(Forbidden, "the arrival is signed by %s: expected a key of the rotation in the transfer", a.Signer)
+	}
+	return a.signature
+}
+
+// Arrive returns the lineage after a closed passport has arrived. env needs Now, Clock, InForce, and the Policy
+// of the recipient. The caller compares a.Seal with the proof of the closing.
+//
+// The error's kind is Conflict if the passport is not closed, Misdirected if it goes elsewhere, and Unavailable
+// while the recipient's time is before the donor's. Otherwise it is Invalid, Forbidden or BadSignature.
+func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
+	switch {
+	case l == nil || l.ID != a.Sub:
+		return Lineage{}, invalid("the arrival is about %s: expected the history of that passport", a.Sub)
+	case l.Leaving():
+		return Lineage{}, Errorf(Conflict, "the transfer of %s can still be undone: wait until the donor has closed it", l.ID)
+	case l.Status != Moved:
+		return Lineage{}, Errorf(Conflict, "the donor has not closed %s: expected a transfer there first", l.ID)
+	}
+	n := len(l.Moves) - 1
+	if from := l.Donor(n); a.From != from {
+		return Lineage{}, invalid("from is %s: expected %s, which has closed the passport", a.From, from)
+	}
+	if err := cmp.Or(env.Home.After(l).Check(l.ID, env.Policy.Country), a.CheckSigner(env.InForce.Rotation),
+		checkIat(a.Iat, env.Clock, env.Now, env.Policy)); err != nil {
+		return Lineage{}, err
+	}
+	if early := time.Duration(l.Moves[n].Closed-env.Now) * time.Millisecond; early > 0 {
+		return Lineage{}, &Error{Kind: Unavailable, RetryAfter: early,
+			Detail: fmt.Sprintf("the arrival is %s before the closing: the donor's clock is ahead", early)}
+	}
+	next := *l
+	next.Status, next.Moves = Active, slices.Clone(l.Moves)
+	next.Moves[n].Arrived = env.Now
+	return next, nil
+}
+
+// Donor returns the country that the passport leaves with Moves[n].
+func (l *Lineage) Donor(n int) Country {
+	if n == 0 {
+		return l.ID.Country()
+	}
+	return l.Moves[n-1].To
+}
+
+// Step is one entry of a passport's history, in the log of whichever country.
+type Step struct {
+	Country Country
+	Type    EntryType // EntryMoved, EntryArrived, or 0 for an operation
+	Seq     uint64    // of the operation, or of the move's transfer
+	Move    int       // index in Moves of the move that this step is of, or that comes next
+}
+
+// Steps yields the history of a passport that is not erased, oldest first.
+func (l *Lineage) Steps() iter.Seq[Step] {
+	return func(yield func(Step) bool) {
+		moves := l.closedMoves()
+		for n, seq := 0, uint64(0); seq <= l.Seq && yield(Step{l.Donor(n), 0, seq, n}); seq++ {
+			if n == len(moves) || moves[n].Seq != seq {
+				continue
+			}
+			if !yield(Step{l.Donor(n), EntryMoved, seq, n}) || moves[n].Arrived == 0 || !yield(Step{moves[n].To, EntryArrived, seq, n}) {
+				return
+			}
+			n++
+		}
+	}
+}
+
+// Close records that the donor has closed the passport. The error is that of Lineage.Close.
+func (r *Replay) Close(now Millis) error {
+	next, err := r.lineage.Close(now, r.Window())
+	if err == nil {
+		r.lineage = &next
+	}
+	return err
+}
+
+// Arrive records that the passport has arrived. Set the recipient's policy first. The error is that of
+// Lineage.Arrive.
+func (r *Replay) Arrive(a *Arrival, now Millis) error {
+	next, err := r.lineage.Arrive(a, Env{Home: r.home, Now: now, Policy: r.policy, InForce: r.InForce()})
+	if err == nil {
+		r.lineage = &next
+	}
+	return err
+}

@@ -1,0 +1,48 @@
+package proof
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// MaxAttached is the maximum size of a statement with its bundle, in bytes.
+const MaxAttached = registry.MaxMovingBytes + 2*MaxBundle
+
+// attached is a statement with a bundle of another country that it rests on (DESIGN 14).
+type attached struct {
+	Statement string           `json:"statement"` // compact JWS
+	Bundle    []jsontext.Value `json:"bundle"`    // its pages
+}
+
+// Attach returns a statement with a bundle, as JSON for a registry. pages has one page a line.
+func Attach(statement string, pages []byte) []byte {
+	return fmt.Appendf(nil, `{"statement":%q,"bundle":[%s]}`, statement, bytes.ReplaceAll(bytes.TrimSpace(pages), []byte("\n"), []byte(",")))
+}
+
+// Detach reads what Attach returns. It proves nothing. The error's kind is TooLarge or Invalid.
+func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
+	if len(raw) > MaxAttached {
+		return nil, nil, registry.Errorf(registry.TooLarge, "statement and bundle have %d bytes: expected at most %d", len(raw), MaxAttached)
+	}
+	var a attached
+	var pages []byte
+	each := json.UnmarshalFunc(func(page []byte, _ *jsontext.Value) error { // ends a long list of tiny values early
+		if pages = append(append(pages, page...), '\n'); len(a.Bundle) > MaxPages {
+			return errors.New("too many pages")
+		}
+		return nil
+	})
+	if err := json.Unmarshal(raw, &a, json.RejectUnknownMembers(true), json.WithUnmarshalers(each)); err != nil {
+		return nil, nil, bad(`expected {"statement":"<JWS>","bundle":[<page>,…]}: %.200v`, err)
+	}
+	if b, err = ParsePages(pages); err != nil {
+		return nil, nil, bad("%v", err)
+	}
+	return []byte(a.Statement), b, nil
+}

@@ -1,0 +1,141 @@
+package proof
+
+import (
+	"cmp"
+	"maps"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// A passport that has moved has one history, and parts of it in the logs of several countries (DESIGN 14). The
+// bundle has all entries in their order. For each country that the passport has left, a Closing proves that
+// the entries up to there are in that country's log.
+
+// MaxClosing is the maximum size of a Closing as JSON, in bytes.
+const MaxClosing = 128 << 10
+
+// Closing is a donor's proof that it has closed a passport: the parts of its bundle beside the entries.
+type Closing struct {
+	Log    string  `json:"log"`
+	Seal   Seal    `json:"seal"`
+	Policy History `json:"policy"`
+	Map    Bytes   `json:"map"`
+}
+
+// closed is what a Closing proves.
+type closed struct {
+	country  registry.Country
+	root     Bytes32
+	policies policies
+	opening  merkle.Opening
+}
+
+// openClosings checks the signatures of the donors. It demands no quorum: the recipient did, and the witnesses
+// of that time may be gone.
+func (v *verifier) openClosings(h *History) error {
+	v.closings = nil
+	for i := range h.Closings {
+		c, err := v.openClosing(&h.Closings[i], h.ID)
+		if err != nil {
+			return wrong("%s, proof of its move %d: %v", h.ID, i+1, err)
+		}
+		v.closings = append(v.closings, c)
+	}
+	return nil
+}
+
+func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
+	country := (&Bundle{Log: c.Log}).Country()
+	trust := v.trust.everOf(country)
+	signed, err := Sealed{c.Log, c.Seal}.open(trust)
+	if err != nil {
+		return closed{}, err
+	}
+	donor := newVerifier(signed, c.Seal, trust, nil)
+	if err := donor.policy(&c.Policy); err != nil {
+		return closed{}, err
+	}
+	opening, err := merkle.CheckSubject(c.Map, merkle.Hash(c.Seal.Root), merkle.RecordKey(string(id)))
+	return closed{country, c.Seal.Root, donor.policies, opening}, err
+}
+
+// stay returns the policies of the country in which the record is after the entries of s.
+func (v *verifier) stay(s *Subject) (policies, error) {
+	in := closed{country: v.log.country, policies: v.policies}
+	if s.arrivals < len(v.closings) {
+		in = v.closings[s.arrivals]
+	}
+	if in.country != s.country {
+		return nil, wrong("the record belongs to country %q here, and the proof is from the log of country %q", s.country, in.country)
+	}
+	return in.policies, nil
+}
+
+// close judges the entry by which a donor has closed a passport. It commits to the transfer.
+func (v *verifier) close(s *Subject, e *Entry, under policies) error {
+	policy := under.at(e.Time - 1) // a policy of the same time may have come after it
+	s.history.SetPolicy(&policy.Policy)
+	if err := s.history.Close(e.Time); err != nil {
+		return err
+	}
+	return s.add(merkle.TypeMoved, s.history.Lineage().Seq, e, e.Salt)
+}
+
+// arrive judges the entry after a closing. From it on, the leaves are in the log of the recipient.
+func (v *verifier) arrive(s *Subject, e *Entry) error {
+	a, err := registry.ParseArrival([]byte(e.JWS))
+	switch {
+	case err != nil:
+		return err
+	case s.arrivals >= len(v.closings):
+		return wrong("the passport arrives without a proof that country %s has closed it", s.country)
+	case v.closings[s.arrivals].opening != s.Opening:
+		return wrong("the history up to the move is not the one that country %s has closed", s.country)
+	case a.Seal != registry.DigestOf(v.closings[s.arrivals].root):
+		return wrong("the arrival names another seal than the proof of the closing has")
+	}
+	to, left := s.history.Lineage().LastMove().To, map[registry.Country]merkle.Opening{s.country: s.Opening}
+	maps.Copy(left, s.left)
+	s.country, s.Opening, s.left, s.arrivals = to, left[to], left, s.arrivals+1
+	delete(left, to)
+	under, err := v.stay(s)
+	if err != nil {
+		return err
+	}
+	policy := under.at(e.Time)
+	s.history.SetPolicy(&policy.Policy)
+	if err := cmp.Or(policy.checkIat(a.Iat, e.Time), s.history.Arrive(a, e.Time)); err != nil {
+		return err
+	}
+	return s.add(merkle.TypeArrived, s.history.Lineage().Seq, e, e.Salt)
+}
+
+// checkPlace checks what a history says of where its record was, and of where it has gone.
+func (v *verifier) checkPlace(h *History, s *Subject) error {
+	closings := s.arrivals
+	if len(h.Entries) == 0 {
+		closings = 0
+	}
+	_, unnamed := registry.ParseCountry(string(h.To))
+	switch moved := s.Status() == registry.Moved; {
+	case len(h.Closings) != closings:
+		return wrong("%s: the bundle proves %d closings: expected %d", h.ID, len(h.Closings), closings)
+	case !moved && h.To != "", moved && (unnamed != nil || h.To == v.log.country):
+		return wrong("%s: expected another country in \"to\" if it has moved, and only then", h.ID)
+	case moved && s.history != nil && s.history.Lineage().LastMove().To != h.To:
+		return wrong("%s is said to have moved to %s, and its transfer names another country", h.ID, h.To)
+	}
+	return nil
+}
+
+// Left returns what the maps of other countries have of a passport that lived there, as its history proves.
+func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
+
+// in returns what s says of the log of one country. s can be nil.
+func (s *Subject) in(country registry.Country) *Subject {
+	if s == nil || s.country == "" || s.country == country {
+		return s
+	}
+	return &Subject{Key: s.Key, Opening: s.left[country]}
+}

@@ -1,0 +1,170 @@
+package state
+
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Some statements rest on the log of another country, and come with its bundle (DESIGN 14). The proposer verifies
+// the bundle against the root zone. The command has only what was verified, so Apply needs no zone.
+
+// Zone returns whose signatures the root zone demands of a country. The error's kind is Forbidden if the country
+// is not in the zone, or is suspended; it is Unavailable while there is no valid zone. It does no I/O.
+type Zone func(registry.Country) (*proof.Trust, error)
+
+func noZone(country registry.Country) (*proof.Trust, error) {
+	return nil, registry.Errorf(registry.Forbidden, "this registry follows no root zone, so it knows no country %s", country)
+}
+
+// Federated reports whether the registry takes arrivals and statements of foreign providers now.
+func (s *Store) Federated() bool {
+	if s.Level() < abroadLevel || s.Policy() == nil {
+		return false
+	}
+	_, err := s.abroad(s.Policy().Country)
+	return err == nil
+}
+
+// attached is a statement with its bundle. It is for one goroutine.
+type attached struct {
+	registry.Signed
+	command CommandType
+	raw     []byte
+	bundle  *proof.Bundle
+
+	trust  *proof.Trust // under which answer was proved
+	answer *proof.Answer
+}
+
+// Bytes implements registry.Signed.
+func (o *attached) Bytes() []byte { return o.raw }
+
+// withBundle completes the row of a statement that comes with a bundle. check is the proposer's part. It returns
+// the content of the command, or the first result. apply gets that content.
+func withBundle[T registry.Signed, C any](row commandRow, parse func([]byte) (T, error),
+	check func(grounds, T, *attached) (*C, *Result, error), apply func(*applier, *C) (Result, error)) commandRow {
+	row.parse = func(raw []byte) (registry.Signed, error) {
+		statement, bundle, err := proof.Detach(raw)
+		if err != nil {
+			return nil, err
+		}
+		o, err := parse(statement)
+		if err != nil {
+			return nil, err
+		}
+		return &attached{Signed: o, command: row.command, raw: raw, bundle: bundle}, nil
+	}
+	row.judge = func(g grounds, o registry.Signed) (verdict, error) {
+		content, known, err := check(g, o.(*attached).Signed.(T), o.(*attached))
+		if known != nil || err != nil {
+			return verdict{known: known}, err
+		}
+		c := &Command{Type: row.command}
+		if c.Bytes, err = encodeRow(content); len(c.Bytes) > MaxBatchBytes {
+			err = registry.Errorf(registry.TooLarge, "the %s comes to %d bytes: expected at most %d; bring fewer strands",
+				row.name, len(c.Bytes), MaxBatchBytes)
+		}
+		return verdict{instead: c}, err
+	}
+	row.apply = func(a *applier, c *Command) (Result, error) {
+		content := new(C)
+		if err := decodeRow(c.Bytes, content); err != nil {
+			return Result{}, c.unreadable(err)
+		}
+		if a.shown.policy == nil {
+			return Result{}, noPolicy()
+		}
+		return apply(a, content)
+	}
+	return row
+}
+
+// prove verifies the bundle as one of this country, and returns what it proves of a record. An object is checked
+// again for each page of an arrival, so the answer is kept. The error's kind is Invalid, or that of the Zone.
+func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*proof.Subject, error) {
+	trust, err := g.zone(country)
+	if err != nil {
+		return nil, err
+	}
+	if o.trust != trust {
+		answer, err := proof.Verify(o.bundle, trust, nil, g.clock.Time())
+		if err != nil {
+			return nil, registry.Errorf(registry.Invalid, "bundle: expected a fresh proof of country %s: %v", country, err)
+		}
+		o.trust, o.answer = trust, answer
+	}
+	s := o.answer.Record(id)
+	if by, _ := proof.SplitOrigin(o.answer.Origin); by != country || s == nil || o.bundle.Record != nil && o.bundle.Record.ID != id {
+		return nil, registry.Errorf(registry.Invalid, "bundle: expected what country %s proves of %s, not of another record", country, id)
+	}
+	return s, nil
+}
+
+// foreignAcceptance is the command for a statement of a provider in another country.
+type foreignAcceptance struct {
+	_         struct{} `cbor:",toarray"`
+	Statement []byte
+	Head      registry.OpID // of the provider
+	Key       jws.Multikey  // that has signed
+	Origin    string        // of the log that has proved both
+	Size      int64         // of that log; its last leaf is the seal
+}
+
+func checkForeignAcceptance(g grounds, acc *registry.Acceptance, o *attached) (*foreignAcceptance, *Result, error) {
+	country := g.home.Of(acc.Iss)
+	if country == g.policy.Country {
+		return nil, nil, registry.Errorf(registry.Invalid, "provider %s lives here: expected its statement without a bundle", acc.Iss)
+	}
+	s, err := o.prove(g, country, acc.Iss)
+	if err != nil {
+		return nil, nil, err
+	}
+	provider := s.History()
+	if provider == nil {
+		return nil, nil, registry.Errorf(registry.NotFound, "the bundle has no history of provider %s", acc.Iss)
+	}
+	v, err := judgeAcceptanceBy(g, acc, provider.Lineage(), provider.InForce())
+	key, _ := provider.InForce().Key(acc.KeyID)
+	return &foreignAcceptance{Statement: acc.Bytes(), Head: provider.Lineage().Head, Key: key.Key,
+		Origin: o.answer.Origin, Size: o.answer.Size}, v.known, err
+}
+
+func (a *applier) foreignAcceptance(c *foreignAcceptance) (Result, error) {
+	acc, err := registry.ParseAcceptance(c.Statement)
+	if err != nil {
+		return Result{}, &UnreadableError{ForeignAcceptanceCommand, err.Error()}
+	}
+	provider := &registry.Lineage{ID: acc.Iss, Kind: registry.Organisation, Status: registry.Active, Head: c.Head}
+	keys := []registry.Key{{ID: acc.KeyID, Key: c.Key, Use: []registry.Use{registry.UseSign}}}
+	return a.carryOut(judgeAcceptanceBy(a.grounds(), acc, provider, &registry.Record{Keys: keys}))
+}
+
+// succeeds reports whether p is the first policy of an operator to whom the board has given this registry.
+func succeeds(g grounds, p *registry.SignedPolicy) (bool, error) {
+	trust, err := g.zone(g.policy.Country)
+	if err != nil || g.counters.Level < abroadLevel || !trust.Succeeds(g.policy.Country, p.Signer, g.epoch) {
+		return false, nil
+	}
+	for version := range g.counters.Policy { // the key may do this once
+		if m, err := policyMessage(g, version+1); err != nil || m.Header().Kid == string(p.Signer) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// succession applies a policy for which the proposer has found succeeds to be true.
+func (a *applier) succession(c *Command) (Result, error) {
+	p, err := registry.ParseSignedPolicy(c.Bytes)
+	switch {
+	case err != nil:
+		return Result{}, c.unreadable(err)
+	case a.shown.policy == nil:
+		return Result{}, noPolicy()
+	}
+	if err := p.CheckSuccession(a.shown.policy); err != nil {
+		return Result{}, err
+	}
+	return a.policy(p)
+}

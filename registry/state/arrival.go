@@ -1,0 +1,339 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file is the recipient's side of a move (DESIGN 14). The proposer verifies the whole history, and proposes
+// it page by page. Each page writes rows in their final places. No read finds them before the last page has
+// written the record's own row.
+
+const (
+	stagedPage = 256 << 10      // bytes of pieces in one command, at most
+	stagedFor  = 24 * time.Hour // after the last page
+
+	// carried is the Position of an operation that another country has accepted.
+	carried = math.MaxUint64
+)
+
+// arrivalPage is the command that stages a part of a history. If it has Last, the passport arrives.
+type arrivalPage struct {
+	_      struct{} `cbor:",toarray"`
+	ID     registry.ID
+	Name   registry.OpID // of the arrival
+	Move   int           // how many moves came before this one
+	Chain  merkle.Hash   // see awayRow
+	From   uint64        // how many pieces came before
+	Pieces []piece
+	Last   *arrived
+}
+
+// piece is an operation with its salt, or an earlier move. N is the seq of the one, or the number of the other.
+type piece struct {
+	_    struct{} `cbor:",toarray"`
+	N    uint64
+	Op   *operationRow
+	Salt [32]byte
+	Move *moveRow
+}
+
+// arrived is what the last page needs beside the staged rows.
+type arrived struct {
+	_        struct{}   `cbor:",toarray"`
+	Lineage  lineageRow // as the donor has closed it
+	Moves    []lineageMove
+	Transfer piece
+	Move     moveRow // without ArrivedSalt and Position
+	Strands  []broughtStrand
+}
+
+type broughtStrand struct {
+	_          struct{} `cbor:",toarray"`
+	Disclosure string
+	Statement  string // the last one of its provider; empty if none travels
+}
+
+// welcome checks that the passport may arrive with this move. rec is what is left of an earlier stay, or nil.
+func (c *arrivalPage) welcome(r reader) (rec *record, away awayRow, known *Result, err error) {
+	if rec, err = loadRecord(r, c.ID); err != nil {
+		return nil, away, nil, err
+	}
+	switch {
+	case rec == nil:
+	case rec.lineage.Status == registry.Erased:
+		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
+	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
+		if known, err = knownArrival(r, rec, c.Name); known == nil && err == nil {
+			err = registry.Errorf(registry.Conflict, "%s has arrived before", c.ID)
+		}
+		return nil, away, known, err
+	}
+	of, _ := refOf(c.ID)
+	if away, err = loadAway(r, of); away.Chain != (merkle.Hash{}) && away.Chain != c.Chain {
+		err = registry.Errorf(registry.Conflict, "another history of %s is arriving: its donor has closed it twice", c.ID)
+	}
+	return rec, away, nil, err
+}
+
+// knownArrival returns the first result of the arrival by which the passport lives here, if it has this name.
+func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
+	if rec == nil || rec.arrivals() == 0 || rec.lineage.Status == registry.Erased || rec.lineage.Status == registry.Moved {
+		return nil, nil
+	}
+	n := rec.arrivals() - 1
+	move, err := loadMove(r, rec.ref, n)
+	if m, _ := jws.Parse([]byte(move.Arrival), registry.MaxStatement); err != nil || registry.OpID(m.Name()) != name {
+		return nil, err
+	}
+	return &Result{Known: true, ID: rec.id, Op: name, Seq: rec.lineage.Moves[n].Seq, Position: move.Position}, nil
+}
+
+func loadMove(r reader, of ref, n int) (row moveRow, err error) {
+	err = mustRead(r, of.move(n), &row)
+	return row, err
+}
+
+// arrivals returns how many of the record's moves are complete.
+func (rec *record) arrivals() int {
+	if rec.lineage.LastMove().Arrived == 0 {
+		return max(0, len(rec.lineage.Moves)-1)
+	}
+	return len(rec.lineage.Moves)
+}
+
+// isCarried reports whether an operation came with the passport when it arrived.
+func (rec *record) isCarried(seq uint64) bool {
+	return rec.arrivals() > 0 && seq <= rec.lineage.Moves[rec.arrivals()-1].Seq
+}
+
+// checkArrival returns the next page. Lineage.Arrive and attached.prove list the kinds of error.
+func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPage, *Result, error) {
+	rec, err := loadRecord(g, arrival.Sub)
+	if known, other := knownArrival(g, rec, arrival.Name); known != nil || cmp.Or(err, other) != nil {
+		return nil, known, cmp.Or(err, other)
+	}
+	s, err := o.prove(g, arrival.From, arrival.Sub)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case s.History() == nil || o.bundle.Record == nil:
+		return nil, nil, registry.Errorf(registry.Conflict, "the bundle has no history of %s: expected that of a closed passport", arrival.Sub)
+	case arrival.Seal != registry.DigestOf(o.bundle.Seal.Root):
+		return nil, nil, registry.Errorf(registry.Invalid, "seal is %s: expected seal.root of the bundle's last page", arrival.Seal)
+	}
+	l := s.History().Lineage()
+	if _, err := l.Arrive(arrival, g.env(s.History().InForce())); err != nil {
+		return nil, nil, err
+	}
+	c := &arrivalPage{ID: l.ID, Name: arrival.Name, Move: len(l.Moves) - 1, Chain: s.Opening.Chain}
+	rec, away, known, err := c.welcome(g)
+	if known != nil || err != nil {
+		return nil, known, err
+	}
+	if rec != nil && (rec.lineage.Seq > l.Seq || s.History().Operations()[rec.lineage.Seq].Operation.Name != rec.lineage.Head) {
+		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that was closed here", l.ID)
+	}
+	pieces, last, err := unpack(s.History(), o.bundle)
+	if err == nil {
+		last.Move.Arrival = string(arrival.Bytes())
+		last.Strands, err = bring(g, s.History().InForce(), o.answer.Strands)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return c, nil, c.fill(pieces, last, away.Staged)
+}
+
+// unpack turns the verified bundle of a closed passport into rows.
+func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *arrived, err error) {
+	l, operations, entries := history.Lineage(), history.Operations(), b.Record.Entries
+	closings := append(slices.Clip(b.Record.Closings), proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
+	for step := range l.Steps() {
+		e := entries[0]
+		switch entries = entries[1:]; step.Type {
+		case registry.EntryMoved:
+			move := &moveRow{MovedSalt: e.Salt}
+			if move.Closing, err = json.Marshal(&closings[step.Move]); err != nil || len(move.Closing) > proof.MaxClosing {
+				return nil, nil, registry.Errorf(registry.TooLarge, "checkpoint and policies of a donor: expected at most %d bytes", proof.MaxClosing)
+			}
+			pieces = append(pieces, piece{N: uint64(step.Move), Move: move})
+		case registry.EntryArrived:
+			move := pieces[len(pieces)-1].Move
+			move.Arrival, move.ArrivedSalt = e.JWS, e.Salt
+		default:
+			op := newOperationRow(operations[step.Seq].Operation, carried, e.Time)
+			op.Undone = operations[step.Seq].Undone
+			pieces = append(pieces, piece{N: step.Seq, Op: op, Salt: e.Salt})
+		}
+	}
+	n, lineage := len(pieces)-2, lineageToRow(*l)
+	return pieces[:n], &arrived{Lineage: lineage, Moves: lineage.Moves, Transfer: pieces[n], Move: *pieces[n+1].Move}, nil
+}
+
+// bring returns the proved strands in the order of the record, with their providers' last statements. This
+// registry shows the endpoints of its own providers. So their statements travel only if they still stand.
+func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []broughtStrand, _ error) {
+	ids := map[string]bool{}
+	for _, digest := range in.Strands {
+		i := slices.IndexFunc(proved, func(s proof.Strand) bool { return s.Digest == digest })
+		if i < 0 {
+			continue
+		}
+		s := proved[i]
+		if _, taken := in.Key(s.Strand.ID); taken || ids[s.Strand.ID] {
+			return nil, registry.Errorf(registry.Invalid, "bundle: strand id %q is also that of a key or another strand", s.Strand.ID)
+		}
+		ids[s.Strand.ID] = true
+		brought, travels := broughtStrand{Disclosure: s.Text}, s.Last != nil
+		if travels && g.home.Of(s.Strand.Provider) == g.policy.Country {
+			rec, err := loadRecord(g, s.Strand.Provider)
+			provider, other := rec.inForce()
+			if err = cmp.Or(err, other); err != nil {
+				return nil, err
+			}
+			travels, _ = s.Last.Stands(provider, g.now)
+		}
+		if travels {
+			brought.Statement = string(s.Last.Bytes())
+		}
+		all = append(all, brought)
+	}
+	return all, nil
+}
+
+// fill puts as much into the page as fits, after the pieces that are staged.
+func (c *arrivalPage) fill(pieces []piece, last *arrived, staged uint64) error {
+	c.From = staged
+	size := 0
+	for _, p := range pieces[min(staged, uint64(len(pieces))):] {
+		encoded, err := encodeRow(&p)
+		if size += len(encoded); err != nil || size > stagedPage {
+			return err
+		}
+		c.Pieces = append(c.Pieces, p)
+	}
+	encoded, err := encodeRow(last)
+	if size == 0 || size+len(encoded) <= stagedPage {
+		c.Last = last
+	}
+	return err
+}
+
+// errStaged is the result of each page but the last.
+var errStaged = registry.Errorf(registry.Unavailable, "a part of the history has arrived: send the arrival again")
+
+// arrivalPage applies a page. A refusal comes before the first write.
+func (a *applier) arrivalPage(c *arrivalPage) (Result, error) {
+	rec, away, known, err := c.welcome(a.w)
+	if known != nil || err != nil {
+		return resultOf(known), err
+	}
+	if away.Staged != c.From { // the same arrival is under way twice
+		return Result{More: true}, errStaged
+	}
+	var in *incoming
+	next := awayRow{Until: max(away.Until, a.now.Add(stagedFor)), Chain: c.Chain, Staged: c.From + uint64(len(c.Pieces))}
+	if c.Last != nil {
+		if in, err = c.Last.read(c.ID); err != nil {
+			return Result{}, &UnreadableError{ArrivalCommand, err.Error()}
+		}
+		if *in.lineage, err = in.lineage.Arrive(in.arrival, a.grounds().env(in.record)); err != nil {
+			return Result{}, err
+		}
+		next = awayRow{}
+	}
+	of, _ := refOf(c.ID)
+	err = cmp.Or(a.vacate(rec), a.setAway(of, away, next))
+	for i := 0; i < len(c.Pieces) && err == nil; i++ {
+		err = a.stage(of, c.Pieces[i])
+	}
+	if in == nil || err != nil {
+		return Result{More: true}, cmp.Or(err, errStaged)
+	}
+	return a.arrive(of, c.Last, in)
+}
+
+// stage writes a piece. An earlier stay may have left a row in its place.
+func (a *applier) stage(of ref, p piece) error {
+	if p.Op == nil {
+		return a.w.setRow(of.move(int(p.N)), p.Move)
+	}
+	old := operationRow{Position: carried}
+	_, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) })
+	if err == nil && p.N > 0 {
+		err = a.w.setRow(of.version(registry.OpID(p.Op.Message.message().Name())), &p.N)
+	}
+	return cmp.Or(err, a.unsalt(old.Position), a.w.setRow(of.operation(p.N), p.Op), a.w.setRow(of.salt(p.N), &p.Salt))
+}
+
+// incoming is an arrived, parsed.
+type incoming struct {
+	lineage    *registry.Lineage
+	record     *registry.Record
+	arrival    *registry.Arrival
+	strands    []registry.Disclosure
+	statements []*registry.Acceptance // of strands; nil for none
+}
+
+func (last *arrived) read(id registry.ID) (in *incoming, err error) {
+	if last.Transfer.Op == nil || len(last.Moves) == 0 {
+		return nil, errors.New("it has no transfer")
+	}
+	transfer, err := last.Transfer.Op.operation()
+	if err != nil || transfer.Record == nil {
+		return nil, fmt.Errorf("expected a transfer: %v", err)
+	}
+	in, last.Lineage.Moves = &incoming{record: transfer.Record}, last.Moves
+	if in.lineage, err = last.Lineage.lineage(id); err != nil {
+		return nil, err
+	}
+	for _, s := range last.Strands {
+		d, err := registry.ReplayDisclosure(s.Disclosure)
+		var statement *registry.Acceptance
+		if err == nil && s.Statement != "" {
+			statement, err = registry.ParseAcceptance([]byte(s.Statement))
+		}
+		if err != nil {
+			return nil, err
+		}
+		in.strands, in.statements = append(in.strands, d), append(in.statements, statement)
+	}
+	in.arrival, err = registry.ParseArrival([]byte(last.Move.Arrival))
+	return in, err
+}
+
+// arrive writes the record, its journal entry, and one more for each statement that travels.
+func (a *applier) arrive(of ref, last *arrived, in *incoming) (Result, error) {
+	l, move := in.lineage, &last.Move
+	move.ArrivedSalt = a.salt(0)
+	move.Position = a.enterMove(registry.EntryArrived, l, move.ArrivedSalt, in.arrival.Message())
+	rec := &record{ref: of, id: l.ID, lineage: l, recordRow: recordRow{Lineage: lineageToRow(*l), Position: move.Position,
+		Rotation: in.record.Rotation, Keys: keyRows(in.record.Keys), Op: last.Transfer.Op}}
+	rec.Op.Position = move.Position
+	for i, d := range in.strands {
+		s, err := a.discloseAgain(rec, d)
+		if acc := in.statements[i]; acc != nil && err == nil {
+			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: cmp.Or(s.Accepted, new(acceptedRow)).Count + 1}
+			_, err = a.enterAcceptance(acc, of, s, next, byte(i+1))
+		}
+		if err != nil {
+			return Result{}, err
+		}
+		rec.Strands = append(rec.Strands, *s)
+	}
+	a.touch(of)
+	return Result{ID: l.ID, Op: in.arrival.Name, Seq: l.Seq, Position: move.Position}, cmp.Or(
+		a.w.setRow(of.salt(l.Seq), &last.Transfer.Salt), a.w.setRow(of.move(len(l.Moves)-1), move), a.w.setRow(of.key(), &rec.recordRow))
+}

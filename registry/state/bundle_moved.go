@@ -1,0 +1,94 @@
+package state
+
+import (
+	"cmp"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// moved completes the bundle of a passport that has a transfer. Its history has entries of other countries too, so
+// q.From does not count leaves of this log.
+func (p *prover) moved(rec *record, sealed merkle.Opening, q proof.Query) error {
+	h, l := p.bundle.Record, rec.lineage
+	var last registry.Step // under the seal
+	var all, own uint64
+	for last = range l.Steps() {
+		if all++; last.Country == p.country {
+			if own++; own == sealed.Count {
+				break
+			}
+		}
+	}
+	if last.Type == registry.EntryMoved {
+		h.To = l.Moves[last.Move].To
+	}
+	switch {
+	case rec.Op == nil && h.To == "":
+		return registry.Errorf(registry.Unavailable, "%s has moved after the published checkpoint: try again", rec.id)
+	case rec.Op == nil || h.To != "" && last.Move < rec.arrivals(): // purged, or back since the seal
+		return nil
+	case q.From > all:
+		return unknownEntries("from", q.From, all)
+	case q.From < all:
+		if err := cmp.Or(p.policies(q.PolicyFrom), p.steps(rec, q.From, all)); err != nil || h.More {
+			return err
+		}
+		if last.Type == registry.EntryArrived {
+			last.Move++
+		}
+		h.Closings = make([]proof.Closing, last.Move)
+	}
+	for n := range h.Closings {
+		move, err := loadMove(p, rec.ref, n)
+		if err = cmp.Or(err, json.Unmarshal(move.Closing, &h.Closings[n]), p.step()); err != nil {
+			return err
+		}
+	}
+	return p.contents(rec, last.Seq, sealed, q)
+}
+
+// steps adds a page of the first count steps, without the first from.
+func (p *prover) steps(rec *record, from, count uint64) error {
+	p.bundle.Record.From = from
+	var n uint64
+	for step := range rec.lineage.Steps() {
+		if n++; n <= from {
+			continue
+		}
+		if n > count || p.pageEnds() {
+			break
+		}
+		e, err := p.entryOf(rec, step)
+		if err != nil {
+			return err
+		}
+		p.add(e)
+	}
+	return nil
+}
+
+func (p *prover) entryOf(rec *record, step registry.Step) (e proof.Entry, err error) {
+	op, err := operationAt(p, rec, step.Seq)
+	if err != nil {
+		return e, err
+	}
+	e = proof.Entry{Time: op.Time, JWS: op.Message.message().Compact()}
+	var move moveRow
+	switch {
+	case step.Type == registry.EntryMoved:
+		move, err = loadMove(p, rec.ref, step.Move)
+		e.Time, e.Salt = rec.lineage.Moves[step.Move].Closed, move.MovedSalt
+	case step.Type == registry.EntryArrived:
+		move, err = loadMove(p, rec.ref, step.Move)
+		e = proof.Entry{Time: rec.lineage.Moves[step.Move].Arrived, Salt: move.ArrivedSalt, JWS: move.Arrival}
+	case rec.isCarried(step.Seq):
+		err = mustRead(p, rec.ref.salt(step.Seq), (*[32]byte)(&e.Salt))
+	default:
+		return p.entry(op.Position, e.JWS)
+	}
+	return e, cmp.Or(err, p.step())
+}

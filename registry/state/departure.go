@@ -1,0 +1,178 @@
+package state
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// This file is the donor's side of a move (DESIGN 14): it closes a passport, and later purges it.
+
+// keptAfterArrival is how long a donor keeps a passport after it was shown the proof of its arrival.
+const keptAfterArrival = 30 * 24 * time.Hour
+
+// moveRow is a row of spaceMove: what the leaves of one move commit to. Their journal entries have no salts. At
+// the donor, it has only MovedSalt.
+type moveRow struct {
+	_           struct{} `cbor:",toarray"`
+	MovedSalt   [32]byte
+	Closing     []byte // proof.Closing as JSON
+	Arrival     string // compact JWS
+	ArrivedSalt [32]byte
+	Position    uint64 // of the arrival, at the recipient
+}
+
+// awayRow is a row of spaceAway. It says when the rows of a passport that does not live here are purged: those
+// that it has left behind, or the staged part of its history.
+type awayRow struct {
+	_      struct{} `cbor:",toarray"`
+	Until  registry.Millis
+	Chain  merkle.Hash // of the history that is being staged, at its donor
+	Staged uint64      // how many of its pieces are here
+}
+
+func loadAway(r reader, of ref) (row awayRow, err error) {
+	_, err = r.view(of.under(spaceAway), func(v []byte) error { return decodeRow(v, &row) })
+	return row, err
+}
+
+// setAway replaces a row of spaceAway and its due row. The zero awayRow stands for none.
+func (a *applier) setAway(of ref, old, next awayRow) error {
+	if err := a.w.del(dueKey(old.Until, purgeAway, of, nil)); err != nil || next.Until == 0 {
+		return cmp.Or(err, a.w.del(of.under(spaceAway)))
+	}
+	return cmp.Or(a.schedule(next.Until, purgeAway, of), a.w.setRow(of.under(spaceAway), &next))
+}
+
+// checkTransfer refuses a transfer after which the passport could not arrive. Only proposers call it.
+func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
+	if _, err := g.zone(op.To); err != nil {
+		return err
+	}
+	if _, err := g.zone(g.policy.Country); err != nil {
+		return err
+	}
+	size := 0
+	for seq := range op.Seq {
+		row, err := operationAt(g, rec, seq)
+		if err != nil {
+			return err
+		}
+		if size += len(row.Message.message().Compact()); size > registry.MaxMovingBytes {
+			return registry.Errorf(registry.Forbidden, "transfer: the history has more than %d bytes, and no registry takes that", registry.MaxMovingBytes)
+		}
+	}
+	return nil
+}
+
+// closeIfFinal does the work that a transfer has scheduled. The transfer may have been undone since, or the
+// recovery window may have grown.
+func (a *applier) closeIfFinal(due []byte, of ref) error {
+	rec, err := loadRecord(a.w, of.id())
+	if err = cmp.Or(err, a.w.del(due)); err != nil || rec == nil || !rec.lineage.Leaving() {
+		return err
+	}
+	window := a.shown.policy.Window()
+	next, early := rec.lineage.Close(a.now, window)
+	if early != nil {
+		return a.schedule(rec.lineage.Updated.Add(window), closeMoved, of)
+	}
+	move := moveRow{MovedSalt: sha256.Sum256(slices.Concat(a.batch.Seed[:], of[:]))}
+	rec.Lineage = lineageToRow(next)
+	rec.Position = a.enterMove(registry.EntryMoved, &next, move.MovedSalt, rec.Op.Message.message())
+	a.touch(of)
+	return cmp.Or(a.w.setRow(of.move(len(next.Moves)-1), &move), a.w.setRow(of.key(), &rec.recordRow))
+}
+
+func (a *applier) enterMove(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
+	return a.append(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now, Commitment: commitment(salt, m)}})
+}
+
+// departure is the command which says that a passport that was closed here has arrived.
+type departure struct {
+	_    struct{} `cbor:",toarray"`
+	ID   registry.ID
+	Name registry.OpID // of the arrival
+	Seq  uint64        // of the transfer
+}
+
+// departed returns the closed passport that c is about, and the result of c. That is Known if nothing is left to do.
+func (c *departure) departed(r reader) (*record, Result, error) {
+	rec, err := loadRecord(r, c.ID)
+	switch {
+	case err != nil:
+		return nil, Result{}, err
+	case rec == nil:
+		return nil, Result{}, notFound(c.ID)
+	case rec.lineage.Status != registry.Moved || c.Seq != 0 && c.Seq != rec.lineage.Seq:
+		return nil, Result{}, registry.Errorf(registry.Conflict, "%s is not closed here", c.ID)
+	}
+	away, err := loadAway(r, rec.ref)
+	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: rec.Op == nil || away.Until != 0}, err
+}
+
+func checkDeparture(g grounds, arrival *registry.Arrival, o *attached) (*departure, *Result, error) {
+	c := &departure{ID: arrival.Sub, Name: arrival.Name}
+	rec, res, err := c.departed(g)
+	if err != nil || res.Known {
+		return nil, &res, err
+	}
+	if err := arrival.CheckSigner(rec.Rotation); err != nil {
+		return nil, nil, err
+	}
+	to, before := rec.lineage.LastMove().To, uint64(0)
+	for step := range rec.lineage.Steps() {
+		if step.Country == to { // it may have lived there earlier
+			before++
+		}
+	}
+	there, err := o.prove(g, to, c.ID)
+	if err == nil && there.Opening.Count <= before {
+		err = registry.Errorf(registry.Conflict, "the bundle proves that %s has not arrived in %s", c.ID, to)
+	}
+	c.Seq = res.Seq
+	return c, nil, err
+}
+
+func (a *applier) departure(c *departure) (Result, error) {
+	rec, res, err := c.departed(a.w)
+	if err != nil || res.Known {
+		return res, err
+	}
+	return res, a.setAway(rec.ref, awayRow{}, awayRow{Until: a.now.Add(keptAfterArrival)})
+}
+
+// vacate makes a tombstone of a closed passport, which says where it has gone. rec can be nil.
+func (a *applier) vacate(rec *record) error {
+	if rec == nil || rec.Op == nil {
+		return nil
+	}
+	for i := range rec.Strands {
+		if err := a.drop(rec.ref, rec.Strands[i].digest(), &rec.Strands[i]); err != nil {
+			return err
+		}
+	}
+	a.w.scrub(rec.ref.key())
+	return cmp.Or(a.unsalt(rec.Op.Position), a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position}))
+}
+
+// purgeAway removes up to budget rows of a passport that does not live here. The counts of its strands stay: if
+// it comes back, their leaves go on from there.
+func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
+	rec, err := loadRecord(a.w, of.id())
+	away, other := loadAway(a.w, of)
+	away.Staged = 0 // an arrival that goes on now must begin again
+	if err := cmp.Or(err, other, a.vacate(rec), a.w.setRow(of.under(spaceAway), &away)); err != nil {
+		return 1, err
+	}
+	n, done, err := a.purge(due, of, slices.DeleteFunc(erasedSpaces(), func(s byte) bool { return s == spaceStrand }), budget)
+	if done && err == nil {
+		err = a.w.del(of.under(spaceAway))
+	}
+	return n, err
+}

@@ -1,0 +1,47 @@
+package wallet
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Transfer returns the draft that begins a move to another country (DESIGN 14). A stronger key can undo it within
+// the recovery window. After that, bring the passport there with FetchClosing and Closing.Arrival.
+func Transfer(history *registry.Replay, to registry.Country) *Draft {
+	d := Update(history)
+	d.Act, d.To = registry.Transfer, to
+	return d
+}
+
+// Closing is the bundle of a passport that its donor has closed. The recipient verifies it.
+type Closing struct {
+	Bundle *proof.Bundle
+	Pages  []byte
+}
+
+// FetchClosing fetches a Closing with the granted strands that the passport still has. The donor is told of no
+// others. fetch is client.Client.Bundle for the passport, and its error is returned.
+func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
+	if c.Bundle, c.Pages, err = fetch(proof.Query{}); err != nil || len(c.Bundle.Record.Entries) == 0 {
+		return c, err
+	}
+	entries := c.Bundle.Record.Entries
+	transfer, _ := registry.ReplayOperation([]byte(entries[len(entries)-1].JWS + "~"))
+	granted = slices.DeleteFunc(slices.Clone(granted), func(d registry.Disclosure) bool {
+		return transfer == nil || transfer.Record == nil || !slices.Contains(transfer.Record.Strands, d.Digest)
+	})
+	if len(granted) > 0 {
+		c.Bundle, c.Pages, err = fetch(proof.Query{Disclosures: granted})
+	}
+	return c, err
+}
+
+// Arrival signs the statement that goes to the recipient with c.Pages. key is in the rotation of the transfer.
+func (c Closing) Arrival(key jws.Signer, donor registry.Country, now time.Time) (string, error) {
+	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: donor, Seal: registry.DigestOf(c.Bundle.Seal.Root), Iat: now.Unix()}.Sign(key)
+	return m.Compact(), err
+}

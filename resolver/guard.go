@@ -1,0 +1,156 @@
+package resolver
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file keeps one country from slowing down the others, and a resolver from flooding a country (DESIGN 14).
+
+const (
+	fetchesAtOnce = 32   // for one country
+	fetchesQueued = 1024 // the same, with those that wait
+
+	breakAfter  = 3      // fetches in a row that reach no node
+	maxFailures = 10_000 // records of one country whose failures are remembered
+
+	shortestPause, longestPause = time.Second, 5 * time.Minute
+)
+
+// fetchOnce lets all who want the same record at the same time share one fetch. That goes on when its callers have
+// given up, so that the next one finds the answer.
+func (r *Resolver) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
+	if q.Fresh || q.past() || r.options.Refresh < 0 || ctx.Err() != nil {
+		return r.fetchGuarded(ctx, country, id, home, q)
+	}
+	sum := home.Signers.Sum()
+	flight := r.flights.DoChan(string(country)+string(id)+string(sum[:]), func() (any, error) {
+		r.flying.RLock()
+		defer r.flying.RUnlock()
+		a, failure := r.fetchGuarded(r.life, country, id, home, Query{})
+		if failure != nil {
+			return nil, failure
+		}
+		return a, nil
+	})
+	select {
+	case <-ctx.Done():
+		return nil, late(country)
+	case done := <-flight:
+		if done.Err != nil {
+			return nil, new(*classify(done.Err))
+		}
+		return done.Val.(*answer).clone(), nil
+	}
+}
+
+func late(country registry.Country) *Error {
+	return errorf(Unreachable, "no node of country %s has answered in time", country)
+}
+
+// fetchGuarded is fetch behind the bulkhead and the breaker of the country.
+func (r *Resolver) fetchGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
+	known, ok := r.guards.Load(country)
+	if !ok {
+		known, _ = r.guards.LoadOrStore(country, &guard{slots: make(chan struct{}, fetchesAtOnce)})
+	}
+	g := known.(*guard)
+	defer g.queued.Add(-1)
+	if g.queued.Add(1) > fetchesQueued {
+		return nil, errorf(Unreachable, "more than %d requests wait for country %s", fetchesQueued, country)
+	}
+	select {
+	case g.slots <- struct{}{}:
+		defer func() { <-g.slots }()
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil {
+		return nil, late(country)
+	}
+	if failure := g.admit(id, home.Signers, r.options.Now()); failure != nil {
+		return nil, failure
+	}
+	a, failure := r.fetch(ctx, country, id, home, q)
+	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil { // the caller has given up, which says nothing
+		return nil, failure
+	}
+	if r.options.Backoff {
+		g.note(id, failure, r.options.Now())
+	}
+	if r.options.OnFetch != nil {
+		r.options.OnFetch(country, failure)
+	}
+	return a, failure
+}
+
+// guard is the bulkhead and the breaker of one country.
+type guard struct {
+	slots  chan struct{}
+	queued atomic.Int64
+
+	mu        sync.Mutex
+	signers   *proof.Trust // under which the failures happened
+	unreached int          // fetches in a row
+	country   outage
+	records   map[registry.ID]outage
+}
+
+// outage is a failure that is repeated instead of asking again. The pause grows as the outage lasts.
+type outage struct {
+	failure Error
+	since   time.Time
+	pause   period
+}
+
+func (o outage) prolonged(failure Error, now time.Time) outage {
+	if now.Sub(o.pause.until) > longestPause { // nobody has asked since, so it is not known to have lasted
+		o.since = now
+	}
+	return outage{failure, o.since, period{now, now.Add(min(max(now.Sub(o.since)/4, shortestPause), longestPause))}}
+}
+
+// admit returns the failure to repeat, or nil. After a pause of the whole country it admits one fetch.
+func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.signers != signers { // the board may have mended it
+		g.signers, g.unreached, g.country, g.records = signers, 0, outage{}, map[registry.ID]outage{}
+	}
+	for _, o := range []outage{g.records[id], g.country} {
+		if o.pause.has(now) {
+			o.failure.RetryAfter = o.pause.until.Sub(now)
+			return &o.failure
+		}
+	}
+	if g.unreached >= breakAfter {
+		g.country = g.country.prolonged(g.country.failure, now)
+	}
+	return nil
+}
+
+// note records how a fetch has ended. failure is nil if it has succeeded.
+func (g *guard) note(id registry.ID, failure *Error, now time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if failure == nil || failure.Kind != Unreachable {
+		g.unreached, g.country = 0, outage{}
+	} else if _, again := g.records[id]; !again { // one record that always fails must not stop its country
+		if g.unreached++; g.unreached >= breakAfter { // the text goes to other callers, so it names no record
+			g.country = g.country.prolonged(*errorf(Unreachable, "no node of this country has answered lately"), now)
+		}
+	}
+	if failure == nil || gravity[failure.Kind] == 0 {
+		delete(g.records, id)
+		return
+	}
+	if len(g.records) >= maxFailures {
+		clear(g.records)
+	}
+	g.records[registry.ID(strings.Clone(string(id)))] = g.records[id].prolonged(*failure, now)
+}

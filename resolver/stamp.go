@@ -1,0 +1,83 @@
+package resolver
+
+import (
+	"encoding/binary"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Stamp says what a cached result was made from. With it, a server can keep what it has rendered for exactly as
+// long as Find would return the same. It does not notice what other processes write to the Cache. The zero Stamp
+// is never current.
+type Stamp struct {
+	spoilt bool
+	read   []seen
+	asked  []asked
+}
+
+// seen is the version of a value in the Cache. Several values share a slot.
+type seen struct{ slot, version uint32 }
+
+// asked is a country whose cached answer was used.
+type asked struct {
+	country   registry.Country
+	signers   *proof.Trust
+	zoneStale bool
+	good      period
+}
+
+// period ends just before until.
+type period struct{ from, until time.Time }
+
+func (p period) has(t time.Time) bool { return !t.Before(p.from) && t.Before(p.until) }
+
+// spoil makes sure that s is never current. s can be nil, also for limit.
+func (s *Stamp) spoil() {
+	if s != nil {
+		s.spoilt = true
+	}
+}
+
+func (s *Stamp) limit(good period, country registry.Country, home Registry) {
+	if s != nil { // the country may be a part of a long request, which must not stay in memory
+		s.asked = append(s.asked, asked{registry.Country(strings.Clone(string(country))), home.Signers, home.zoneStale(), good})
+	}
+}
+
+// Current reports whether Find would return the same result again. It reads nothing from the Cache.
+func (r *Resolver) Current(s *Stamp) bool {
+	if s.spoilt || slices.ContainsFunc(s.read, func(x seen) bool { return r.versions[x.slot].Load() != x.version }) {
+		return false
+	}
+	now := r.options.Now()
+	for _, a := range s.asked {
+		home, err := r.trust.Registry(r.life, a.country)
+		if err != nil || !a.good.has(now) || home.Signers != a.signers || home.zoneStale() != a.zoneStale ||
+			r.compareZones(a.country, home.Zone) != nil {
+			return false
+		}
+	}
+	return len(s.asked) > 0
+}
+
+const versionSlots = 1 << 18
+
+func slotOf(k Key) uint32 { return binary.BigEndian.Uint32(k[:]) % versionSlots }
+
+// Get is Cache.Get, and adds the value to the stamp.
+func (s shelves) Get(shelf Shelf, k Key) ([]byte, error) {
+	if s.stamp != nil {
+		s.stamp.read = append(s.stamp.read, seen{slotOf(k), s.of.versions[slotOf(k)].Load()})
+	}
+	return s.of.options.Cache.Get(shelf, k)
+}
+
+// Update is Cache.Update, and ends all stamps that have the value.
+func (s shelves) Update(shelf Shelf, k Key, change func([]byte) []byte) error {
+	defer s.of.versions[slotOf(k)].Add(1)
+	return s.of.options.Cache.Update(shelf, k, change)
+}
