@@ -37,7 +37,7 @@ func TestOnlyAnswersAreDropped(t *testing.T) {
 		for shelf, want := range map[Shelf]int{Answers: 1, Counts: 2} {
 			for i := range byte(2) {
 				for _, path := range rogue.Must(filepath.Glob(filepath.Join(string(dir), "*", "*", "*"))) {
-					rogue.Must(0, os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour)))
+					rogue.Must(0, os.Chtimes(path, time.Time{}, time.Now().Add(-LongestStale-time.Hour)))
 				}
 				rogue.Must(0, cache.Update(shelf, Key{0, i}, func([]byte) []byte { return []byte{1} }))
 			}

@@ -76,7 +76,7 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 // sameLog has the node prove that two signed checkpoints are of one log. source says who has the first.
 func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := audit.Compare(other, c, func(larger proof.Checkpoint) merkle.Tiles { return l.node.Tiles(ctx, larger) })
-	if err == nil || classify(err).Lie != nil {
+	if err == nil || isLie(err) {
 		return err
 	}
 	// Keep both: the tiles of the larger log could later prove a fork.
@@ -145,8 +145,10 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	if err == nil && behind && errors.Is(refusal, proof.ErrFewer) {
 		return errBehind
 	}
-	if err == nil && (known.Trust != l.signers.Sum() || l.mayConsult()) {
-		err = l.askWitnesses(ctx, c)
+	if !isLie(err) && (known.Trust != l.signers.Sum() || l.mayConsult()) {
+		if theirs := l.askWitnesses(ctx, c); err == nil || isLie(theirs) {
+			err = theirs
+		}
 	}
 	if err != nil && classify(err).Kind == Unverifiable {
 		return err
@@ -156,6 +158,8 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	}
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
 }
+
+func isLie(err error) bool { return err != nil && classify(err).Lie != nil }
 
 // mayConsult limits how often a refusal makes the resolver ask the witnesses of a country: once a second.
 func (l *lookup) mayConsult() bool {

@@ -38,7 +38,7 @@ func TestKindsAreNeverConfused(t *testing.T) {
 		w.Append(merkle.TypeMoved, merkle.RecordKey(string(moved)), 0, "")
 		w.publish()
 		w.fails(w.Alice, Gone, "erased")
-		w.fails(moved, Moved, "another country")
+		w.fails(moved, Unverifiable, "another country") // it does not say where to
 		w.node.Close()
 		w.fails(w.Alice, Gone, "erased")
 		w.fails(w.Vault, Unreachable, "did not answer")

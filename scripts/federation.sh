@@ -52,7 +52,8 @@ dcann cluster init --dir xb --country xb --log-host xb.example --recovery-window
 cosigner() { echo "$(dcann witness key --key "$1.pem" --name "$1.example/cosigner")@http://$(at "$2")"; }
 dcann zone entry --cluster xa --operator 'Registry A' --contact ops@xa.example --cosigner "$(cosigner xa 9)" >xa.json
 dcann zone entry --cluster xb --operator 'Registry B' --contact ops@xb.example --cosigner "$(cosigner xb 10)" >xb.json
-dcann zone init --test --member anna=anna.pem --member ben=ben.pem --member cleo=cleo.pem --threshold 2 --online-key online.pem \
+dcann zone init --test --member anna=anna.pem --member ben=ben.pem --member cleo=cleo.pem --threshold 2 \
+  --online-key online.pem --need-witnesses 1 --need-auditors 1 \
   --country xa.json --country xb.json --auditor "$(cosigner auditor 11)" --reason founders --decision 1 --out first.json >/dev/null
 for member in anna ben; do dcann zone sign --key $member.pem first.json >/dev/null; done
 dcann zone publish --dir zone --key online.pem first.json
@@ -71,7 +72,7 @@ for registry in "$xa" "$xb"; do await "$registry/checkpoint" auditor.example; do
 step 'Bob lives in xb, and keeps a strand with a vault in xa'
 vault=$(dcann org create --registry "$xa" --rotation vault.pem --sign-key vault-sign.pem --name 'Vault One' --role provider \
   --endpoint https://vault.example/)
-dcann org accredit --registry "$xa" --key xa/accreditation.pem "$vault" >/dev/null
+dcann org status --status active --registry "$xa" --accreditation-key xa/accreditation.pem "$vault" >/dev/null
 bob=$(dcann passport create --registry "$xb" --rotation bob.pem)
 dcann strand add --registry "$xb" --key bob.pem --id purchases --provider "$vault" --path s/b0b --visibility public \
   --class PurchasesAndSpendingHabit "$bob" >/dev/null

@@ -40,7 +40,7 @@ func TestCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := n.close(); err != nil {
+		if err := n.Close(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -53,10 +53,10 @@ func TestCut(t *testing.T) {
 	const script = `exec 3<>/dev/udp/%s; echo "$1" >&3`
 	say := func(from int, to, word string) {
 		t.Helper()
-		argv := n.command(from, []string{"bash", "-c", fmt.Sprintf(script, strings.Replace(to, ":", "/", 1)), "bash", word})
+		argv := n.Command(from, []string{"bash", "-c", fmt.Sprintf(script, strings.Replace(to, ":", "/", 1)), "bash", word})
 		_ = exec.Command(argv[0], argv[1:]...).Run()
 	}
-	ears := n.command(1, []string{os.Args[0], "-test.run", "^TestEars$"})
+	ears := n.Command(1, []string{os.Args[0], "-test.run", "^TestEars$"})
 	cmd := exec.Command(ears[0], ears[1:]...)
 	cmd.Env = append(os.Environ(), "CHAOS_EARS="+n.ip(1)+":9000", "CHAOS_REPEAT="+udp.LocalAddr().String())
 	if err := cmd.Start(); err != nil {
@@ -89,7 +89,7 @@ func TestCut(t *testing.T) {
 	if !arrives("before") {
 		t.Fatal("nothing arrives on a whole cable")
 	}
-	if err := n.cut(0, 1); err != nil {
+	if err := n.Cut(0, 1); err != nil {
 		t.Fatal(err)
 	}
 	for range 5 {
@@ -101,7 +101,7 @@ func TestCut(t *testing.T) {
 	if say(1, udp.LocalAddr().String(), "client"); !heard("client", 2*time.Second) {
 		t.Error("a node that is cut off from another cannot reach clients")
 	}
-	if err := n.mend(0, 1); err != nil {
+	if err := n.Mend(0, 1); err != nil {
 		t.Fatal(err)
 	}
 	if !arrives("after") {

@@ -37,7 +37,7 @@ type Config struct {
 // Fleet is the nodes and the network between them. Its methods are safe for concurrent use.
 type Fleet struct {
 	config Config
-	wires  wires
+	wires  Wires
 	nodes  []*Node
 	clocks bool // whether they can be set wrong
 	quit   chan struct{}
@@ -57,11 +57,7 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 	if f.clocks, err = builtForChaos(c.Binary); err != nil {
 		return f, err
 	}
-	if c.Wires {
-		f.wires, err = newNamespaces(elsewhere + 1)
-	} else {
-		f.wires, err = newLoopback(elsewhere + 1)
-	}
+	f.wires, err = NewWires(elsewhere+1, c.Wires)
 	if err != nil {
 		f.wires = nil
 		return f, err
@@ -69,7 +65,7 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 	args := []string{"cluster", "init", "--dir", f.path("d"), "--country", string(Country)}
 	for i := range Voters + 1 {
 		n := &Node{fleet: f, number: i, Name: fmt.Sprintf("n%d", i+1), Replica: i == Voters}
-		if n.Address, n.HTTP, err = f.wires.addresses(i); err != nil {
+		if n.Address, n.HTTP, err = f.wires.Addresses(i); err != nil {
 			return f, err
 		}
 		n.dir = f.path(n.Name)
@@ -133,10 +129,10 @@ func (f *Fleet) NodeCommand(ctx context.Context, n *Node, what string, args ...s
 }
 
 // Cut loses everything that the node from sends to the node to, until Mend. It needs Config.Wires.
-func (f *Fleet) Cut(from, to *Node) error { return f.wires.cut(from.number, to.number) }
+func (f *Fleet) Cut(from, to *Node) error { return f.wires.Cut(from.number, to.number) }
 
 // Mend ends a Cut.
-func (f *Fleet) Mend(from, to *Node) error { return f.wires.mend(from.number, to.number) }
+func (f *Fleet) Mend(from, to *Node) error { return f.wires.Mend(from.number, to.number) }
 
 // Heal mends all cables and disks, continues frozen nodes, sets all clocks right, and starts every node that
 // does not run.
@@ -178,7 +174,7 @@ func (f *Fleet) Close() (err error) {
 			}
 		}
 		if f.wires != nil {
-			errs = append(errs, f.wires.close())
+			errs = append(errs, f.wires.Close())
 		}
 		err = errors.Join(errs...)
 	})

@@ -33,8 +33,8 @@ func tryWires() (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, n.close()) }()
-	argv := n.command(0, []string{"true"})
+	defer func() { err = errors.Join(err, n.Close()) }()
+	argv := n.Command(0, []string{"true"})
 	_, err = run(argv[0], argv[1:]...)
 	return err
 }

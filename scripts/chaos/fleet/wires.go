@@ -11,15 +11,15 @@ import (
 	"strings"
 )
 
-// wires is the network between the nodes. Nodes are numbered from 0.
-type wires interface {
-	// addresses returns where a node listens for other nodes, and for clients.
-	addresses(node int) (peer, http string, err error)
-	// command returns what to run so that argv runs in the network of the node.
-	command(node int, argv []string) []string
-	cut(from, to int) error
-	mend(from, to int) error
-	close() error
+// Wires is the network between the nodes. Nodes are numbered from 0.
+type Wires interface {
+	// Addresses returns where a node listens for other nodes, and for clients.
+	Addresses(node int) (peer, http string, err error)
+	// Command returns what to run so that argv runs in the network of the node.
+	Command(node int, argv []string) []string
+	Cut(from, to int) error
+	Mend(from, to int) error
+	Close() error
 }
 
 // loopback is one network for all nodes, in which no cable can be cut. It lists the nodes' addresses, two for
@@ -49,14 +49,14 @@ func newLoopback(nodes int) (loopback, error) {
 	return found, nil
 }
 
-func (l loopback) addresses(node int) (string, string, error) {
+func (l loopback) Addresses(node int) (string, string, error) {
 	return l[2*node], l[2*node+1], nil
 }
 
-func (loopback) command(_ int, argv []string) []string { return argv }
-func (loopback) cut(int, int) error                    { return errors.New("loopback: nothing to cut") }
-func (loopback) mend(int, int) error                   { return errors.New("loopback: nothing to mend") }
-func (loopback) close() error                          { return nil }
+func (loopback) Command(_ int, argv []string) []string { return argv }
+func (loopback) Cut(int, int) error                    { return errors.New("loopback: nothing to cut") }
+func (loopback) Mend(int, int) error                   { return errors.New("loopback: nothing to mend") }
+func (loopback) Close() error                          { return nil }
 
 // namespaces gives each node a network namespace. All are on one bridge, and so are the clients.
 type namespaces struct {
@@ -75,7 +75,7 @@ func newNamespaces(nodes int) (*namespaces, error) {
 		n.subnet = fmt.Sprintf("10.%d.%d", 128+rand.IntN(127), rand.IntN(256))
 	}
 	if err := n.build(); err != nil {
-		return nil, errors.Join(err, n.close())
+		return nil, errors.Join(err, n.Close())
 	}
 	return n, nil
 }
@@ -109,13 +109,13 @@ func (n *namespaces) bridge() string    { return n.prefix + "br" }
 func (n *namespaces) name(i int) string { return fmt.Sprintf("%sn%d", n.prefix, i) }
 func (n *namespaces) ip(i int) string   { return fmt.Sprintf("%s.%d", n.subnet, i+1) }
 
-func (n *namespaces) addresses(i int) (string, string, error) {
+func (n *namespaces) Addresses(i int) (string, string, error) {
 	return n.ip(i) + ":7500", n.ip(i) + ":7400", nil
 }
 
-// command enters only the network namespace. ip netns exec would also keep other nodes' file systems mounted,
+// Command enters only the network namespace. ip netns exec would also keep other nodes' file systems mounted,
 // in a place where they cannot be unmounted.
-func (n *namespaces) command(i int, argv []string) []string {
+func (n *namespaces) Command(i int, argv []string) []string {
 	return append([]string{"nsenter", "--net=/run/netns/" + n.name(i), "--"}, argv...)
 }
 
@@ -123,18 +123,18 @@ func (n *namespaces) command(i int, argv []string) []string {
 // it.
 const nowhere = "02:00:00:de:ad:00"
 
-func (n *namespaces) cut(from, to int) error {
+func (n *namespaces) Cut(from, to int) error {
 	_, err := run("ip", "-n", n.name(from), "neigh", "replace", n.ip(to), "lladdr", nowhere, "dev", "eth0", "nud", "permanent")
 	return err
 }
 
-func (n *namespaces) mend(from, to int) error {
+func (n *namespaces) Mend(from, to int) error {
 	_, err := run("ip", "-n", n.name(from), "neigh", "flush", "to", n.ip(to), "dev", "eth0", "nud", "all")
 	return err
 }
 
-// close removes everything that was made. After a failure, that may not be all.
-func (n *namespaces) close() error {
+// Close removes everything that was made. After a failure, that may not be all.
+func (n *namespaces) Close() error {
 	var errs []error
 	for i := range n.nodes {
 		if _, err := os.Stat("/run/netns/" + n.name(i)); err == nil {
@@ -156,4 +156,12 @@ func run(name string, args ...string) (string, error) {
 		return string(out), fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, strings.TrimSpace(string(out)))
 	}
 	return string(out), nil
+}
+
+// NewWires returns a network for so many nodes: in namespaces, which takes root, or on loopback.
+func NewWires(nodes int, netns bool) (Wires, error) {
+	if netns {
+		return newNamespaces(nodes)
+	}
+	return newLoopback(nodes)
 }

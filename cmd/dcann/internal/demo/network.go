@@ -52,7 +52,7 @@ func (s *story) found(ctx context.Context) ([]string, error) {
 			"--recovery-window", "2s", "--node", "n1=" + free[0] + "," + free[1]},
 		{"zone", "key", "--out", s.inNetwork("online.pem")},
 	}
-	propose := []string{"init", "--test", "--threshold", "2", "--online-key", s.inNetwork("online.pem"), "--need-witnesses", "0", "--need-auditors", "0"}
+	propose := []string{"init", "--test", "--threshold", "2", "--online-key", s.inNetwork("online.pem")}
 	for _, name := range boardMembers {
 		commands = append(commands, []string{"zone", "key", "--out", s.inNetwork(name + ".pem")})
 		propose = append(propose, "--member", name+"="+s.inNetwork(name+".pem"))

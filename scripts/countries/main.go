@@ -1,0 +1,42 @@
+// Countries runs a network of countries with a resolver, as real processes. It attacks the network, or measures it.
+//
+//	go run ./scripts/countries -d 15m       as root: chaos in network namespaces
+//	go run ./scripts/countries -bench       the figures of the resolver, on loopback
+//
+// In the chaos run, three countries of three nodes each witness each other. People change their passports and move
+// them, while cables are cut, processes are killed, and one country lies. Each answer of the resolver is held
+// against what the people have signed. The exit code is 1 after a wrong answer, a stale one without its mark, or a
+// lie that was not caught. The directory with all logs then stays.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+)
+
+func main() {
+	length := flag.Duration("d", 2*time.Minute, "how long the faults last")
+	seed := flag.Uint64("seed", uint64(time.Now().UnixNano()), "decides the order of the faults")
+	measure := flag.Bool("bench", false, "measure instead")
+	passports := flag.Int("n", 10_000, "with -bench: passports in all ten countries")
+	round := flag.Duration("round", 2*time.Second, "with -bench: how long each of five rounds of a comparison lasts")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	err := withNetwork(ctx, !*measure, func(n *network) {
+		if *measure {
+			bench(n, *passports, *round)
+		} else {
+			chaos(n, *length, *seed)
+		}
+	})
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "countries:", err)
+		os.Exit(1)
+	}
+}

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// vault is the provider of a country.
+type vault struct {
+	id   registry.ID
+	sign jws.PrivateKey
+	url  string
+}
+
+func (n *network) newVault(c *country) vault {
+	at := " --retry 3m --proof-wait 0 --registry " + c.nodes[0].url()
+	v := vault{sign: rogue.NewKey(), url: fmt.Sprintf("https://vault.%s.example/", c.code)}
+	n.dcann("key new --out %s-vault.pem", c.code)
+	v.id = registry.ID(n.dcann("org create --rotation %s-vault.pem --sign-key sign=%s --name Vault --role provider --endpoint %s%s",
+		c.code, v.sign.Public().Multikey(), v.url, at))
+	n.dcann("org status --accreditation-key %s/accreditation.pem --status active %s%s", c.code, v.id, at)
+	return v
+}
+
+// person has a passport with one strand.
+type person struct {
+	id     registry.ID
+	key    jws.PrivateKey
+	vault  vault
+	strand registry.Disclosure
+	home   *country
+
+	mu     sync.Mutex
+	signed []signed // by seq
+}
+
+// signed is an operation, and what has become of it.
+type signed struct {
+	*registry.Operation
+	in           registry.Country
+	acknowledged time.Time // zero until then
+}
+
+// newPerson signs a passport, and sends nothing.
+func newPerson(home *country, v vault) *person {
+	p := &person{key: rogue.NewKey(), vault: v, home: home}
+	p.strand = rogue.Must(registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: v.id, Path: "s/8f3c", Visibility: registry.Public,
+		Class: []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"}}))
+	d := wallet.Create(home.code, &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.key.Public().Multikey()},
+		Keys: []registry.Key{{ID: "grant-1", Key: v.sign.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}})
+	op := rogue.Must(rogue.Must(d, d.Pad(p.key, p.strand)).Sign(p.key, time.Now()))
+	p.id, p.signed = op.ID, []signed{{Operation: op, in: home.code}}
+	return p
+}
+
+func (p *person) endpoint() string { return p.vault.url + p.strand.Strand.Path + "/" }
+
+func (p *person) history() []signed {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.signed)
+}
+
+// accept has the vault accept the strand. of is the vault's country.
+func (n *network) accept(p *person, of *country) {
+	said := rogue.Must(registry.AcceptanceContent{Iss: p.vault.id, Sub: p.id, Strand: p.strand.Digest, Accepted: new(true),
+		Iat: time.Now().Unix()}.Sign(p.vault.sign, "sign")).Compact()
+	if of == p.home {
+		_, err := of.client.Submit(n.ctx, []byte(said))
+		n.must(err)
+		return
+	}
+	_, pages, err := of.client.Bundle(n.ctx, p.vault.id, proof.Query{}, true)
+	n.must(err)
+	_, err = p.home.client.SubmitWith(n.ctx, wire.PathAcceptances, said, pages)
+	n.must(err)
+}
+
+// operate sends the next operation until it is acknowledged. to is for a transfer.
+func (n *network) operate(p *person, act registry.Act, to registry.Country) {
+	head := p.signed[len(p.signed)-1]
+	op := rogue.Must(registry.Content{Act: act, ID: p.id, Prev: head.Name, Seq: head.Seq + 1, Iat: time.Now().Unix(), To: to, Record: head.Record}.Sign(p.key))
+	p.mu.Lock()
+	p.signed = append(p.signed, signed{Operation: op, in: p.home.code})
+	p.mu.Unlock()
+	if _, err := p.home.client.Submit(n.ctx, op.Bytes()); to == "" || !errors.Is(err, registry.Misdirected) { // closed before the second try
+		n.must(err)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.signed[op.Seq].acknowledged = time.Now()
+}
+
+// move takes all steps of a move, whatever crashes meanwhile.
+func (n *network) move(p *person, to *country) {
+	n.operate(p, registry.Transfer, to.code)
+	var arrival string
+	n.until("the arrival of "+string(p.id), func() error {
+		closing, err := wallet.FetchClosing(nil, func(q proof.Query) (*proof.Bundle, []byte, error) { return p.home.client.Bundle(n.ctx, p.id, q, true) })
+		if err == nil { // the recipient refuses until the donor has closed
+			arrival = rogue.Must(closing.Arrival(p.key, p.home.code, time.Now()))
+			_, err = to.client.SubmitWith(n.ctx, wire.PathArrivals, arrival, closing.Pages)
+		}
+		return err
+	})
+	n.until("the departure of "+string(p.id), func() error {
+		there, err := to.client.SubjectBundle(n.ctx, merkle.RecordKey(string(p.id)), true)
+		if err == nil {
+			_, err = p.home.client.SubmitWith(n.ctx, wire.PathDepartures, arrival, there.JSON())
+		}
+		return err
+	})
+	p.home = to
+	n.checkOneHome(p)
+}
+
+func (n *network) checkOneHome(p *person) {
+	for _, c := range n.countries {
+		if _, err := c.client.Home(n.ctx, p.id); (c == p.home) != (err == nil) || err != nil && !errors.Is(err, registry.Misdirected) {
+			n.must(fmt.Errorf("%s lives in %s, and %s says: %v", p.id, p.home.code, c.code, err))
+		}
+	}
+}
