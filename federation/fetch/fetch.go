@@ -17,12 +17,15 @@ import (
 // addresses. It checks each address as it dials, so a name that changes its answer gains nothing. config can
 // be nil.
 func NewTransport(config *tls.Config) http.RoundTripper {
-	dialer := &net.Dialer{Timeout: 5 * time.Second, Control: ssrf.New(ssrf.WithAnyPort()).Safe}
 	return httpsOnly{&http.Transport{
-		DialContext: dialer.DialContext, TLSClientConfig: config.Clone(), ForceAttemptHTTP2: true,
+		DialContext: newDialer().DialContext, TLSClientConfig: config.Clone(), ForceAttemptHTTP2: true,
 		TLSHandshakeTimeout: 5 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 		MaxIdleConns: 1024, MaxIdleConnsPerHost: 32, IdleConnTimeout: time.Minute,
 	}}
+}
+
+func newDialer() *net.Dialer {
+	return &net.Dialer{Timeout: 5 * time.Second, Control: ssrf.New(ssrf.WithAnyPort()).Safe}
 }
 
 type httpsOnly struct{ *http.Transport }

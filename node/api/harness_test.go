@@ -48,13 +48,14 @@ type setting struct {
 	raft   func(Cluster) Cluster
 	server func(*http.Server)
 	signer jws.Signer // of checkpoints; nil: nothing is published
+	zone   state.Zone
 }
 
 // newServer starts a registry with a policy. It is closed when the test ends.
 func newServer(t testing.TB, with setting) *fixture {
 	t.Helper()
 	dir := t.TempDir()
-	store, err := state.Open(filepath.Join(dir, "state"), state.Options{CacheBytes: 8 << 20, MemTableBytes: 4 << 20})
+	store, err := state.Open(filepath.Join(dir, "state"), state.Options{CacheBytes: 8 << 20, MemTableBytes: 4 << 20, Zone: with.zone})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,11 @@ info:
     null. DID Resolution (`/1.0/identifiers/`) follows the W3C's rules instead: absent objects are null and
     times have no fractions.
 
+    A resolver (`dcann resolver`) answers the operations that are marked `x-dcann-resolver: also`, for all
+    countries. What only a resolver sends is marked `x-dcann-resolver: only`. What is marked `x-dcann-node: always`
+    is required of a node, and a resolver may leave it out. At a resolver, `noCache` and `consistency=linearizable`
+    pass its cache, `min_index` is refused, and 421 says that the root zone has no such country.
+
     A query parameter that an operation does not list is refused with 400, by DID Resolution with 501. An empty
     value (except that of `relativeRef`) and a parameter that is given twice are refused with 400. Only `/livez`,
     `/readyz`, `/metrics` and files ignore their query.
@@ -81,6 +86,7 @@ paths:
     get:
       tags: [resolution]
       operationId: resolveDID
+      x-dcann-resolver: also
       summary: Resolve a DID, or dereference a DID URL
       description: |
         The DID stands in the path raw or percent-encoded; a whole DID URL stands there percent-encoded, or
@@ -119,9 +125,10 @@ paths:
         "303": {$ref: "#/components/responses/Located"}
         "304": {$ref: "#/components/responses/ResolutionNotModified"}
         "400": {$ref: "#/components/responses/ResolutionInvalid"}
+        "403": {$ref: "#/components/responses/Suspended"}
         "404": {$ref: "#/components/responses/ResolutionNotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
-        "409": {$ref: "#/components/responses/IndexLost"}
+        "409": {$ref: "#/components/responses/LostOrMoved"}
         "410": {$ref: "#/components/responses/Deactivated"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "421": {$ref: "#/components/responses/Misdirected"}
@@ -129,10 +136,12 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/ResolutionFailed"}
         "501": {$ref: "#/components/responses/NotSupported"}
+        "502": {$ref: "#/components/responses/Unverifiable"}
         "503": {$ref: "#/components/responses/Unavailable"}
     post:
       tags: [resolution]
       operationId: resolveDIDWithOptions
+      x-dcann-resolver: also
       summary: Resolve a DID with options in the body
       description: The options of the query may stand in the body instead. Each is given once.
       requestBody:
@@ -145,10 +154,11 @@ paths:
         "200": {$ref: "#/components/responses/Resolved"}
         "303": {$ref: "#/components/responses/Located"}
         "400": {$ref: "#/components/responses/ResolutionInvalid"}
+        "403": {$ref: "#/components/responses/Suspended"}
         "404": {$ref: "#/components/responses/ResolutionNotFound"}
         "406": {$ref: "#/components/responses/NotAcceptable"}
         "408": {$ref: "#/components/responses/TooSlow"}
-        "409": {$ref: "#/components/responses/IndexLost"}
+        "409": {$ref: "#/components/responses/LostOrMoved"}
         "410": {$ref: "#/components/responses/Deactivated"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "413": {$ref: "#/components/responses/TooLarge"}
@@ -158,13 +168,15 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/ResolutionFailed"}
         "501": {$ref: "#/components/responses/NotSupported"}
+        "502": {$ref: "#/components/responses/Unverifiable"}
         "503": {$ref: "#/components/responses/Unavailable"}
   /v1/records/{did}:
     get:
       tags: [reading]
       operationId: getRecord
+      x-dcann-resolver: also
       summary: The record, its public strands, its standing
-      description: A deactivated or erased record is a tombstone, without `record` and `strands`.
+      description: A deactivated, erased or moved record is a tombstone, without `record` and `strands`.
       parameters:
         - $ref: "#/components/parameters/did"
         - $ref: "#/components/parameters/consistency"
@@ -179,17 +191,20 @@ paths:
             Dcann-Index: {$ref: "#/components/headers/Index"}
             Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Dcann-Stale: {$ref: "#/components/headers/Stale"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Record"}}
         "304": {$ref: "#/components/responses/NotModified"}
         "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Suspended"}
         "404": {$ref: "#/components/responses/NoRecord"}
-        "409": {$ref: "#/components/responses/IndexLost"}
+        "409": {$ref: "#/components/responses/LostOrMoved"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
+        "502": {$ref: "#/components/responses/Unverifiable"}
         "503": {$ref: "#/components/responses/Unavailable"}
   /v1/records/{did}/operations:
     get:
@@ -261,6 +276,52 @@ paths:
         "404": {$ref: "#/components/responses/NoRecord"}
         "409": {$ref: "#/components/responses/CountUnknown"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+    post:
+      tags: [proofs]
+      operationId: postRecordBundle
+      summary: The same proof, with granted strands whose disclosures the asker knows
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - name: from
+          in: query
+          description: How many leaves of the record the asker has already. They are left out
+          schema: {$ref: "#/components/schemas/Count"}
+        - name: policy_from
+          in: query
+          description: The same for the policy
+          schema: {$ref: "#/components/schemas/Count"}
+        - name: versionId
+          in: query
+          description: An operation. The bundle shows its strands instead of the present ones, and the whole history
+          schema: {$ref: "#/components/schemas/OpID"}
+        - $ref: "#/components/parameters/sealed"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      requestBody:
+        required: true
+        description: At most 256 KiB
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [disclosures]
+              properties:
+                disclosures: {type: array, maxItems: 64, items: {type: string}}
+      responses:
+        "200": {$ref: "#/components/responses/Proved"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/CountUnknown"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/Misdirected"}
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
@@ -385,6 +446,7 @@ paths:
     post:
       tags: [reading]
       operationId: resolveBatch
+      x-dcann-resolver: also
       summary: Up to 10,000 records at once
       description: |
         The lines of the answer come in the order of the request, as they are rendered. The consistency is
@@ -632,11 +694,74 @@ paths:
       parameters:
         - $ref: "#/components/parameters/sealed"
       summary: A provider's word on a strand placed with it
+      description: A provider of another country sends JSON, with the bundle of its own record.
       requestBody:
         required: true
         description: A compact JWS of type dcann-acceptance+jwt by a sign key of the provider, at most 8 KiB
         content:
           application/jwt: {schema: {$ref: "#/components/schemas/SignedAcceptance"}}
+          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/arrivals:
+    post:
+      tags: [writing]
+      operationId: submitArrival
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      summary: Bring a passport that another country has closed
+      description: |
+        The statement is of type dcann-arrival+jwt, and the bundle is the donor's. 409: the donor has not closed the
+        passport, or it has arrived before. After 503, a part of a long history may be staged: send it again.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
+      responses:
+        "200": {$ref: "#/components/responses/KnownBefore"}
+        "201": {$ref: "#/components/responses/Accepted"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/departures:
+    post:
+      tags: [writing]
+      operationId: submitDeparture
+      parameters:
+        - $ref: "#/components/parameters/sealed"
+      summary: Show the donor that a passport has arrived, so that it purges its copy 30 days later
+      description: |
+        The statement is the arrival. The bundle is the recipient's, of the passport or of its subject.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/Attached"}}
       responses:
         "200": {$ref: "#/components/responses/KnownBefore"}
         "201": {$ref: "#/components/responses/Accepted"}
@@ -679,6 +804,7 @@ paths:
     get:
       tags: [node]
       operationId: getOpenAPI
+      x-dcann-resolver: also
       summary: This file
       responses:
         "200":
@@ -697,6 +823,7 @@ paths:
     get:
       tags: [node]
       operationId: getTerms
+      x-dcann-resolver: also
       summary: What the terms of this registry in a DID document mean
       responses:
         "200":
@@ -714,6 +841,7 @@ paths:
     get:
       tags: [node]
       operationId: getContext
+      x-dcann-resolver: also
       summary: The JSON-LD context of these terms
       description: Every DID document with a context contains it, so nobody needs this file to read one.
       responses:
@@ -737,6 +865,7 @@ paths:
     get:
       tags: [node]
       operationId: live
+      x-dcann-resolver: also
       summary: Whether the process serves requests
       responses:
         "200":
@@ -752,6 +881,7 @@ paths:
     get:
       tags: [node]
       operationId: ready
+      x-dcann-resolver: also
       summary: Whether this node may be sent requests
       description: |
         It may when it answers bounded reads, so once it has caught up, and has a policy in force. Otherwise the
@@ -772,6 +902,7 @@ paths:
     get:
       tags: [node]
       operationId: metrics
+      x-dcann-resolver: also
       summary: Metrics in the format of Prometheus
       responses:
         "200":
@@ -879,7 +1010,7 @@ components:
       description: |
         The Raft index that this node had applied. Given as min_index to any node, its answer is at least as new. Its
         incarnation is also that of the positions and indexes in the body.
-      required: true
+      x-dcann-node: always
       schema: {$ref: "#/components/schemas/Index"}
     WrittenIndex:
       description: |
@@ -892,8 +1023,13 @@ components:
         Whole seconds, rounded up: everything acknowledged so long before the answer was looked up is certain to
         be in it; a streamed answer shows what came since as well. 0 if the read was linearizable, or if the
         registry is one node. unknown on a stale read of a node that never heard from a leader.
-      required: true
+        At a resolver it is the age of the proof.
+      x-dcann-node: always
       schema: {type: string, pattern: "^([0-9]+|unknown)$"}
+    Stale:
+      description: A country cannot be reached, so this is an earlier answer. Dcann-Staleness has its age
+      x-dcann-resolver: only
+      schema: {type: string, const: "true"}
     ETag:
       description: A hash of the answer, the same on every node
       required: true
@@ -948,6 +1084,7 @@ components:
         Dcann-Index: {$ref: "#/components/headers/Index"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+        Dcann-Stale: {$ref: "#/components/headers/Stale"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/Resolution"}}
         application/did: {schema: {$ref: "#/components/schemas/DocumentOrPart"}}
@@ -963,6 +1100,7 @@ components:
         Dcann-Index: {$ref: "#/components/headers/Index"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+        Dcann-Stale: {$ref: "#/components/headers/Stale"}
     NotModified:
       description: The client has it
       headers:
@@ -971,6 +1109,7 @@ components:
         Dcann-Index: {$ref: "#/components/headers/Index"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+        Dcann-Stale: {$ref: "#/components/headers/Stale"}
     FileNotModified:
       description: The client has it
       headers:
@@ -986,6 +1125,7 @@ components:
         Dcann-Index: {$ref: "#/components/headers/Index"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+        Dcann-Stale: {$ref: "#/components/headers/Stale"}
     Deactivated:
       description: Deactivated or erased. The document is null and the metadata say deactivated
       headers:
@@ -995,6 +1135,7 @@ components:
         Dcann-Index: {$ref: "#/components/headers/Index"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+        Dcann-Stale: {$ref: "#/components/headers/Stale"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/DeactivatedResolution"}}
         application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/DeactivatedDereferencing"}}
@@ -1042,6 +1183,7 @@ components:
         Dcann-Index: {$ref: "#/components/headers/Index"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+        Dcann-Stale: {$ref: "#/components/headers/Stale"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
         application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
@@ -1178,6 +1320,51 @@ components:
                   status: {const: 409}
                   minIndex: true
                 required: [minIndex]
+    LostOrMoved:
+      description: |
+        conflict: `min_index` is of a history that has ended; ask again with minIndex. moved: the passport has
+        left for `country`, and has not arrived
+      headers:
+        Cache-Control: {$ref: "#/components/headers/CacheControl"}
+      content:
+        application/problem+json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Problem"
+              - oneOf:
+                  - properties: {type: {const: "https://dcann.org/problems/conflict"}, minIndex: true}
+                    required: [minIndex]
+                  - properties: {type: {const: "https://dcann.org/problems/moved"}, country: true}
+                    required: [country]
+                    x-dcann-resolver: only
+    Suspended:
+      description: The root zone has suspended the country, or it has left
+      x-dcann-resolver: only
+      headers:
+        Cache-Control: {$ref: "#/components/headers/CacheControl"}
+        Retry-After: {schema: {type: integer, minimum: 1}}
+      content:
+        application/problem+json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Problem"
+              - properties:
+                  type: {const: "https://dcann.org/problems/suspended"}
+                  status: {const: 403}
+    Unverifiable:
+      description: The country has answered, and its proof is wrong
+      x-dcann-resolver: only
+      headers:
+        Cache-Control: {$ref: "#/components/headers/CacheControl"}
+        Retry-After: {schema: {type: integer, minimum: 1}}
+      content:
+        application/problem+json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Problem"
+              - properties:
+                  type: {const: "https://dcann.org/problems/unverifiable"}
+                  status: {const: 502}
     CursorLost:
       description: |
         `after` or `min_index` is of a history that was ended by a restore or a recovery. The member of that
@@ -1285,7 +1472,10 @@ components:
             allOf:
               - $ref: "#/components/schemas/Problem"
               - properties:
-                  type: {const: "https://dcann.org/problems/unavailable"}
+                  type:
+                    oneOf:
+                      - const: "https://dcann.org/problems/unavailable"
+                      - {const: "https://dcann.org/problems/stale", x-dcann-resolver: only}
                   status: {const: 503}
                   retryAfter: true
                 required: [retryAfter]
@@ -1358,7 +1548,7 @@ components:
       description: |
         A problem document (RFC 9457). The statuses of the kinds are: invalid 400, unauthorised 401, forbidden 403,
         bad-signature 403, not-found 404, conflict 409, gone 410, too-large 413, misdirected 421, quota 429,
-        internal 500, unverifiable 502, unavailable 503
+        internal 500, unverifiable 502, unavailable 503. Only at a resolver: suspended 403, moved 409, stale 503
       additionalProperties: false
       required: [type, title, status]
       properties:
@@ -1379,23 +1569,28 @@ components:
             - "https://dcann.org/problems/internal"
             - "https://dcann.org/problems/unverifiable"
             - "https://dcann.org/problems/unavailable"
+            - "https://dcann.org/problems/suspended"
+            - "https://dcann.org/problems/moved"
+            - "https://dcann.org/problems/stale"
         title: {type: string, minLength: 1}
         status: {type: integer, minimum: 400, maximum: 599}
         detail: {type: string, minLength: 1, description: "What was wrong, where, and what was expected"}
         instance: {type: string, pattern: "^urn:request:", description: The request in the node's log}
         head: {$ref: "#/components/schemas/OpID"}
         country: {$ref: "#/components/schemas/Country"}
+        endpoints: {type: array, items: {type: string}, description: "With 421: the nodes of that country, from the root zone"}
         retryAfter: {type: integer, format: int64, minimum: 1, description: Seconds}
         after: {$ref: "#/components/schemas/Cursor"}
         minIndex: {$ref: "#/components/schemas/Index"}
     Record:
       type: object
       additionalProperties: false
-      required: [id, kind, status, head, seq, created, updated, position]
+      required: [id, kind, status]
       properties:
         id: {$ref: "#/components/schemas/DID"}
         kind: {type: string, enum: [passport, organisation]}
         status: {type: string, enum: [active, deactivated, erased, moved]}
+        to: {$ref: "#/components/schemas/Country", description: "Where a passport has moved, or is about to move"}
         head: {$ref: "#/components/schemas/OpID", description: "The newest operation: prev of the next"}
         seq: {$ref: "#/components/schemas/Count", description: Of the head}
         created: {$ref: "#/components/schemas/Time"}
@@ -1410,13 +1605,40 @@ components:
           maxItems: 64
           items: {$ref: "#/components/schemas/ShownStrand"}
         organisation: {$ref: "#/components/schemas/Standing"}
+        proof: {$ref: "#/components/schemas/Proof"}
       allOf:
+        - if: {required: [proof], properties: {proof: true}}
+          else: {required: [position], properties: {position: true}}
+        - if: {required: [proof], properties: {proof: true, status: {const: erased}}}
+          else: {required: [head, seq, created, updated], properties: {head: true, seq: true, created: true, updated: true}}
         - if: {properties: {status: {const: active}}}
           then: {required: [record], properties: {record: true}}
           else: {properties: {record: false, strands: false}}
         - if: {properties: {kind: {const: organisation}}}
           then: {required: [organisation], properties: {organisation: true, strands: false}}
           else: {properties: {organisation: false}}
+    Proof:
+      type: object
+      description: What the answer rests on
+      x-dcann-resolver: only
+      additionalProperties: false
+      required: [origin, size, asOf, quorum]
+      properties:
+        origin: {type: string, description: Of the log}
+        size: {$ref: "#/components/schemas/Count"}
+        asOf: {$ref: "#/components/schemas/Time", description: The record and its providers may have changed since}
+        quorum: {type: string, description: "The witness or group that has cosigned, or none"}
+        stale: {type: boolean, const: true, description: "A country cannot be reached, so this is an earlier answer"}
+        restarted: {type: string, description: An earlier log of the registry. It was restored since}
+        zoneStale: {type: boolean, const: true, description: The root zone was not confirmed for over a day}
+    Attached:
+      type: object
+      description: A statement with a bundle of another country, at most 5 minutes old. At most 6 MiB together
+      additionalProperties: false
+      required: [statement, bundle]
+      properties:
+        statement: {type: string, maxLength: 8192, description: A compact JWS}
+        bundle: {type: array, description: Its pages, minItems: 1, items: {$ref: "#/components/schemas/Bundle"}}
     SignedRecord:
       description: What the newest operation says, whole
       oneOf:
@@ -1561,6 +1783,7 @@ components:
         - $ref: "#/components/schemas/CreateOperation"
         - $ref: "#/components/schemas/UpdateOperation"
         - $ref: "#/components/schemas/RecoverOperation"
+        - $ref: "#/components/schemas/TransferOperation"
         - $ref: "#/components/schemas/ClosingOperation"
     CreateOperation:
       type: object
@@ -1597,6 +1820,19 @@ components:
         seq: {type: integer, format: int64, minimum: 1}
         iat: {$ref: "#/components/schemas/UnixTime"}
         undo: {$ref: "#/components/schemas/OpID"}
+        record: {$ref: "#/components/schemas/SignedRecord"}
+    TransferOperation:
+      type: object
+      additionalProperties: false
+      required: [v, act, id, prev, seq, iat, to, record]
+      properties:
+        v: {type: integer, const: 1}
+        act: {type: string, const: transfer}
+        id: {$ref: "#/components/schemas/DID"}
+        prev: {$ref: "#/components/schemas/OpID"}
+        seq: {type: integer, format: int64, minimum: 1}
+        iat: {$ref: "#/components/schemas/UnixTime"}
+        to: {$ref: "#/components/schemas/Country"}
         record: {$ref: "#/components/schemas/SignedRecord"}
     ClosingOperation:
       type: object
@@ -1750,7 +1986,10 @@ components:
             - provider-suspended
             - provider-revoked
             - provider-deactivated
-            - country-unreachable
+            - provider-foreign
+            - country-unreachable # these three only at a resolver
+            - country-suspended
+            - country-unverifiable
       oneOf:
         - {required: [endpoint], properties: {endpoint: true}}
         - {required: [withheld], properties: {withheld: true}}
@@ -1782,6 +2021,9 @@ components:
               position: {$ref: "#/components/schemas/Count"}
               time: {$ref: "#/components/schemas/Time"}
               undone: {type: boolean, description: A recovery took it off}
+              closed: {$ref: "#/components/schemas/Time", description: Of a transfer after which the passport has moved}
+              arrived: {$ref: "#/components/schemas/Time"}
+              arrival: {type: string, description: "The holder's statement, a compact JWS"}
               operation: {$ref: "#/components/schemas/SignedOperation"}
         next: {$ref: "#/components/schemas/Count"}
     OrganisationPage:
@@ -1812,7 +2054,7 @@ components:
           required: [id, status, problem]
           properties:
             id: {type: string, description: As asked; cut after 128 bytes where it is no identifier}
-            status: {type: integer, enum: [400, 404, 421, 500, 503]}
+            status: {type: integer, enum: [400, 403, 404, 409, 421, 429, 500, 502, 503]} # 403, 409, 429, 502: only at a resolver
             problem: {$ref: "#/components/schemas/Problem"}
     Submitted:
       type: object
@@ -1872,6 +2114,7 @@ components:
                 - erase
                 - transfer
                 - moved
+                - arrived
                 - active
                 - suspended
                 - revoked
@@ -1993,6 +2236,20 @@ components:
         from: {$ref: "#/components/schemas/Count"}
         entries: {type: array, description: Of a record at most 256, items: {$ref: "#/components/schemas/ProvedEntry"}}
         more: {const: true}
+        to: {$ref: "#/components/schemas/Country", description: Where the passport has moved}
+        closings:
+          type: array
+          description: For each arrival, these members of the donor's bundle
+          maxItems: 4
+          items:
+            type: object
+            additionalProperties: false
+            required: [log, seal, policy, map]
+            properties:
+              log: {type: string}
+              seal: {type: object}
+              policy: {type: object}
+              map: {$ref: "#/components/schemas/MapProof"}
     ProvedEntry:
       type: object
       additionalProperties: false
@@ -2017,6 +2274,7 @@ components:
           items: {type: string}
         accreditationKeys: {type: array, items: {$ref: "#/components/schemas/Multikey"}}
         serviceKeys: {type: array, items: {$ref: "#/components/schemas/Multikey"}}
+        federated: {type: boolean, const: true, description: It takes passports and providers of other countries}
         incarnation:
           type: object
           description: |
@@ -2201,7 +2459,8 @@ components:
     DocumentMetadata:
       type: object
       additionalProperties: false
-      required: [created]
+      if: {required: [proved, deactivated], properties: {proved: true, deactivated: true}}
+      else: {required: [created], properties: {created: true}}
       properties:
         created: {$ref: "#/components/schemas/Second"}
         updated: {$ref: "#/components/schemas/Second", description: Absent before the first update}
@@ -2211,6 +2470,7 @@ components:
         undone: {type: boolean, const: true, description: A recovery took this version off}
         finalAt: {$ref: "#/components/schemas/Second", description: Until then a stronger key can still undo}
         deactivated: {type: boolean, const: true}
+        proved: {$ref: "#/components/schemas/Proof"}
     DeactivatedMetadata:
       allOf:
         - $ref: "#/components/schemas/DocumentMetadata"

@@ -31,7 +31,9 @@ func TestRandomRequests(t *testing.T) {
 	}
 	unanswered := make(map[string]bool) // the operations for which no request has succeeded
 	for _, op := range c.operations {
-		unanswered[op.id] = true
+		if !slices.Contains(acrossBorders, op.id) {
+			unanswered[op.id] = true
+		}
 	}
 	for i, failed := uint64(0), 0; failed < 5 && (i < 3000 || len(unanswered) > 0 && i < 50_000); i++ {
 		r := w.request(rand.New(rand.NewPCG(seed, i)))
@@ -49,6 +51,9 @@ func TestRandomRequests(t *testing.T) {
 		t.Errorf("-seed %d: no request for these succeeded: %s", seed, strings.Join(sortedKeys(unanswered), ", "))
 	}
 }
+
+// acrossBorders are the operations whose bodies no dice can make. TestAMoveOverHTTP has them succeed.
+var acrossBorders = []string{"submitArrival", "submitDeparture", "postRecordBundle"}
 
 // serve answers r in this goroutine, because 3,000 requests over the network take long on a busy machine.
 func (w *world) serve(r *request) answer {
@@ -105,7 +110,7 @@ func (r *request) judge(c *contract, status int) error {
 // for signed objects, for the parts of a DID URL after the DID, for relative references, and for the
 // parameter after of a next page.
 func (r *request) further() bool {
-	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil
+	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil || slices.Contains(acrossBorders, r.op.id)
 	pageEnd := r.op.id == "listOrganisations" && strings.Contains(r.target(), "after=")
 	relative := strings.Contains(r.target()+string(r.body), "relativeRef")
 	return signed || pageEnd || relative || strings.ContainsAny(r.path, "/?#")

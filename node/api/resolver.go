@@ -102,7 +102,11 @@ func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
 	case failed && e.Kind == resolver.Gone:
 		found = e.Result
 	case failed:
-		return nil, e.Refusal()
+		refusal := e.Refusal()
+		if e.Kind == resolver.Untrusted {
+			refusal.Country = w.id.Country()
+		}
+		return nil, refusal
 	case err != nil:
 		return nil, err
 	}

@@ -55,10 +55,16 @@
 //	from       how many entries the asker remembers, which are left out; absent for 0
 //	entries    the others, oldest first; absent if there are none, or if the record was erased
 //	more       true if the next page has more entries: see [Join]
+//	closings   for each arrival of a passport: log, seal, policy and map of the donor's bundle
+//	to         the country to which a passport has moved
 //
 // An entry has registry time, salt, and the signed object as compact JWS without disclosures. These and its
 // type give back the leaf (package merkle). Some operations change the standing of an organisation and have a
 // second leaf for that. Its salt is the entry's member standing. "from" counts such an entry twice.
+//
+// A passport that has moved has the entries of all its countries. After the transfer comes the closing, whose
+// signed object is the transfer again, and then the arrival. The trust file or the root zone must name the logs
+// of the donors.
 //
 // A strand has its disclosure, what the map says of it, the last statement of its provider, and the chain
 // before that statement. The last two are absent if there is no statement.
@@ -71,7 +77,8 @@
 //  2. The seal is not more than [MaxSkew] ahead. A quorum cosigned, each not more than MaxSkew from the seal.
 //     The seal is at most MaxAge old, and so is the moment at which the quorum was complete.
 //  3. policy: each version was signed by a key of the one before.
-//  4. record, then providers: the identifier is of the log's country. The map has this subject, with at least
+//  4. record, then providers: the record was born in the log's country, or has moved there.
+//     The map has this subject, with at least
 //     as many entries as were proved before. Entries are allowed by the rules, and their leaves come to what
 //     the map says. An erased record has no entries: its count shows that it was deactivated first.
 //  5. strands: the digest is in the record. The statement is the last in the log, and of the provider.

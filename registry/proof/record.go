@@ -15,7 +15,8 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	}
 	// A passport of foreign birth must come with its history, which shows that it has moved here.
 	before := v.known(merkle.RecordKey(string(h.ID)))
-	if c := v.home.Of(h.ID); c != v.log.country && len(h.Closings) == 0 && !h.More && before.From() == 0 {
+	if c := h.ID.Country(); c != v.log.country && v.home.Of(h.ID) != v.log.country &&
+		len(h.Closings) == 0 && !h.More && before.From() == 0 {
 		return nil, wrong("%s belongs to country %q, and the checkpoint is of %s, the log of country %q", h.ID, c, v.answer.Origin, v.log.country)
 	}
 	if err := v.openClosings(h); err != nil {

@@ -93,6 +93,15 @@ func located(f *pflag.Flag, dir, value string) string {
 	if _, ok := f.Annotations[isPath]; ok {
 		return pathFrom(dir, value)
 	}
+	if f.Name == "zone" { // URLs and directories
+		places := strings.Split(value, ",")
+		for i, place := range places {
+			if !strings.Contains(place, "://") {
+				places[i] = pathFrom(dir, place)
+			}
+		}
+		return strings.Join(places, ",")
+	}
 	socket, ok := strings.CutPrefix(value, "unix:")
 	if _, may := f.Annotations[isSocket]; may && ok {
 		return "unix:" + pathFrom(dir, socket)

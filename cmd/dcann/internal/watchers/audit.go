@@ -95,7 +95,10 @@ const (
 // nodes returns a client for each of the URLs, which have commas between them.
 func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
 	// A long log takes more requests than a node allows in a second.
-	o := client.Options{Transport: transport, Timeout: a.Timeout, Retry: max(a.Retry, 1500*time.Millisecond)}
+	o := client.Options{Transport: transport, Timeout: a.Timeout, Retry: 1500 * time.Millisecond}
+	if a.key == "" { // a cosigner must not wait for a node that waits for its first cosignature
+		o.Retry = max(o.Retry, a.Retry)
+	}
 	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
 		o.Timeout = min(a.Timeout, 3*time.Second)
 	}

@@ -3,7 +3,9 @@ package zone
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,6 +19,7 @@ import (
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -28,7 +31,9 @@ func newEntryCommand(s *cli.Session) *cobra.Command {
 		Long: `Prints a country's entry for the root zone, from the directory that dcann cluster init wrote. It
 has only public keys. The board gives it to dcann zone init or propose, with --country.
 
-After a restore or a change of keys, edit the file: dcann trust prints the key of the new log.`,
+An operator who takes over a country restores its backup, starts the nodes, and adds --successor
+and --registry. After any other restore or change of keys, edit the file: dcann trust prints the
+key of the new log.`,
 		Example: `  dcann zone entry --cluster D --operator "Registry of France" --contact ops@registry.example \
       --endpoint https://registry.example > fr.json`,
 		Args: cli.Exactly(),
@@ -39,12 +44,17 @@ After a restore or a change of keys, edit the file: dcann trust prints the key o
 	f.StringVar(&entry.Contact, "contact", "", "how the operator is reached")
 	f.StringSliceVar(&entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: their http settings, for trials)")
 	cosigner := f.String("cosigner", "", "the witness that the country runs for the others: `KEY@URL`, with the output of dcann witness key")
-	c.RunE = func(*cobra.Command, []string) error {
+	successor := f.String("successor", "", "your accreditation `key`, if you take the country over: a key file or a Multikey")
+	c.RunE = func(c *cobra.Command, _ []string) error {
 		if entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@"); *cosigner != "" && entry.Cosigner.URL == "" {
 			return cli.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
 		}
-		if err := fillEntry(s, &entry, *dir); err != nil {
+		voter, err := readCluster(&entry, *dir)
+		if err != nil {
 			return cli.Usagef("--cluster %s: %w", *dir, err)
+		}
+		if err := addKeys(c.Context(), s, &entry, voter, *successor); err != nil {
+			return cli.ConfigError(err)
 		}
 		return cli.WriteJSON(s.Stdout, entry)
 	}
@@ -52,32 +62,54 @@ After a restore or a change of keys, edit the file: dcann trust prints the key o
 	return c
 }
 
-func fillEntry(s *cli.Session, entry *federation.Country, dir string) error {
+// readCluster returns the settings of a node that signs. It adds the endpoints to an entry that has none.
+func readCluster(entry *federation.Country, dir string) (voter node.Config, _ error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
-	var voter node.Config
 	named := len(entry.Endpoints) > 0
 	for _, file := range files {
 		config, err := serve.ReadConfig(filepath.Join(dir, file))
 		if err != nil {
-			return err
+			return voter, err
 		}
-		if config.CheckpointKey != "" && config.Policy != "" {
+		if config.CheckpointKey != "" {
 			voter = config
 		}
 		if !named {
 			entry.Endpoints = append(entry.Endpoints, "http://"+config.HTTP)
 		}
 	}
-	if voter.Policy == "" {
-		return errors.New("expected a node in it with a policy and a checkpoint key")
+	if voter.CheckpointKey == "" {
+		return voter, errors.New("expected a node in it with a checkpoint key")
 	}
-	text, err := cli.ReadAtMost(voter.Policy, registry.MaxStatement+2)
-	policy, wrong := registry.ParsePolicy(bytes.TrimSpace(text), nil)
-	key, unread := s.Key(voter.CheckpointKey)
-	if err = cmp.Or(err, wrong, unread); err != nil {
-		return err
+	return voter, nil
+}
+
+// addKeys adds the keys of a new registry, or those of a successor. The restored registry knows the epoch of its log.
+func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter node.Config, successor string) error {
+	var log federation.Log
+	var epoch uint64
+	if successor == "" {
+		text, err := cli.ReadAtMost(voter.Policy, registry.MaxStatement+2)
+		policy, wrong := registry.ParsePolicy(bytes.TrimSpace(text), nil)
+		if err = cmp.Or(err, wrong); err != nil {
+			return fmt.Errorf("the setting policy of node %s: %w", voter.Name, err)
+		}
+		entry.Code, entry.Accreditation = policy.Country, policy.Accreditation
+	} else {
+		who, err := s.Describe(ctx)
+		key, _, wrong := s.PublicKey(successor)
+		if err = cmp.Or(wrong, err); err != nil {
+			return err
+		}
+		if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
+			return cli.Usagef("--successor: expected a --registry that was restored from a backup")
+		}
+		entry.Code, entry.Accreditation, log.Successor, epoch = who.Country, []jws.Multikey{key}, key, who.Incarnation.Number
 	}
-	log, err := notary.VerifierKey(proof.Origin(voter.LogHost, policy.Country, 0), key.Public())
-	entry.Code, entry.Accreditation, entry.Logs = policy.Country, policy.Accreditation, []federation.Log{{Key: log}}
+	signer, err := s.Key(voter.CheckpointKey)
+	if err == nil {
+		log.Key, err = notary.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
+	}
+	entry.Logs = []federation.Log{log}
 	return err
 }

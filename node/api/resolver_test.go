@@ -1,0 +1,222 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// border is two registries that trust each other, and a resolver for both.
+type border struct {
+	home, abroad, resolver *fixture
+	trust                  atomic.Pointer[proof.Trust]
+	failure                atomic.Value // resolver.Kind: of the country at home
+	ahead                  atomic.Int64 // the resolver's clock
+}
+
+func (b *border) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
+	r := resolver.Registry{Nodes: []string{b.home.url}, Signers: b.trust.Load()}
+	switch kind, _ := b.failure.Load().(resolver.Kind); {
+	case c == "xb":
+		r.Nodes[0] = b.abroad.url
+	case c != country:
+		return r, &resolver.Error{Kind: resolver.Untrusted, Detail: "no such country"}
+	case kind == resolver.Unreachable:
+		r.Nodes = nil
+	case kind == resolver.Unverifiable:
+		r.Nodes[0] = b.abroad.url
+	case kind != "":
+		return r, &resolver.Error{Kind: kind, Detail: "so the zone says"}
+	}
+	return r, nil
+}
+
+func newBorder(t *testing.T, misses int) *border {
+	t.Parallel()
+	b, lines := new(border), "quorum none\n"
+	for code, place := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
+		key := rogue.NewKey()
+		lines += "log " + rogue.Must(notary.VerifierKey("registry.example/"+string(code), key.Public())) + "\n"
+		*place = newServer(t, setting{signer: key,
+			policy: func(p *registry.Policy) { p.Country, p.RecoveryWindow = code, 1 },
+			zone:   func(registry.Country) (*proof.Trust, error) { return b.trust.Load(), nil },
+			api: func(c *Config) {
+				c.SealWait = time.Minute
+				c.Endpoints = func(of registry.Country) []string { r, _ := b.Registry(t.Context(), of); return r.Nodes }
+			}})
+	}
+	b.trust.Store(rogue.Must(proof.ParseTrust([]byte(lines))))
+	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Timeout: time.Minute,
+		Now: func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }})
+	t.Cleanup(r.Close)
+	b.resolver = &fixture{TB: t, log: new(syncBuffer)}
+	b.resolver.Server = rogue.Must(NewResolver(Config{LimitLoopback: true}, ResolverConfig{Resolver: r, Deadline: time.Minute, MissesPerSecond: misses},
+		slog.New(slog.NewTextHandler(b.resolver.log, nil))))
+	b.resolver.serve(nil)
+	return b
+}
+
+// ask asks the resolver once all is published, and holds its answer against openapi.yaml.
+func (b *border) ask(t *testing.T, path string, ids ...registry.ID) answer {
+	t.Helper()
+	for _, f := range []*fixture{b.home, b.abroad} {
+		f.awaitPublished(t.Context(), f.store.NextPosition())
+	}
+	method, body := http.MethodGet, []byte(nil)
+	if ids != nil {
+		method, body = http.MethodPost, rogue.Must(wire.Encode(ids))
+	}
+	a, c := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON})), readTheContract(t)
+	for _, name := range ofNodes {
+		if _, listed := c.find(method, a.Request.URL.EscapedPath()).responses[a.StatusCode].headers[name]; listed && a.Header.Get(name) == "" {
+			a.Header.Set(name, "0")
+		}
+	}
+	if err := c.check(a); err != nil {
+		t.Errorf("%s: %v\n%s", path, err, a.body)
+	}
+	return a
+}
+
+var ofOneSide = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"position":\d+|,"(since|finalAt)":"[^"]*"`)
+
+func TestAResolverAnswersAsTheNodeDoes(t *testing.T) {
+	b := newBorder(t, -1)
+	alice, vault, d := b.home.placed("https://a.example/", "https://b.example/")
+	bob, _, _ := b.home.placed("https://c.example/")
+	alice.update(func(r *registry.Record) { r.Keys = nil })
+	vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
+	bob.deactivate()
+	for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
+		paths := []string{wire.RecordPath(id)}
+		for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()), "?versionId=" + string(bob.head),
+			"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z", "?service=" + d.Strand.ID + "&relativeRef=x",
+			"%23" + d.Strand.ID, "%23nothing"} {
+			paths = append(paths, wire.PathIdentifiers+string(id)+rest)
+		}
+		for _, path := range paths {
+			got, want := b.ask(t, path), b.home.get(path)
+			if got.StatusCode != want.StatusCode || got.Header.Get("Location") != want.Header.Get("Location") ||
+				got.StatusCode != http.StatusNotFound && !bytes.Equal(ofOneSide.ReplaceAll(got.body, nil), ofOneSide.ReplaceAll(want.body, nil)) {
+				t.Errorf("%s: %d %s: expected %d %s", path, got.StatusCode, got.body, want.StatusCode, want.body)
+			}
+		}
+	}
+}
+
+func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
+	b := newBorder(t, -1)
+	alice, vault, d := b.home.placed("https://a.example/")
+	path := wire.RecordPath(alice.id)
+	warm := func() {
+		b.failure.Store(resolver.Kind(""))
+		for kept := false; !kept; _, kept = b.resolver.cached(alice.id, asRecord, false) {
+			b.ask(t, path).want(t, http.StatusOK)
+		}
+	}
+	warm()
+	vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
+	if b.ask(t, wire.RecordPath(vault.id)); !bytes.Contains(b.ask(t, path).body, []byte("/new/")) {
+		t.Error("it shows an endpoint that it has proved to be old")
+	}
+	for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended, resolver.Stale: registry.Stale} {
+		warm()
+		b.failure.Store(kind)
+		b.ask(t, path).problem(t, want)
+	}
+	warm()
+	b.failure.Store(resolver.Unreachable)
+	b.ahead.Store(int64(30 * time.Minute))
+	for _, path := range []string{path, path, path, wire.PathIdentifiers + string(alice.id) + "?service=" + d.Strand.ID + "&relativeRef=x"} {
+		if a := b.ask(t, path); a.StatusCode >= 400 || a.Header.Get(wire.HeaderStale) != "true" {
+			t.Errorf("%s: %d %v: expected a stale answer", path, a.StatusCode, a.Header)
+		}
+	}
+	b.ask(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
+	b.failure.Store(resolver.Unverifiable)
+	b.ask(t, path).problem(t, registry.Unverifiable)
+	b.failure.Store(resolver.Unreachable)
+	b.ask(t, path).problem(t, registry.Unavailable)
+	b.ask(t, path+"?min_index=3").problem(t, registry.Invalid)
+	b.ask(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
+	if log := b.resolver.log.String(); strings.Contains(log, "did:") {
+		t.Errorf("the log names a record: %s", log)
+	}
+}
+
+func TestABatchOfSeveralCountriesAndTheBudgetOfMisses(t *testing.T) {
+	b := newBorder(t, 1)
+	alice, _, _ := b.home.placed("https://a.example/")
+	b.ask(t, wire.RecordPath(alice.id))
+	var ids []registry.ID
+	for i := range 2 * missesAtOnce {
+		nobody := registry.OpIDOf([32]byte{1, byte(i)})
+		ids = append(ids, alice.id, registry.NewID("xb", nobody), registry.NewID("xq", nobody), "nonsense")
+	}
+	counts, i := map[int]int{}, 0
+	for text := range bytes.Lines(b.ask(t, wire.PathResolve, ids...).body) {
+		var l wire.ResolveLine
+		if wire.Decode(text, &l) != nil || l.ID != string(ids[i]) {
+			t.Fatalf("line %d: %s", i, text)
+		}
+		counts[l.Status]++
+		i++
+	}
+	if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 || counts[429] == 0 || i != 4*n {
+		t.Errorf("statuses: %v", counts)
+	}
+}
+
+func TestAMoveOverHTTP(t *testing.T) {
+	b := newBorder(t, -1)
+	alice, vault, d := b.home.placed("https://a.example/")
+	record, fresh := wire.RecordPath(alice.id), "?consistency=linearizable"
+	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
+	for grown := b.home.store.Grown(false); rogue.Must(b.home.store.Record(alice.id)).Status != registry.Moved; grown = b.home.store.Grown(false) {
+		<-grown
+	}
+	b.home.get(record).want(t, http.StatusOK)
+	b.ask(t, record).problem(t, registry.InTransit)
+	c := rogue.Must(client.New(b.home.url, client.Options{Abroad: client.NewTransport()}))
+	defer c.Close()
+	if _, err := c.ResolveDID(t.Context(), string(alice.id)); !errors.Is(err, registry.Misdirected) {
+		t.Errorf("between two countries that refer to each other: %v", err)
+	}
+
+	pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t, http.StatusOK).body
+	arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country, time.Now()))
+	b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
+	there := b.abroad.get(record + wire.SuffixBundle + "?sealed=true").body
+	b.home.post(wire.PathDepartures, wire.TypeJSON, proof.Attach(arrival, there)).want(t, http.StatusCreated)
+	b.abroad.get(record+wire.SuffixOperations).want(t, http.StatusOK)
+	b.abroad.get(wire.PathEvents+"?follow=false").want(t, http.StatusOK)
+	if a := b.ask(t, record+fresh); !bytes.Contains(a.body, []byte("https://a.example/")) {
+		t.Errorf("after the move: %s", a.body)
+	}
+	err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
+		if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id || l.Record.Strands[0].Withheld != registry.ProviderForeign {
+			return fmt.Errorf("the client has not followed: %+v", l)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,44 @@
+package audit_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func TestWhatLeavesShowOfAMove(t *testing.T) {
+	t.Parallel()
+	types := map[byte]merkle.Type{'c': merkle.TypeCreate, 'u': merkle.TypeUpdate, 'r': merkle.TypeRecover, 'd': merkle.TypeDeactivate,
+		't': merkle.TypeTransfer, 'm': merkle.TypeMoved, 'a': merkle.TypeArrived, 'p': merkle.TypePending}
+	// Each word is a type and a seq, a millisecond after the word before. With "+" it is 72 hours later still.
+	for history, want := range map[string]string{
+		"c0 t1 r2 t3 m3+ a7 u8": "<nil>",
+		"a4 t5 m5+":             "<nil>",
+		"c0 t1 u2":              "follows a transfer",
+		"c0 t1 m1":              "final only after",
+		"c0 t1 r2 m2+":          "without a transfer",
+		"c0 t1 m2+":             "seq is 2",
+		"c0 t1 m1+ r2":          "does not live here",
+		"c0 t1 m1+ a1":          "transfer abroad",
+		"a0":                    "transfer abroad",
+		"m1":                    "does not live here",
+		"a1 a2":                 "here already",
+		"c0 p0 t1":              "transfers an organisation",
+		"c0 d1 t2":              "follows a deactivation",
+	} {
+		var leaves []merkle.Leaf
+		var now int64
+		for word := range strings.FieldsSeq(history) {
+			now += 1 + int64(len(word)-2)*registry.DefaultRecoveryWindow.Milliseconds()
+			leaves = append(leaves, rogue.Must(merkle.NewLeaf(types[word[0]], merkle.Key{1}, uint64(word[1]-'0'), now, [32]byte{1})))
+		}
+		if err := audit.NewReplay("registry.example/fr").Add(leaves...); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v: expected %q", history, err, want)
+		}
+	}
+}

@@ -1,0 +1,164 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"reflect"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// inProcess is a transport without a network, so that synctest can run the clock.
+type inProcess func(*http.Request) http.Handler
+
+func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
+	h, out := f(r), httptest.NewRecorder()
+	if h == nil {
+		return nil, io.EOF
+	}
+	h.ServeHTTP(out, r)
+	return out.Result(), nil
+}
+
+// serving runs a test with the settings of a server. Country xz answers with *node, or not at all; xa hangs.
+func serving(t *testing.T, test func(w *world, node *http.Handler, asked *atomic.Int64)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w, other := &world{T: t, Registry: rogue.New()}, rogue.New()
+		node, asked := http.Handler(w.Seal()), new(atomic.Int64)
+		other.Origin = "other.example/xa"
+		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", w.Key(), other.Key())))
+		w.resolver = New(trust, Options{Cache: NewMemory(10), Backoff: true, MaxStale: LongestStale, Transport: inProcess(func(r *http.Request) http.Handler {
+			if asked.Add(1); r.URL.Host == "xa" {
+				<-r.Context().Done()
+				return nil
+			}
+			time.Sleep(time.Millisecond)
+			return node
+		})})
+		defer w.resolver.Close()
+		test(w, &node, asked)
+	})
+}
+
+func nobody(c registry.Country, i int) registry.ID {
+	return registry.NewID(c, registry.OpIDOf(keyOf(strconv.Itoa(i))))
+}
+
+func TestCallersShareOneFetch(t *testing.T) {
+	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
+		hasty, cancel := context.WithTimeout(w.Context(), time.Microsecond)
+		defer cancel()
+		if _, err := w.resolver.Resolve(hasty, string(w.Alice)); !errors.Is(err, Unreachable) {
+			w.Errorf("the first caller gives up: %v", err)
+		}
+		var all sync.WaitGroup
+		for range 50 {
+			all.Go(func() { w.resolves(w.Alice).Strands[0].Endpoint[0] = "each has its own" })
+		}
+		all.Wait()
+		if w.leadsTo(endpoint); asked.Load() != 2 {
+			w.Errorf("%d requests: expected one for the passport, and one for its provider", asked.Load())
+		}
+	})
+}
+
+func TestACountryThatHangsHoldsUpNoOther(t *testing.T) {
+	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
+		var all sync.WaitGroup
+		for i := range fetchesQueued {
+			all.Go(func() { w.fails(nobody("xa", i), Unreachable, "") })
+		}
+		synctest.Wait()
+		began := time.Now()
+		w.fails(nobody("xa", -1), Unreachable, "requests wait")
+		if w.leadsTo(endpoint); asked.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
+			w.Errorf("%d requests, after %s", asked.Load(), time.Since(began))
+		}
+		if all.Wait(); asked.Load() > fetchesAtOnce+2+breakAfter {
+			w.Errorf("%d requests: the breaker has not opened", asked.Load())
+		}
+	})
+}
+
+func TestADayWithoutACountry(t *testing.T) {
+	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
+		w.leadsTo(endpoint)
+		w.fails(nobody("xz", 0), Absent, "")
+		*node = nil
+		for i := range int(LongestStale/time.Minute) - 1 {
+			if time.Sleep(time.Minute); !w.resolves(w.Alice).Proof.Stale {
+				w.Fatalf("minute %d: the answer is not marked", i)
+			}
+			w.fails(nobody("xz", i+1), Unreachable, "")
+		}
+		if n := asked.Load(); n > 330 || n < 200 {
+			w.Errorf("%d requests: expected about one in five minutes", n)
+		}
+		w.fails(nobody("xz", 0), Unreachable, "")
+		time.Sleep(time.Minute)
+		w.fails(w.Alice, Unreachable, "")
+		time.Sleep(longestPause)
+		if *node = w.Seal(); w.resolves(w.Alice).Proof.Stale {
+			w.Error("the country is back, and the answer is stale")
+		}
+	})
+}
+
+func TestAWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
+	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
+		*node = says(wire.TypeJSON, "{}")
+		w.fails(w.Alice, Unverifiable, "")
+		*node = w.Seal()
+		if e := w.fails(w.Alice, Unverifiable, ""); asked.Load() != 1 || e.RetryAfter != shortestPause {
+			w.Errorf("%d requests; %+v", asked.Load(), e)
+		}
+		w.resolves(w.Vault)
+		time.Sleep(shortestPause)
+		w.leadsTo(endpoint)
+	})
+}
+
+func TestAFloodOfUnknownIdentifiers(t *testing.T) {
+	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
+		w.resolver.absent.room = 100
+		w.leadsTo(endpoint)
+		stored := maps.Clone(w.resolver.options.Cache.(*Memory).shelves[Counts])
+		for i := range 500 {
+			if w.fails(nobody("xz", i), Absent, ""); i < 100 {
+				w.fails(nobody("xz", i), Absent, "")
+			}
+		}
+		if w.leadsTo(endpoint); asked.Load() != 502 || len(w.resolver.absent.shelves[Answers]) > 100 ||
+			!reflect.DeepEqual(stored, w.resolver.options.Cache.(*Memory).shelves[Counts]) {
+			w.Errorf("%d requests, %d absences kept", asked.Load(), len(w.resolver.absent.shelves[Answers]))
+		}
+	})
+}
+
+func TestAnotherCountrysBundleAndAnOlderPolicy(t *testing.T) {
+	serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
+		policy := merkle.PolicyKey("xz")
+		rogue.Must(0, w.resolver.shelves("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}}))
+		w.resolves(w.Vault) // what the log of xa says of that subject is its own affair
+		rogue.Must(0, w.resolver.shelves("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}}))
+		w.fails(w.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
+		w.Origin = "other.example/xa"
+		*node = w.Seal()
+		w.fails(nobody("xz", 1), Unverifiable, "expected one of country xz")
+	})
+}
