@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -101,8 +102,10 @@ func inTransit(donors []*answer) error {
 // continues checks that a's history is the one that the donors have closed. An erased passport has none.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
+		_, restored := proof.SplitOrigin(d.Proof.Origin)
 		switch has, closed := a.Openings[d.country], d.Openings[d.country]; {
 		case has == closed || a.Status == registry.Erased:
+		case has.Count == closed.Count && restored > 0: // its backup had only the transfer, so it has closed again
 		case has.Count != closed.Count && has.Count > 0:
 			return mismatch{errorf(Stale, "countries %s and %s show %s at different points of its moves", d.country, a.country, a.ID)}
 		default:
