@@ -98,12 +98,12 @@ type Log struct {
 	Key      string `json:"key"` // note verifier key; its name is the origin
 	Decision string `json:"decision,omitzero"`
 
-	// Successor is set if the board gives the country to another operator with this log. It is an accreditation key
-	// of that operator, which may sign one policy without being in the policy before.
+	// Successor is set if the board gives the country to another operator with this log. It is an
+	// accreditation key of that operator, which may sign one policy without being in the policy before.
 	Successor jws.Multikey `json:"successor,omitzero"`
 
-	// Ended says that the key signs no answers any more. It stays in the zone for the passports that have moved
-	// away: their histories have its signature.
+	// Ended says that the key signs no answers any more. It stays in the zone for the passports that have
+	// moved away: their histories have its signature.
 	Ended bool `json:"ended,omitzero"`
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/node/api"
 )
 
-// Service is the frame of a witness, an auditor or a resolver: a locked data directory, and a listener with the limits
-// and the certificate of a node's. Call OpenService, Serve and Close, in this order.
+// Service is the frame of a witness, an auditor or a resolver: a locked data directory, and a listener with
+// the limits and the certificate of a node's. Call OpenService, Serve and Close, in this order.
 type Service struct {
 	log         *slog.Logger
 	public      bool
@@ -28,7 +28,8 @@ type Service struct {
 type ServiceConfig struct {
 	Data, HTTP, TLSCert, TLSKey string
 
-	// Public allows as many connections and requests as a node does. The handler must then bound its own memory.
+	// Public allows as many connections and requests as a node does. The handler must then bound its own
+	// memory.
 	Public bool
 }
 

@@ -108,7 +108,8 @@ func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, admitted boo
 	origin, _, _ := strings.Cut(logKey, "+")
 	code, _ := proof.SplitOrigin(origin)
 	c := zone.Find(code)
-	return zone.Version, c != nil && slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == logKey && !l.Ended })
+	return zone.Version, c != nil &&
+		slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == logKey && !l.Ended })
 }
 
 // file implements api.Config.ZoneFile.

@@ -184,7 +184,8 @@ func (l *Lineage) checkPlace(op *Operation) error {
 	case op.Seq != l.Seq+1:
 		return invalid("payload.seq is %d: expected %d after the head", op.Seq, l.Seq+1)
 	case l.Leaving() && op.Act != Recover:
-		return Errorf(Forbidden, "%s is moving to %s: expected a recover, or this %s there once it has arrived", op.ID, l.LastMove().To, op.Act)
+		return Errorf(Forbidden, "%s is moving to %s: expected a recover, or this %s there once it has arrived", op.ID,
+			l.LastMove().To, op.Act)
 	}
 	return nil
 }

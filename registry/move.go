@@ -12,7 +12,8 @@ import (
 
 // A passport moves to another country in three steps (DESIGN 14). Its holder signs a transfer, which a
 // stronger key can undo. When the recovery window is over, the donor closes the passport. The holder then
-// brings the proof of that to the recipient, with an Arrival. Between the last two steps nobody can change it.
+// brings the proof of that to the recipient, with an Arrival. Between the last two steps nobody can change
+// it.
 
 // Limits of moves.
 const (
@@ -93,7 +94,8 @@ func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 		return Lineage{}, Errorf(Conflict, "the passport is closed without a transfer")
 	}
 	if now <= l.Updated.Add(window) {
-		return Lineage{}, Errorf(Conflict, "the passport is closed while its transfer can be undone: expected more than %s after it", window)
+		return Lineage{}, Errorf(Conflict,
+			"the passport is closed while its transfer can be undone: expected more than %s after it", window)
 	}
 	next := *l
 	next.Status, next.Stack, next.Recent, next.Moves = Moved, nil, nil, slices.Clone(l.Moves)
@@ -162,11 +164,12 @@ func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
 	return a.signature
 }
 
-// Arrive returns the lineage after a closed passport has arrived. env needs Now, Clock, InForce, and the Policy
-// of the recipient. The caller compares a.Seal with the proof of the closing.
+// Arrive returns the lineage after a closed passport has arrived. env needs Now, Clock, InForce, and the
+// Policy of the recipient. The caller compares a.Seal with the proof of the closing.
 //
-// The error's kind is Conflict if the passport is not closed, Misdirected if it goes elsewhere, and Unavailable
-// while the recipient's time is before the donor's. Otherwise it is Invalid, Forbidden or BadSignature.
+// The error's kind is Conflict if the passport is not closed, Misdirected if it goes elsewhere, and
+// Unavailable while the recipient's time is before the donor's. Otherwise it is Invalid, Forbidden or
+// BadSignature.
 func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	switch {
 	case l == nil || l.ID != a.Sub:
@@ -218,7 +221,8 @@ func (l *Lineage) Steps() iter.Seq[Step] {
 			if n == len(moves) || moves[n].Seq != seq {
 				continue
 			}
-			if !yield(Step{l.Donor(n), EntryMoved, seq, n}) || moves[n].Arrived == 0 || !yield(Step{moves[n].To, EntryArrived, seq, n}) {
+			if !yield(Step{l.Donor(n), EntryMoved, seq, n}) || moves[n].Arrived == 0 ||
+				!yield(Step{moves[n].To, EntryArrived, seq, n}) {
 				return
 			}
 			n++

@@ -102,8 +102,9 @@ func (p *SignedPolicy) Check(current *Policy) error {
 	return p.signature
 }
 
-// CheckSuccession is Check for the first policy of an operator to whom the board has given the registry (DESIGN
-// 14). Its signer need not be in current, but must be in p. The caller checks that the board has named the signer.
+// CheckSuccession is Check for the first policy of an operator to whom the board has given the registry
+// (DESIGN 14). Its signer need not be in current, but must be in p. The caller checks that the board has
+// named the signer.
 func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 	given := *current
 	given.Accreditation = p.Accreditation

@@ -151,7 +151,8 @@ func (r *Replay) append(v Verified) Outcome {
 	r.lineage = &next
 	o := Outcome{ID: op.ID, Name: op.Name, Seq: op.Seq, Time: next.Updated}
 	if op.Act == Erase { // DESIGN 6, rule 4: only a tombstone and the name of the erase stay
-		*r = Replay{home: r.home, policy: r.policy, past: r.past, lineage: &next, known: map[OpID]Outcome{op.Name: o}, keys: r.keys}
+		*r = Replay{home: r.home, policy: r.policy, past: r.past, lineage: &next, known: map[OpID]Outcome{op.Name: o},
+			keys: r.keys}
 		return o
 	}
 	for _, u := range v.Undone() {

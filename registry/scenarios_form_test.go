@@ -124,7 +124,8 @@ var jsonScenarios = map[string]scenario{
 	}},
 	"invalid_transfer": {"a transfer names a country (DESIGN 5)", func(s *scene) {
 		s.do("a", s.draft(Create, passport(s, "a")))
-		s.refuseText(Invalid, "payload.to", s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"Germany"`))
+		s.refuseText(Invalid, "payload.to",
+			s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"Germany"`))
 		s.refuseText(Invalid, "payload.to", s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
 	}},
 	"invalid_identifier": {"an identifier has one spelling (DESIGN 3)", func(s *scene) {

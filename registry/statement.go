@@ -200,6 +200,11 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	if err := checkIat(a.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return AcceptanceState{}, err
 	}
+	if moves := env.Passport.closedMoves(); moves != nil && a.Iat < moves[len(moves)-1].Closed.Unix() {
+		// The provider may have withdrawn it, and the holder has left that behind.
+		return AcceptanceState{}, conflict(env.Passport,
+			"iat is %d, before the passport has moved: sign the statement again", a.Iat)
+	}
 	next := AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: env.Now, Count: 1}
 	if s != nil {
 		next.Count = s.Count + 1
@@ -243,9 +248,9 @@ func (a *Acceptance) Verify(provider *Record) error {
 	return a.verify(a.Iss, provider, a.KeyID)
 }
 
-// Stands reports whether a statement that was logged at this time counts under the provider's present record. It
-// does while its key is listed. If the key is retired, only older statements stand (DESIGN 6). The error is that
-// of Verify.
+// Stands reports whether a statement that was logged at this time counts under the provider's present record.
+// It does while its key is listed. If the key is retired, only older statements stand (DESIGN 6). The error
+// is that of Verify.
 func (a *Acceptance) Stands(provider *Record, logged Millis) (bool, error) {
 	if err := a.Verify(provider); err != nil {
 		return false, err

@@ -51,8 +51,8 @@ func (r *Resolver) shelves(country registry.Country, stamp *Stamp) shelves {
 	return shelves{r, country, stamp}
 }
 
-// SubjectKey returns the key of a subject on the shelves Answers and Counts. It depends on the country: a passport
-// may have entries in several logs, and no log may speak for another.
+// SubjectKey returns the key of a subject on the shelves Answers and Counts. It depends on the country: a
+// passport may have entries in several logs, and no log may speak for another.
 func SubjectKey(country registry.Country, subject merkle.Key) Key {
 	return sha256.Sum256(append(subject[:], country...))
 }

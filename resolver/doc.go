@@ -27,14 +27,14 @@
 // # Freshness
 //
 // A result is as of a seal that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
-// and longer only while no node can be reached: then it says Proof.Stale, and may be as old as Options.MaxStale.
-// An answer that cannot be verified removes the cached one.
+// and longer only while no node can be reached: then it says Proof.Stale, and may be as old as
+// Options.MaxStale. An answer that cannot be verified removes the cached one.
 //
 // # Several countries
 //
 // A passport that has moved is followed to its new country. A provider in another country is proved there. At
 // most 32 fetches for one country are under way, and callers who want the same record share one.
 //
-// Start reading at Resolver.Find. guard.go limits the fetches, lookup.go asks one node, continuity.go compares checkpoints, and
-// counts.go compares subjects.
+// Start reading at Resolver.Find. guard.go limits the fetches, lookup.go asks one node, continuity.go
+// compares checkpoints, and counts.go compares subjects.
 package resolver

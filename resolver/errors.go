@@ -54,7 +54,8 @@ var refusals = map[Kind]registry.Kind{
 
 // Refusal returns the error as a server tells it (DESIGN 10). No two kinds become the same.
 func (e *Error) Refusal() *registry.Error {
-	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Country: cmp.Or(e.Result, new(Result)).To}
+	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter,
+		Country: cmp.Or(e.Result, new(Result)).To}
 }
 
 func errorf(k Kind, format string, args ...any) *Error {

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file keeps one country from slowing down the others, and a resolver from flooding a country (DESIGN 14).
+// This file keeps one country from slowing down the others, and a resolver from flooding a country (DESIGN
+// 14).
 
 const (
 	fetchesAtOnce = 32   // for one country
@@ -23,14 +24,20 @@ const (
 	shortestPause, longestPause = time.Second, 5 * time.Minute
 )
 
-// fetchOnce lets all who want the same record at the same time share one fetch. That goes on when its callers have
-// given up, so that the next one finds the answer.
-func (r *Resolver) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
+// fetchOnce lets all who want the same record at the same time share one fetch. That goes on when its callers
+// have given up, so that the next one finds the answer.
+func (r *Resolver) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+	q Query) (*answer, *Error) {
 	if q.Fresh || q.past() || r.options.Refresh < 0 || ctx.Err() != nil {
 		return r.fetchGuarded(ctx, country, id, home, q)
 	}
 	sum := home.Signers.Sum()
-	flight := r.flights.DoChan(string(country)+string(id)+string(sum[:]), func() (any, error) {
+	flight := r.flights.DoChan(string(country)+string(id)+string(sum[:]), func() (_ any, err error) {
+		defer func() {
+			if p := recover(); p != nil { // no caller could recover it, so it would end the process
+				err = errorf(Unverifiable, "a defect of this resolver, while it read an answer of country %s: %v", country, p)
+			}
+		}()
 		r.flying.RLock()
 		defer r.flying.RUnlock()
 		a, failure := r.fetchGuarded(r.life, country, id, home, Query{})
@@ -55,12 +62,9 @@ func late(country registry.Country) *Error {
 }
 
 // fetchGuarded is fetch behind the bulkhead and the breaker of the country.
-func (r *Resolver) fetchGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
-	known, ok := r.guards.Load(country)
-	if !ok {
-		known, _ = r.guards.LoadOrStore(country, &guard{slots: make(chan struct{}, fetchesAtOnce)})
-	}
-	g := known.(*guard)
+func (r *Resolver) fetchGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+	q Query) (*answer, *Error) {
+	g := r.guardOf(country)
 	defer g.queued.Add(-1)
 	if g.queued.Add(1) > fetchesQueued {
 		return nil, errorf(Unreachable, "more than %d requests wait for country %s", fetchesQueued, country)
@@ -77,7 +81,7 @@ func (r *Resolver) fetchGuarded(ctx context.Context, country registry.Country, i
 		return nil, failure
 	}
 	a, failure := r.fetch(ctx, country, id, home, q)
-	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil { // the caller has given up, which says nothing
+	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // the caller has gone, which says nothing
 		return nil, failure
 	}
 	if r.options.Backoff {
@@ -92,6 +96,7 @@ func (r *Resolver) fetchGuarded(ctx context.Context, country registry.Country, i
 // guard is the bulkhead and the breaker of one country.
 type guard struct {
 	slots  chan struct{}
+	long   chan struct{} // the one fetch that may hold many pages
 	queued atomic.Int64
 
 	mu        sync.Mutex
@@ -99,6 +104,31 @@ type guard struct {
 	unreached int          // fetches in a row
 	country   outage
 	records   map[registry.ID]outage
+}
+
+func (r *Resolver) guardOf(country registry.Country) *guard {
+	known, ok := r.guards.Load(country)
+	if !ok {
+		known, _ = r.guards.LoadOrStore(country, &guard{slots: make(chan struct{}, fetchesAtOnce), long: make(chan struct{}, 1)})
+	}
+	return known.(*guard)
+}
+
+// takeLong implements client.Options.Long.
+func (g *guard) takeLong(ctx context.Context) (done func(), _ error) {
+	select {
+	case g.long <- struct{}{}:
+		return func() { <-g.long }, nil
+	case <-ctx.Done():
+		return nil, registry.Errorf(registry.Unavailable, "another long history of this country is being fetched")
+	}
+}
+
+// pauses reports whether the breaker is open.
+func (g *guard) pauses(now time.Time) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.country.pause.has(now)
 }
 
 // outage is a failure that is repeated instead of asking again. The pause grows as the outage lasts.

@@ -8,8 +8,10 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"reflect"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,6 +20,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/lies/rogue"
 )
@@ -27,7 +30,7 @@ type inProcess func(*http.Request) http.Handler
 
 func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	h, out := f(r), httptest.NewRecorder()
-	if h == nil {
+	if h == nil || r.Context().Err() != nil {
 		return nil, io.EOF
 	}
 	h.ServeHTTP(out, r)
@@ -37,19 +40,22 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 // serving runs a test with the settings of a server. Country xz answers with *node, or not at all; xa hangs.
 func serving(t *testing.T, test func(w *world, node *http.Handler, asked *atomic.Int64)) {
 	t.Parallel()
+	encoder, _ := coders()
+	encoder.EncodeAll([]byte("its channels must not belong to one bubble"), nil)
 	synctest.Test(t, func(t *testing.T) {
 		w, other := &world{T: t, Registry: rogue.New()}, rogue.New()
 		node, asked := http.Handler(w.Seal()), new(atomic.Int64)
 		other.Origin = "other.example/xa"
 		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", w.Key(), other.Key())))
-		w.resolver = New(trust, Options{Cache: NewMemory(10), Backoff: true, MaxStale: LongestStale, Transport: inProcess(func(r *http.Request) http.Handler {
-			if asked.Add(1); r.URL.Host == "xa" {
-				<-r.Context().Done()
-				return nil
-			}
-			time.Sleep(time.Millisecond)
-			return node
-		})})
+		w.resolver = New(trust, Options{Cache: NewMemory(10), Backoff: true, MaxStale: LongestStale,
+			Transport: inProcess(func(r *http.Request) http.Handler {
+				if asked.Add(1); r.URL.Host == "xa" {
+					<-r.Context().Done()
+					return nil
+				}
+				time.Sleep(time.Millisecond)
+				return node
+			})})
 		defer w.resolver.Close()
 		test(w, &node, asked)
 	})
@@ -104,12 +110,15 @@ func TestADayWithoutACountry(t *testing.T) {
 			if time.Sleep(time.Minute); !w.resolves(w.Alice).Proof.Stale {
 				w.Fatalf("minute %d: the answer is not marked", i)
 			}
-			w.fails(nobody("xz", i+1), Unreachable, "")
+			w.fails(nobody("xz", i), Unreachable, "")
 		}
 		if n := asked.Load(); n > 330 || n < 200 {
 			w.Errorf("%d requests: expected about one in five minutes", n)
 		}
-		w.fails(nobody("xz", 0), Unreachable, "")
+		if _, err := w.resolver.Find(w.Context(), string(w.Alice),
+			Query{Miss: func(registry.Country) error { return io.EOF }}); err != nil {
+			w.Errorf("nobody is asked, and that counts as a miss: %v", err)
+		}
 		time.Sleep(time.Minute)
 		w.fails(w.Alice, Unreachable, "")
 		time.Sleep(longestPause)
@@ -160,5 +169,53 @@ func TestAnotherCountrysBundleAndAnOlderPolicy(t *testing.T) {
 		w.Origin = "other.example/xa"
 		*node = w.Seal()
 		w.fails(nobody("xz", 1), Unverifiable, "expected one of country xz")
+	})
+}
+
+func TestAnOldSealLeavesTheStaleAnswer(t *testing.T) {
+	serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
+		w.leadsTo(endpoint)
+		time.Sleep(time.Hour)
+		w.fails(w.Alice, Stale, "old")
+		time.Sleep(time.Hour)
+		*node = nil
+		w.leadsTo(endpoint)
+	})
+}
+
+func TestCallersWithLittleTimeGetPastNodesThatHang(t *testing.T) {
+	serving(t, func(w *world, _ *http.Handler, _ *atomic.Int64) {
+		w.resolver.trust = rogue.Must(Pinned([]byte("log "+w.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
+		for _, want := range []error{Unreachable, nil} {
+			ctx, cancel := context.WithTimeout(w.Context(), DefaultTimeout*3/2)
+			defer cancel()
+			if _, err := w.resolver.Find(ctx, string(w.Alice), Query{Fresh: true}); !errors.Is(err, want) {
+				w.Errorf("%v: expected %v", err, want)
+			}
+			time.Sleep(shortestPause)
+		}
+	})
+}
+
+func TestOnlyOneFetchTakesEndlessPages(t *testing.T) {
+	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
+		*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			from, _ := strconv.ParseUint(r.URL.Query().Get(wire.ParamFrom), 10, 64)
+			if from == 3 {
+				time.Sleep(2 * DefaultTimeout)
+				panic("and a defect ends no process")
+			}
+			b := proof.Bundle{V: 1,
+				Record: &proof.History{ID: registry.ID(path.Base(path.Dir(r.URL.Path))), From: from, More: true,
+					Entries: []proof.Entry{{JWS: strings.Repeat("x", proof.MaxBundle*2/3)}}}}
+			says(wire.TypeJSON, string(b.JSON()))(out, r)
+		})
+		var all sync.WaitGroup
+		for i := range 4 {
+			all.Go(func() { _, _ = w.resolver.Resolve(w.Context(), string(nobody("xz", i))) })
+		}
+		if all.Wait(); asked.Load() != 4+3*2 {
+			w.Errorf("%d pages: expected four for one fetch, and two for the others", asked.Load())
+		}
 	})
 }

@@ -86,7 +86,8 @@ func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error
 }
 
 func (l *lookup) answerOf(id registry.ID, a *proof.Answer, version registry.OpID) *answer {
-	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country, fetched: l.options.Now()}
+	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country,
+		fetched: l.options.Now()}
 	found.Proof = l.proofOf(a)
 	for i, s := range strandsOf(a)[:len(found.Strands)] {
 		found.strands = append(found.strands, merkle.StrandKey(string(id), s.Text))

@@ -38,12 +38,12 @@ type Options struct {
 	// Default and at least: MaxAge. At most: LongestStale.
 	MaxStale time.Duration
 
-	// Backoff is for servers. With it, a failure is repeated without asking again, for 1 s at first and up to 5
-	// minutes as it lasts. That holds for a whole country once three records in a row were unreachable.
+	// Backoff is for servers. With it, a failure is repeated without asking again, for 1 s at first and up to
+	// 5 minutes as it lasts. That holds for a whole country once three records in a row were unreachable.
 	Backoff bool
 
-	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be nil, and
-	// must not block.
+	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be
+	// nil, and must not block.
 	OnFetch func(country registry.Country, failure *Error)
 
 	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s.
@@ -72,7 +72,7 @@ type Resolver struct {
 	options   Options
 	absent    *Memory // answers about records that do not exist; a flood of them must not push out the others
 	held      held
-	first     sync.Map                    // by country: the URL of the node that gave the last good answer
+	first     sync.Map                    // by country: the URL of the node to ask first
 	zones     sync.Map                    // by country: followed
 	guards    sync.Map                    // by country: *guard
 	consulted sync.Map                    // by country: see mayConsult
@@ -119,7 +119,8 @@ func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
 }
 
 // fetch asks the nodes of a country, and caches the answer.
-func (r *Resolver) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (a *answer, _ *Error) {
+func (r *Resolver) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (a *answer,
+	_ *Error) {
 	refused, failure := r.ask(ctx, country, home, func(ctx context.Context, l *lookup) (err error) {
 		a, err = l.resolve(ctx, id, q)
 		return err
@@ -129,7 +130,7 @@ func (r *Resolver) fetch(ctx context.Context, country registry.Country, id regis
 		if a.Refused = refused; r.options.Refresh > 0 && a.Version == nil {
 			cache.keepAnswer(a, home.Signers)
 		}
-	case failure.Kind != Unreachable && failure.Kind != Absent:
+	case failure.Kind == Unverifiable || failure.Kind == CacheFailed:
 		cache.dropAnswer(id)
 	}
 	return a, failure
@@ -143,16 +144,18 @@ type question func(context.Context, *lookup) error
 
 // ask puts a question to one node after the other. refused has the wrong answers before the good one.
 func (r *Resolver) ask(ctx context.Context, country registry.Country, home Registry, q question) (refused []error, worst *Error) {
-	last, _ := r.first.Load(country)
-	first := max(0, slices.IndexFunc(home.Nodes, func(url string) bool { return url == last }))
+	first := r.firstOf(country, home.Nodes)
 	worst = errorf(Unreachable, "no node of country %s is known", country)
-	for _, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
+	for i, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
 		l := &lookup{Resolver: r, country: country, cache: r.shelves(country, nil), signers: home.Signers, zone: home.Zone,
 			transport: cmp.Or(home.Transport, r.options.Transport)}
 		err := l.askNode(ctx, url, q)
 		if err == nil {
 			r.first.Store(country, url)
 			return refused, nil
+		}
+		if ctx.Err() == nil { // the caller may have no time left for a node that works
+			r.passOver(country, home.Nodes, first+i)
 		}
 		e := classify(err)
 		if e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock || gravity[e.Kind] == 0 {
@@ -171,13 +174,24 @@ func (r *Resolver) ask(ctx context.Context, country registry.Country, home Regis
 	return nil, worst
 }
 
+// firstOf returns the index of the node to ask first.
+func (r *Resolver) firstOf(country registry.Country, nodes []string) int {
+	first, _ := r.first.Load(country)
+	return max(0, slices.IndexFunc(nodes, func(url string) bool { return url == first }))
+}
+
+// passOver makes later calls begin after the node with this index.
+func (r *Resolver) passOver(country registry.Country, nodes []string, i int) {
+	r.first.Store(country, nodes[(i+1)%len(nodes)])
+}
+
 // askNode puts a question to one node. A node that is behind is asked again, to catch up first.
 func (l *lookup) askNode(ctx context.Context, url string, q question) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
 	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
 		if l.node, err = client.New(url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
-			Consistency: how}); err != nil {
+			Consistency: how, Long: l.guardOf(l.country).takeLong}); err != nil {
 			return errorf(Invalid, "%v", err)
 		}
 		l.histories = map[merkle.Key]*proof.Subject{}

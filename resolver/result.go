@@ -29,7 +29,8 @@ type Result struct {
 	Strands      []wire.Strand  `json:"strands,omitzero"`      // the public ones that the node has shown
 	Organisation *wire.Standing `json:"organisation,omitzero"` // look at its Status: it may be suspended
 
-	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as it left them.
+	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as it left
+	// them.
 	Version *Version `json:"version,omitzero"`
 
 	Proof Proof `json:"proof"`

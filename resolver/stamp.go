@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Stamp says what a cached result was made from. With it, a server can keep what it has rendered for exactly as
-// long as Find would return the same. It does not notice what other processes write to the Cache. The zero Stamp
-// is never current.
+// Stamp says what a cached result was made from. With it, a server can keep what it has rendered for exactly
+// as long as Find would return the same. It does not notice what other processes write to the Cache. The zero
+// Stamp is never current.
 type Stamp struct {
 	spoilt bool
 	read   []seen

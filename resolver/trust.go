@@ -94,7 +94,8 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 		if log.Country != country {
 			continue
 		}
-		if r.Signers = d.in(admitted.Zone(), country); slices.ContainsFunc(log.Keys, func(key string) bool { return !admitted.HasKey(key) }) {
+		if r.Signers = d.in(admitted.Zone(), country); slices.ContainsFunc(log.Keys,
+			func(key string) bool { return !admitted.HasKey(key) }) {
 			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
 				log.Origin)
 		}

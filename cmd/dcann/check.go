@@ -170,20 +170,12 @@ func (a *app) proveToday(ctx context.Context, c *client.Client, id registry.ID, 
 	if t.trust, err = a.trustFor(ctx, c, t.bundle, believed); err != nil {
 		return t, err
 	}
-	var home registry.Home
-	if t.kept.Proof != nil {
-		home = func(of registry.ID) registry.Country {
-			if of == id {
-				return t.kept.Proof.Country()
-			}
-			return of.Country()
-		}
-	}
-	if t.answer, err = proof.VerifyAt(home, t.bundle, t.trust.Trust, nil, a.Now()); err != nil {
+	if t.answer, err = proof.VerifyAt(t.kept.Home, t.bundle, t.trust.Trust, nil, a.Now()); err != nil {
 		return t, fmt.Errorf("%w (checked against %s; if the operator has announced a restore or a new key, name the new trust file with --trust)", err, t.trust.from)
 	}
 	if to := t.bundle.Record.To; to != "" {
-		return t, registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry, or go on with dcann passport move", id, to)
+		return t, registry.Errorf(registry.Misdirected,
+			"%s has moved to country %s: ask its registry, or go on with dcann passport move", id, to)
 	}
 	if t.news, err = t.kept.Review(t.bundle, t.answer.Record(id)); err == nil && t.kept.Proof != nil {
 		err = t.checkGrowth(ctx, c)

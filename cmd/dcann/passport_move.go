@@ -25,8 +25,10 @@ type mover struct {
 	to                  registry.Country
 	keyFile, toRegistry string
 	wait                time.Duration
+	discreet            bool
 
 	signer           cli.Signer
+	granted          []registry.Disclosure
 	donor, recipient *client.Client
 }
 
@@ -42,7 +44,8 @@ registry that it leaves. There are four steps:
      A key that is stronger than --key can undo it (dcann passport recover).
   2. The old registry closes the passport. It does not resolve until step 3, so do not be late.
   3. This command brings the proof of that to the new registry, with the granted strands that
-     your wallet directory keeps. What their providers have accepted stays accepted.
+     your wallet directory keeps. What their providers have accepted stays accepted, unless they
+     have retired the key. The new log shows how many strands that are: see --discreet.
   4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
 
 Type the same command again at any time: it goes on with the next step. While step 1 lasts, the
@@ -54,8 +57,11 @@ exit code is 3. A passport can move four times.`,
 	f := c.Flags()
 	f.StringVar(&m.keyFile, "key", "", keyHelp)
 	to := f.String("to", "", "the country to move to: two letters, lower case")
-	f.StringVar(&m.toRegistry, "to-registry", "", "base URL of its registry (default: as the old registry has it from the root zone)")
+	f.StringVar(&m.toRegistry, "to-registry", "",
+		"base URL of its registry (default: as the old registry has it from the root zone)")
 	f.DurationVar(&m.wait, "wait", time.Minute, "wait for step 2 if it is at most so far away")
+	f.BoolVar(&m.discreet, "discreet", false,
+		"granted strands leave no trace in the new log; their providers must accept them again")
 	a.zone.Add(f)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if m.to, err = registry.ParseCountry(*to); err != nil {
@@ -89,12 +95,18 @@ func (m *mover) run(ctx context.Context) error {
 		return err
 	}
 	if from.Country == m.to {
-		return cli.Usagef("--registry is that of country %s, and so is --to: expected the registry that the passport leaves", m.to)
+		return cli.Usagef("--registry is that of country %s, and so is --to: "+
+			"expected the registry that the passport leaves", m.to)
 	}
 	if err := m.findRecipient(ctx); err != nil {
 		return err
 	}
 	defer m.recipient.Close()
+	if m.granted, err = m.Wallet.Strands(m.id); err != nil {
+		return err
+	}
+	m.Say("this wallet keeps %s of the passport; any other granted strand stays behind",
+		counted(len(m.granted), "granted strand", "granted strands"))
 	if err := m.leave(ctx); err != nil {
 		return err
 	}
@@ -113,13 +125,17 @@ func (m *mover) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("it has arrived, but country %s does not know that yet: %w", from.Country, err)
 	}
-	m.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country, m.recipient.Base())
+	m.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country,
+		m.recipient.Base())
 	shown := map[string]any{"id": m.id, "country": m.to, "registry": m.recipient.Base(), "arrival": result.Op}
 	return m.Show(shown, func(w io.Writer) { _ = cli.PrintLine(w, "%s", m.recipient.Base()) })
 }
 
 // findRecipient makes sure that the new registry takes passports. After step 2 there is no way back.
 func (m *mover) findRecipient(ctx context.Context) (err error) {
+	if _, _, err := m.inZone(ctx, m.to); err != nil && !errors.Is(err, cli.ErrNoZone) { // the nodes may not know yet
+		return err
+	}
 	if m.recipient, err = m.registryOf(ctx, m.donor, m.to, m.toRegistry, "--to-registry"); err != nil {
 		return err
 	}
@@ -130,14 +146,16 @@ func (m *mover) findRecipient(ctx context.Context) (err error) {
 	case who.Country != m.to:
 		return cli.Usagef("%s is the registry of country %s: expected that of %s", m.recipient.Base(), who.Country, m.to)
 	case !who.Federated:
-		return registry.Errorf(registry.Forbidden, "the registry of country %s takes no passports now: it is not an active member "+
-			"of a root zone, or has to be upgraded", m.to)
+		return registry.Errorf(registry.Forbidden,
+			"the registry of country %s takes no passports now: it is not an active member "+
+				"of a root zone, or has to be upgraded", m.to)
 	}
 	return nil
 }
 
 // registryOf returns a client of another country: at url, which is the value of a flag, or where c refers to.
-func (a *app) registryOf(ctx context.Context, c *client.Client, country registry.Country, url, flag string) (*client.Client, error) {
+func (a *app) registryOf(ctx context.Context, c *client.Client, country registry.Country, url, flag string) (*client.Client,
+	error) {
 	if url != "" {
 		return a.ClientAt(url, flag, client.Options{Timeout: a.Timeout, Retry: a.Retry, Consistency: wire.Linearizable})
 	}
@@ -146,7 +164,8 @@ func (a *app) registryOf(ctx context.Context, c *client.Client, country registry
 		return next, nil
 	}
 	if err == nil || errors.Is(err, registry.Misdirected) {
-		err = registry.Errorf(registry.Forbidden, "%s knows no active country %s: it follows no root zone, or the zone has none", c.Base(), country)
+		err = registry.Errorf(registry.Forbidden,
+			"%s knows no active country %s: it follows no root zone, or the zone has none", c.Base(), country)
 	}
 	return nil, err
 }
@@ -171,10 +190,12 @@ func (m *mover) leave(ctx context.Context) error {
 		case !l.Leaving():
 			signed, err = true, m.transfer(ctx)
 		case l.LastMove().To != m.to:
-			return registry.Errorf(registry.Conflict, "%s is moving to %s already: go on with --to %[2]s, or see dcann passport recover --help",
+			return registry.Errorf(registry.Conflict,
+				"%s is moving to %s already: go on with --to %[2]s, or see dcann passport recover --help",
 				m.id, l.LastMove().To)
 		case left > m.wait || -left > m.Timeout:
-			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s", wire.Time(final))
+			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s",
+				wire.Time(final))
 		case !waiting:
 			waiting = true
 			m.Say("1/4: the transfer is signed; waiting until it is final, at %s", wire.Time(final))
@@ -191,9 +212,10 @@ func (m *mover) leave(ctx context.Context) error {
 }
 
 func (m *mover) transfer(ctx context.Context) error {
-	_, _, err := m.operate(ctx, string(m.id), m.keyFile, func(_ context.Context, _ desk, history *registry.Replay) (*wallet.Draft, error) {
-		return wallet.Transfer(history, m.to), expect(history, registry.Passport)
-	})
+	_, _, err := m.operate(ctx, string(m.id), m.keyFile,
+		func(_ context.Context, _ desk, history *registry.Replay) (*wallet.Draft, error) {
+			return wallet.Transfer(history, m.to), expect(history, registry.Passport)
+		})
 	m.closeOutbox(err == nil)
 	m.outbox = nil
 	return err
@@ -201,13 +223,12 @@ func (m *mover) transfer(ctx context.Context) error {
 
 // arrive brings the passport to the recipient, unless it is there. It returns the statement of the arrival.
 func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
-	granted, err := m.Wallet.Strands(m.id)
-	if err != nil {
-		return "", err
-	}
-	closing, err := wallet.FetchClosing(granted, func(q proof.Query) (*proof.Bundle, []byte, error) {
+	closing, err := wallet.FetchClosing(m.granted, func(q proof.Query) (*proof.Bundle, []byte, error) {
 		return m.donor.Bundle(ctx, m.id, q, true)
 	})
+	if err == nil && m.discreet {
+		err = closing.LeaveBehind(m.granted)
+	}
 	if err != nil {
 		return "", err
 	}

@@ -175,8 +175,8 @@ func replayAnywhere(ctx context.Context, c *client.Client, id registry.ID) (*reg
 	return history, err
 }
 
-// submitAcceptance sends a statement to the registry of its passport. If that does not know the provider, it gets
-// the provider's bundle too (DESIGN 14).
+// submitAcceptance sends a statement to the registry of its passport. If that does not know the provider, it
+// gets the provider's bundle too (DESIGN 14).
 func submitAcceptance(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
 	result, refusal := c.Submit(ctx, statement)
 	if next := c.Follow(refusal); next != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -132,9 +133,9 @@ func readTrust(path string) (t trusted, err error) {
 	return t, nil
 }
 
-// trustFor returns what the wallet checks a bundle from c against: --trust, or else the root zone, or else what trust
-// finds. Without any of these, it takes c's word for its key. To a file that has begun that way, it adds the keys of
-// the believed registries, unless it has a log of their country.
+// trustFor returns what the wallet checks a bundle from c against: --trust, or else the root zone, or else
+// what trust finds. Without any of these, it takes c's word for its key. To a file that has begun that way,
+// it adds the keys of the believed registries, unless it has a log of their country.
 func (a *app) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, believed []*client.Client) (trusted, error) {
 	if a.trustFile == "" {
 		if t, err := a.zoneTrust(ctx, b); !errors.Is(err, cli.ErrNoZone) {
@@ -154,7 +155,8 @@ func (a *app) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, b
 			return t, cmp.Or(err, wrong)
 		}
 		origin, _, _ := strings.Cut(key, "+")
-		if country, _ := proof.SplitOrigin(origin); !slices.ContainsFunc(t.Logs(), func(l proof.Log) bool { return l.Country == country }) {
+		if country, _ := proof.SplitOrigin(origin); !slices.ContainsFunc(t.Logs(),
+			func(l proof.Log) bool { return l.Country == country }) {
 			t.text = append([]byte("log "+key+"\n"), t.text...)
 		}
 		if t.Trust, err = proof.ParseTrust(t.text); err != nil {
@@ -164,27 +166,33 @@ func (a *app) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, b
 	return t, nil
 }
 
-// zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the passport
-// has left, so that the bundle can be verified later without the zone.
+// zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the
+// passport has left, so that the bundle can be verified later without the zone.
 func (a *app) zoneTrust(ctx context.Context, b *proof.Bundle) (trusted, error) {
-	f, err := a.zone.Follow(ctx, a.Session)
+	z, signers, err := a.inZone(ctx, b.Country())
 	if err != nil {
 		return trusted{}, err
 	}
-	defer f.Close()
-	home, err := f.Registry(ctx, b.Country())
-	if e, ok := errors.AsType[*resolver.Error](err); ok {
-		err = e.Refusal()
-	}
-	if err != nil {
-		return trusted{}, err
-	}
-	z, named := f.Zone(), map[registry.Country]bool{b.Country(): true}
-	t := trusted{home.Signers, z.TrustFile(z.Find(b.Country())), "the root zone"}
+	t, named := trusted{signers, z.TrustFile(z.Find(b.Country())), "the root zone"}, map[registry.Country]bool{b.Country(): true}
 	for _, closing := range b.Record.Closings {
 		if donor := z.Find((&proof.Bundle{Log: closing.Log}).Country()); donor != nil && !named[donor.Code] {
 			named[donor.Code], t.text = true, append(t.text, donor.EverLines()...)
 		}
 	}
 	return t, nil
+}
+
+// inZone returns the root zone, and the signers of a country that it has not suspended. The error can be
+// cli.ErrNoZone.
+func (a *app) inZone(ctx context.Context, country registry.Country) (*federation.Zone, *proof.Trust, error) {
+	f, err := a.zone.Follow(ctx, a.Session)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer f.Close()
+	home, err := f.Registry(ctx, country)
+	if e, ok := errors.AsType[*resolver.Error](err); ok {
+		err = e.Refusal()
+	}
+	return f.Zone(), home.Signers, err
 }

@@ -84,7 +84,8 @@ func facts(cs federation.Countries) (s sentences) {
 			}
 			s.add("%s %s its log with %s, by decision %q", c.Code, verb, l.Key, l.Decision)
 			if l.Successor != "" {
-				s.add("%s IS GIVEN TO ANOTHER OPERATOR with the log %s: the key %s may replace its policy", c.Code, l.Key, l.Successor)
+				s.add("%s IS GIVEN TO ANOTHER OPERATOR with the log %s: the key %s may replace its policy", c.Code, l.Key,
+					l.Successor)
 			}
 		}
 		for _, key := range c.Accreditation {

@@ -72,7 +72,8 @@ func encode(v any) ([]byte, error) {
 }
 
 // SetCountry admits a country, or replaces its entry. Status and history of c are ignored. why is the period
-// with which a new country begins, and has the decision for each new log. Logs that c lacks are marked as ended.
+// with which a new country begins, and has the decision for each new log. Logs that c lacks are marked as
+// ended.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	all := &p.Countries.Countries
 	if why.Status = federation.Active; p.Countries.Find(c.Code) == nil {

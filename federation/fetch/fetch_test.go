@@ -23,7 +23,8 @@ func answerWith(c net.Conn, a netip.Addr) {
 		return
 	}
 	question := m[14 : 14+bytes.IndexByte(m[14:], 0)+5]
-	m = slices.Concat(m[2:4], []byte{0x85, 0x80, 0, 1, 0, 1, 0, 0, 0, 0}, question, []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4}, a.AsSlice())
+	m = slices.Concat(m[2:4], []byte{0x85, 0x80, 0, 1, 0, 1, 0, 0, 0, 0}, question,
+		[]byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4}, a.AsSlice())
 	_, _ = c.Write(append([]byte{0, byte(len(m))}, m...))
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// asOf holds the values of Dcann-Index, Dcann-Staleness, Dcann-Sealed and Dcann-Stale, which say how current an answer is.
-// They are ready to be assigned.
+// asOf holds the values of Dcann-Index, Dcann-Staleness, Dcann-Sealed and Dcann-Stale, which say how current
+// an answer is. They are ready to be assigned.
 type asOf struct{ index, staleness, sealed, stale []string }
 
 func (at asOf) put(h http.Header) {

@@ -193,7 +193,8 @@ func readOperation(item place, method string, compile func(place) *jsonschema.Sc
 		headers := make(map[string]header)
 		for _, name := range r.at("headers").names() {
 			h := r.at("headers", name)
-			headers[http.CanonicalHeaderKey(name)] = header{h.at("required").true() || slices.Contains(ofNodes, name), compile(h.at("schema"))}
+			headers[http.CanonicalHeaderKey(name)] = header{h.at("required").true() ||
+				slices.Contains(ofNodes, name), compile(h.at("schema"))}
 		}
 		op.responses[code] = response{headers: headers, bodies: bodies(r.at("content"))}
 	}

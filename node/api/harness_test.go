@@ -55,7 +55,8 @@ type setting struct {
 func newServer(t testing.TB, with setting) *fixture {
 	t.Helper()
 	dir := t.TempDir()
-	store, err := state.Open(filepath.Join(dir, "state"), state.Options{CacheBytes: 8 << 20, MemTableBytes: 4 << 20, Zone: with.zone})
+	store, err := state.Open(filepath.Join(dir, "state"),
+		state.Options{CacheBytes: 8 << 20, MemTableBytes: 4 << 20, Zone: with.zone})
 	if err != nil {
 		t.Fatal(err)
 	}

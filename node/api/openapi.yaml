@@ -1633,7 +1633,7 @@ components:
         zoneStale: {type: boolean, const: true, description: The root zone was not confirmed for over a day}
     Attached:
       type: object
-      description: A statement with a bundle of another country, at most 5 minutes old. At most 6 MiB together
+      description: A statement with a bundle of another country, at most 5 minutes old. At most 8 MiB together
       additionalProperties: false
       required: [statement, bundle]
       properties:

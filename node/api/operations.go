@@ -25,7 +25,8 @@ func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
 			return err
 		}
 		take := s.takeSigned
-		if withBundle[how.Path] != 0 && (how.Type == "" || wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)) {
+		if withBundle[how.Path] != 0 &&
+			(how.Type == "" || wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)) {
 			take = s.takeWithBundle
 		}
 		result, err := take(c, how)
@@ -58,11 +59,12 @@ func (s *Server) parseAndSubmit(r *http.Request, command state.CommandType, body
 
 // withBundle has the paths that take a statement with the bundle of another country.
 var withBundle = map[string]state.CommandType{
-	wire.PathAcceptances: state.ForeignAcceptanceCommand, wire.PathArrivals: state.ArrivalCommand, wire.PathDepartures: state.DepartureCommand,
+	wire.PathAcceptances: state.ForeignAcceptanceCommand, wire.PathArrivals: state.ArrivalCommand,
+	wire.PathDepartures: state.DepartureCommand,
 }
 
-// takeWithBundle counts a bundle as one request for each KiB, which is about one signature to verify. Long ones
-// take turns.
+// takeWithBundle counts a bundle as one request for each KiB, which is about one signature to verify. Long
+// ones take turns.
 func (s *Server) takeWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
 	memory := hold{of: s.limits.memory, from: s.limits.source(c.Request())}
 	defer memory.release()

@@ -110,7 +110,8 @@ func (r *request) judge(c *contract, status int) error {
 // for signed objects, for the parts of a DID URL after the DID, for relative references, and for the
 // parameter after of a next page.
 func (r *request) further() bool {
-	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil || slices.Contains(acrossBorders, r.op.id)
+	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
+		slices.Contains(acrossBorders, r.op.id)
 	pageEnd := r.op.id == "listOrganisations" && strings.Contains(r.target(), "after=")
 	relative := strings.Contains(r.target()+string(r.body), "relativeRef")
 	return signed || pageEnd || relative || strings.ContainsAny(r.path, "/?#")

@@ -109,7 +109,8 @@ func (s *Server) answer(c echo.Context, req *resolution) (err error) {
 		return at.failed(c, err)
 	}
 	if v.Status == registry.Moved {
-		return &registry.Error{Kind: registry.Misdirected, Country: v.To, Detail: fmt.Sprintf("%s has moved to country %s", v.ID, v.To)}
+		return &registry.Error{Kind: registry.Misdirected, Country: v.To,
+			Detail: fmt.Sprintf("%s has moved to country %s", v.ID, v.To)}
 	}
 	now := s.records.now()
 	if v.Status != registry.Active { // at the version that was asked for

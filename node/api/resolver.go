@@ -41,8 +41,8 @@ const (
 	DefaultMissesPerSecond = 100
 )
 
-// NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution, records,
-// batches and monitoring.
+// NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution,
+// records, batches and monitoring.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
 	s, err := newBase(config, log)
 	if err != nil {
@@ -56,6 +56,12 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	s.metrics.limited.WithLabelValues("misses")
 	s.records = p
 	s.registerReads(p.ready)
+	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
+		s.echo.RouteNotFound(path, func(echo.Context) error {
+			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver has only the paths that /openapi.yaml "+
+				"marks with x-dcann-resolver: ask a node for histories, bundles, searches and writes")}
+		})
+	}
 	return s, nil
 }
 
@@ -146,7 +152,8 @@ func viewOf(r *resolver.Result) *state.View {
 	for _, s := range r.Strands {
 		shown := state.StrandView{Acceptance: &registry.AcceptanceState{Accepted: s.Accepted}, Withheld: s.Withheld}
 		shown.Digest = s.Digest
-		shown.Strand = registry.Strand{ID: s.ID, Provider: s.Provider, Path: s.Path, Visibility: s.Visibility, Class: s.Class, Tags: s.Tags}
+		shown.Strand = registry.Strand{ID: s.ID, Provider: s.Provider, Path: s.Path, Visibility: s.Visibility,
+			Class: s.Class, Tags: s.Tags}
 		for _, url := range s.Endpoint {
 			shown.Endpoints = append(shown.Endpoints, registry.Endpoint{URL: strings.TrimSuffix(url, s.Path+"/")})
 		}
@@ -163,8 +170,8 @@ func Resolution(r *resolver.Result) []byte {
 	return renderResolution(asResolution, viewOf(r), r.Proof.AsOf.Millis()).body
 }
 
-// A resolver's batch is grouped by country. Each has goroutines of its own, so a slow country holds up only the
-// writing, which keeps the order of the request.
+// A resolver's batch is grouped by country. Each has goroutines of its own, so a slow country holds up only
+// the writing, which keeps the order of the request.
 const (
 	batchFetches   = 64      // goroutines of a batch, unless it has more countries
 	countryFetches = 16      // of these for one country, at most

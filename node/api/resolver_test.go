@@ -67,7 +67,8 @@ func newBorder(t *testing.T, misses int) *border {
 		Now: func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }})
 	t.Cleanup(r.Close)
 	b.resolver = &fixture{TB: t, log: new(syncBuffer)}
-	b.resolver.Server = rogue.Must(NewResolver(Config{LimitLoopback: true}, ResolverConfig{Resolver: r, Deadline: time.Minute, MissesPerSecond: misses},
+	b.resolver.Server = rogue.Must(NewResolver(Config{LimitLoopback: true},
+		ResolverConfig{Resolver: r, Deadline: time.Minute, MissesPerSecond: misses},
 		slog.New(slog.NewTextHandler(b.resolver.log, nil))))
 	b.resolver.serve(nil)
 	return b
@@ -85,7 +86,8 @@ func (b *border) ask(t *testing.T, path string, ids ...registry.ID) answer {
 	}
 	a, c := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON})), readTheContract(t)
 	for _, name := range ofNodes {
-		if _, listed := c.find(method, a.Request.URL.EscapedPath()).responses[a.StatusCode].headers[name]; listed && a.Header.Get(name) == "" {
+		if _, listed := c.find(method, a.Request.URL.EscapedPath()).responses[a.StatusCode].headers[name]; listed &&
+			a.Header.Get(name) == "" {
 			a.Header.Set(name, "0")
 		}
 	}
@@ -106,15 +108,18 @@ func TestAResolverAnswersAsTheNodeDoes(t *testing.T) {
 	bob.deactivate()
 	for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
 		paths := []string{wire.RecordPath(id)}
-		for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()), "?versionId=" + string(bob.head),
-			"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z", "?service=" + d.Strand.ID + "&relativeRef=x",
+		for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()),
+			"?versionId=" + string(bob.head),
+			"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z",
+			"?service=" + d.Strand.ID + "&relativeRef=x",
 			"%23" + d.Strand.ID, "%23nothing"} {
 			paths = append(paths, wire.PathIdentifiers+string(id)+rest)
 		}
 		for _, path := range paths {
 			got, want := b.ask(t, path), b.home.get(path)
 			if got.StatusCode != want.StatusCode || got.Header.Get("Location") != want.Header.Get("Location") ||
-				got.StatusCode != http.StatusNotFound && !bytes.Equal(ofOneSide.ReplaceAll(got.body, nil), ofOneSide.ReplaceAll(want.body, nil)) {
+				got.StatusCode != http.StatusNotFound &&
+					!bytes.Equal(ofOneSide.ReplaceAll(got.body, nil), ofOneSide.ReplaceAll(want.body, nil)) {
 				t.Errorf("%s: %d %s: expected %d %s", path, got.StatusCode, got.body, want.StatusCode, want.body)
 			}
 		}
@@ -136,7 +141,8 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	if b.ask(t, wire.RecordPath(vault.id)); !bytes.Contains(b.ask(t, path).body, []byte("/new/")) {
 		t.Error("it shows an endpoint that it has proved to be old")
 	}
-	for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended, resolver.Stale: registry.Stale} {
+	for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,
+		resolver.Stale: registry.Stale} {
 		warm()
 		b.failure.Store(kind)
 		b.ask(t, path).problem(t, want)
@@ -144,7 +150,8 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	warm()
 	b.failure.Store(resolver.Unreachable)
 	b.ahead.Store(int64(30 * time.Minute))
-	for _, path := range []string{path, path, path, wire.PathIdentifiers + string(alice.id) + "?service=" + d.Strand.ID + "&relativeRef=x"} {
+	for _, path := range []string{path, path, path,
+		wire.PathIdentifiers + string(alice.id) + "?service=" + d.Strand.ID + "&relativeRef=x"} {
 		if a := b.ask(t, path); a.StatusCode >= 400 || a.Header.Get(wire.HeaderStale) != "true" {
 			t.Errorf("%s: %d %v: expected a stale answer", path, a.StatusCode, a.Header)
 		}
@@ -156,6 +163,10 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	b.ask(t, path).problem(t, registry.Unavailable)
 	b.ask(t, path+"?min_index=3").problem(t, registry.Invalid)
 	b.ask(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
+	if a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixBundle, nil, nil)); !bytes.Contains(a.body,
+		[]byte("ask a node")) {
+		t.Errorf("a path of nodes: %s", a.body)
+	}
 	if log := b.resolver.log.String(); strings.Contains(log, "did:") {
 		t.Errorf("the log names a record: %s", log)
 	}
@@ -179,7 +190,8 @@ func TestABatchOfSeveralCountriesAndTheBudgetOfMisses(t *testing.T) {
 		counts[l.Status]++
 		i++
 	}
-	if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 || counts[429] == 0 || i != 4*n {
+	if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 ||
+		counts[429] == 0 || i != 4*n {
 		t.Errorf("statuses: %v", counts)
 	}
 }
@@ -189,7 +201,8 @@ func TestAMoveOverHTTP(t *testing.T) {
 	alice, vault, d := b.home.placed("https://a.example/")
 	record, fresh := wire.RecordPath(alice.id), "?consistency=linearizable"
 	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
-	for grown := b.home.store.Grown(false); rogue.Must(b.home.store.Record(alice.id)).Status != registry.Moved; grown = b.home.store.Grown(false) {
+	s := b.home.store
+	for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
 		<-grown
 	}
 	b.home.get(record).want(t, http.StatusOK)
@@ -200,8 +213,10 @@ func TestAMoveOverHTTP(t *testing.T) {
 		t.Errorf("between two countries that refer to each other: %v", err)
 	}
 
-	pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t, http.StatusOK).body
-	arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country, time.Now()))
+	pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
+		http.StatusOK).body
+	arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country,
+		time.Now()))
 	b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
 	there := b.abroad.get(record + wire.SuffixBundle + "?sealed=true").body
 	b.home.post(wire.PathDepartures, wire.TypeJSON, proof.Attach(arrival, there)).want(t, http.StatusCreated)
@@ -211,7 +226,8 @@ func TestAMoveOverHTTP(t *testing.T) {
 		t.Errorf("after the move: %s", a.body)
 	}
 	err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
-		if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id || l.Record.Strands[0].Withheld != registry.ProviderForeign {
+		if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id ||
+			l.Record.Strands[0].Withheld != registry.ProviderForeign {
 			return fmt.Errorf("the client has not followed: %+v", l)
 		}
 		return nil

@@ -131,7 +131,8 @@ func (s *Server) Close() {
 	})
 }
 
-// registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has HEAD.
+// registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has
+// HEAD.
 func (s *Server) registerReads(ready echo.HandlerFunc) {
 	get, post := []string{http.MethodGet, http.MethodHead}, []string{http.MethodPost}
 	s.route(get, wire.PathIdentifiers+"*", s.identifier).vary = valueVaryAccept

@@ -304,7 +304,8 @@ func (m *membership) transfer(ctx context.Context, to string) error {
 			continue
 		}
 		if err := m.twins.greet(ctx, calls.Peer{Name: to}).Err; err != nil {
-			return calls.Unavailable("node %s does not answer, so %s leads on: start it, or name another: %v", to, m.cfg.Name, err)
+			return calls.Unavailable("node %s does not answer, so %s leads on: start it, or name another: %v", to,
+				m.cfg.Name, err)
 		}
 		return m.office.handOver(to)
 	}

@@ -1,9 +1,9 @@
-// Package resolving is the server that dcann resolver runs (DESIGN 14). It wires a follower of the root zone, a
-// resolver with its cache on disk, and the HTTP interface of a node. It decides nothing about an answer: package
-// resolver does.
+// Package resolving is the server that dcann resolver runs (DESIGN 14). It wires a follower of the root zone,
+// a resolver with its cache on disk, and the HTTP interface of a node. It decides nothing about an answer:
+// package resolver does.
 //
-// Its directory has zone/ with the root zone, records/ with answers and counts, logs/ with the largest checkpoint
-// of each log, and evidence/ with a file for each log that was proved to lie.
+// Its directory has zone/ with the root zone, records/ with answers and counts, logs/ with the largest
+// checkpoint of each log, and evidence/ with a file for each log that was proved to lie.
 package resolving
 
 import (
@@ -41,8 +41,8 @@ type Config struct {
 	ZoneRefresh time.Duration
 	Trust       *proof.Trust // see resolver.Demanding; can be nil
 
-	// MinFree is the free space below which nothing new is stored, in bytes. On a disk that is quite full, Pebble
-	// would end the process.
+	// MinFree is the free space below which nothing new is stored, in bytes. On a disk that is quite full,
+	// Pebble would end the process.
 	MinFree uint64
 
 	// These are as in resolver.Options. NodeTimeout is its Timeout.
@@ -75,8 +75,8 @@ type Server struct {
 	told    map[string]time.Time               // when a country's failure of some kind was last logged
 }
 
-// Open reads what the resolver knew before. It asks nobody. The error's kind is Invalid for a wrong root, or a
-// damaged copy of the zone.
+// Open reads what the resolver knew before. It asks nobody. The error's kind is Invalid for a wrong root, or
+// a damaged copy of the zone.
 func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.Zone.Dir, c.HTTP.Metrics = federation.Dir(filepath.Join(c.Data, "zone")), prometheus.NewRegistry()
 	if c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale); c.Zone.Now == nil {
@@ -188,5 +188,5 @@ func (s *Server) ready() (string, error) {
 	for _, country := range slices.Sorted(maps.Keys(s.failing)) {
 		warnings = append(warnings, fmt.Sprintf("country %s was %s when it was last asked", country, s.failing[country]))
 	}
-	return strings.Join(warnings, "; "), s.store.checkSpace()
+	return strings.Join(warnings, "; "), s.store.check()
 }

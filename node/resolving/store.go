@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -18,26 +19,33 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// store is a resolver.Cache for millions of records. What grows with them is in Pebble: a key is the first letter of
-// the shelf and the resolver's key, and a value begins with the Unix time of its writing, in 8 bytes. Checkpoints and
-// evidence are few, and stay files that people can read.
+// store is a resolver.Cache for millions of records. What grows with them is in Pebble: a key is the first
+// letter of the shelf and the resolver's key, and a value begins with the Unix time of its writing, in 8
+// bytes. Checkpoints and evidence are few, and stay files that people can read.
 type store struct {
 	resolver.Dir
 	db      *pebble.DB
 	now     func() time.Time
 	reserve uint64
 	locks   [256]sync.Mutex // by the first byte of a key
+	damage  atomic.Pointer[error]
 }
 
 func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
 	o := &pebble.Options{CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log}}
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	path := filepath.Join(dir, "records")
+	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve}
+	o.EventListener = &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
+		s.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver, and move records/ away", filepath.Base(i.Path))))
+	}}
 	db, err := pebble.Open(path, o)
 	if err != nil {
-		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, move it away; the resolver then forgets what it has proved", path, err)
+		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, move it away; "+
+			"the resolver then forgets what it has proved", path, err)
 	}
-	return &store{Dir: resolver.Dir(dir), db: db, now: now, reserve: reserve}, nil
+	s.db = db
+	return s, nil
 }
 
 // rowKey returns nil for a shelf of files.
@@ -89,6 +97,14 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	}
 	row := append(binary.BigEndian.AppendUint64(nil, uint64(s.now().Unix())), value...)
 	return s.db.Set(key, row, &pebble.WriteOptions{Sync: shelf != resolver.Answers})
+}
+
+// check returns why the store does not work, or nil.
+func (s *store) check() error {
+	if damage := s.damage.Load(); damage != nil {
+		return *damage
+	}
+	return s.checkSpace()
 }
 
 func (s *store) checkSpace() error {

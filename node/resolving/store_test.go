@@ -4,6 +4,8 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -36,5 +38,19 @@ func TestOnlyOldAnswersAreSweptAndAFullDiskTakesNothing(t *testing.T) {
 	}
 	if err := s.Update(resolver.Counts, resolver.Key{2}, one); err == nil || !strings.Contains(err.Error(), "MiB free") {
 		t.Errorf("on a full disk: %v", err)
+	}
+}
+
+func TestDamageIsAnErrorAndIsRemembered(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
+	defer s.db.Close()
+	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, func([]byte) []byte { return []byte{1} }), s.db.Flush()))
+	f := rogue.Must(os.OpenFile(rogue.Must(filepath.Glob(filepath.Join(dir, "records", "*.sst")))[0], os.O_WRONLY, 0))
+	defer f.Close()
+	rogue.Must(f.WriteString("damage"))
+	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.check() == nil {
+		t.Errorf("%v; %v", err, s.check())
 	}
 }

@@ -13,9 +13,11 @@ import (
 
 func TestWhatLeavesShowOfAMove(t *testing.T) {
 	t.Parallel()
-	types := map[byte]merkle.Type{'c': merkle.TypeCreate, 'u': merkle.TypeUpdate, 'r': merkle.TypeRecover, 'd': merkle.TypeDeactivate,
+	types := map[byte]merkle.Type{'c': merkle.TypeCreate, 'u': merkle.TypeUpdate, 'r': merkle.TypeRecover,
+		'd': merkle.TypeDeactivate,
 		't': merkle.TypeTransfer, 'm': merkle.TypeMoved, 'a': merkle.TypeArrived, 'p': merkle.TypePending}
-	// Each word is a type and a seq, a millisecond after the word before. With "+" it is 72 hours later still.
+	// Each word is a type and a seq, a millisecond after the word before. With "+" it is 72 hours later
+	// still.
 	for history, want := range map[string]string{
 		"c0 t1 r2 t3 m3+ a7 u8": "<nil>",
 		"a4 t5 m5+":             "<nil>",
@@ -35,7 +37,8 @@ func TestWhatLeavesShowOfAMove(t *testing.T) {
 		var now int64
 		for word := range strings.FieldsSeq(history) {
 			now += 1 + int64(len(word)-2)*registry.DefaultRecoveryWindow.Milliseconds()
-			leaves = append(leaves, rogue.Must(merkle.NewLeaf(types[word[0]], merkle.Key{1}, uint64(word[1]-'0'), now, [32]byte{1})))
+			leaves = append(leaves,
+				rogue.Must(merkle.NewLeaf(types[word[0]], merkle.Key{1}, uint64(word[1]-'0'), now, [32]byte{1})))
 		}
 		if err := audit.NewReplay("registry.example/fr").Add(leaves...); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v: expected %q", history, err, want)

@@ -253,7 +253,8 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	return p.count(l)
 }
 
-// judgeMove checks what leaves show of DESIGN 14. Both a closing and an arrival have the seq of their transfer.
+// judgeMove checks what leaves show of DESIGN 14. Both a closing and an arrival have the seq of their
+// transfer.
 func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
 	arrives, away := l.Type() == merkle.TypeArrived, o.Count == 0 || o.Standing == merkle.Moved
 	switch {

@@ -14,8 +14,8 @@ import (
 // maxEndpoints is how many nodes of another country are tried.
 const maxEndpoints = 16
 
-// Follow returns a client for the country that an error of kind Misdirected names. It returns nil for any other
-// error, without Options.Abroad, and if the error has no usable endpoints.
+// Follow returns a client for the country that an error of kind Misdirected names. It returns nil for any
+// other error, without Options.Abroad, and if the error has no usable endpoints.
 func (c *Client) Follow(err error) *Client {
 	e, ok := errors.AsType[*registry.Error](err)
 	if !ok || e.Kind != registry.Misdirected || c.options.Abroad == nil || c.hops > registry.MaxMoves {
@@ -30,8 +30,8 @@ func (c *Client) Follow(err error) *Client {
 	return next
 }
 
-// Home returns a client for the registry in which a record lives: c, or one that Follow has led to. The error's
-// kind is Misdirected if that is none, as for a passport between two countries.
+// Home returns a client for the registry in which a record lives: c, or one that Follow has led to. The
+// error's kind is Misdirected if that is none, as for a passport between two countries.
 func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
 	_, err := c.History(ctx, id, nil, 1)
 	if next := c.Follow(err); next != nil {
@@ -64,8 +64,8 @@ func (c *Client) followed(ctx context.Context, l wire.ResolveLine) wire.ResolveL
 }
 
 // SubmitWith sends a statement with the bundle of another country that it rests on. path is
-// wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. pages is the text that Bundle returns. The errors
-// are those of Submit.
+// wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. pages is the text that Bundle returns. The
+// errors are those of Submit.
 func (c *Client) SubmitWith(ctx context.Context, path, statement string, pages []byte) (Result, error) {
 	return c.submit(ctx, post(path, wire.TypeJSON, proof.Attach(statement, pages)))
 }

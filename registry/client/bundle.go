@@ -17,8 +17,17 @@ import (
 //
 // The error's kind is Misdirected, NotFound for an unknown version, or one that every read can have.
 func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, sealed bool) (joined *proof.Bundle, text []byte, err error) {
+	long := c.options.Long
 	for range proof.MaxPages {
-		body, err := c.fetch(ctx, c.read(wire.BundlePath(id, q, sealed && joined == nil)).disclosing(q.Disclosures), proof.MaxBundle)
+		if long != nil && len(text) > proof.MaxBundle {
+			done, err := long(ctx)
+			if long = nil; err != nil {
+				return nil, nil, err
+			}
+			defer done()
+		}
+		body, err := c.fetch(ctx, c.read(wire.BundlePath(id, q, sealed && joined == nil)).disclosing(q.Disclosures),
+			proof.MaxBundle)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -47,7 +56,8 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 	return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: expected at most %d pages and %d bytes", id, proof.MaxPages, proof.MaxPagesBytes)
 }
 
-// disclosing puts disclosures into the body of a request for a bundle. In its address, proxies would log them.
+// disclosing puts disclosures into the body of a request for a bundle. In its address, proxies would log
+// them.
 func (r call) disclosing(all []registry.Disclosure) call {
 	var body wire.Disclosures
 	for _, d := range all {

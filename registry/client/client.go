@@ -20,8 +20,8 @@ type Options struct {
 	Transport http.RoundTripper
 
 	// Abroad makes the requests to other countries that a registry refers to. With it, Record, Resolve and
-	// ResolveDID follow status 421 and passports that have moved. A node chooses these addresses, so take a guarded
-	// transport, such as that of package federation/fetch. Default: nothing is followed.
+	// ResolveDID follow status 421 and passports that have moved. A node chooses these addresses, so take a
+	// guarded transport, such as that of package federation/fetch. Default: nothing is followed.
 	Abroad http.RoundTripper
 
 	// Timeout is how long one request may take until its answer is read. For a stream it is how long the
@@ -36,6 +36,10 @@ type Options struct {
 
 	// Consistency is the consistency of reads. Default: the registry's default, bounded.
 	Consistency wire.Consistency
+
+	// Long is called when the pages of a bundle have grown beyond proof.MaxBundle, and done when all are
+	// fetched. With it, a caller bounds the memory of many fetches. Its error ends the fetch. It may be nil.
+	Long func(context.Context) (done func(), err error)
 
 	// UserAgent is sent with every request. Default "dcann".
 	UserAgent string

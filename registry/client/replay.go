@@ -31,7 +31,8 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 			return nil, nil, registry.Errorf(registry.Gone, "%s was erased", id)
 		}
 		if size > proof.MaxPagesBytes {
-			return nil, nil, registry.Errorf(registry.Unverifiable, "history of %s: expected at most %d bytes", id, proof.MaxPagesBytes)
+			return nil, nil, registry.Errorf(registry.Unverifiable, "history of %s: expected at most %d bytes", id,
+				proof.MaxPagesBytes)
 		}
 		entries, size = append(entries, entry), size+len(entry.Operation)+len(entry.Arrival)+256
 	}
@@ -70,8 +71,8 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 	return err
 }
 
-// policyOfStay returns the policy for the entries up to the next move. The policy of a country that the passport
-// has left is not known here. But its recovery window was over when it closed the passport.
+// policyOfStay returns the policy for the entries up to the next move. The policy of a country that the
+// passport has left is not known here. But its recovery window was over when it closed the passport.
 func policyOfStay(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000

@@ -12,7 +12,7 @@ import (
 )
 
 // MaxAttached is the maximum size of a statement with its bundle, in bytes.
-const MaxAttached = registry.MaxMovingBytes + 2*MaxBundle
+const MaxAttached = 2 * registry.MaxMovingBytes
 
 // attached is a statement with a bundle of another country that it rests on (DESIGN 14).
 type attached struct {
@@ -22,13 +22,15 @@ type attached struct {
 
 // Attach returns a statement with a bundle, as JSON for a registry. pages has one page a line.
 func Attach(statement string, pages []byte) []byte {
-	return fmt.Appendf(nil, `{"statement":%q,"bundle":[%s]}`, statement, bytes.ReplaceAll(bytes.TrimSpace(pages), []byte("\n"), []byte(",")))
+	return fmt.Appendf(nil, `{"statement":%q,"bundle":[%s]}`, statement,
+		bytes.ReplaceAll(bytes.TrimSpace(pages), []byte("\n"), []byte(",")))
 }
 
 // Detach reads what Attach returns. It proves nothing. The error's kind is TooLarge or Invalid.
 func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 	if len(raw) > MaxAttached {
-		return nil, nil, registry.Errorf(registry.TooLarge, "statement and bundle have %d bytes: expected at most %d", len(raw), MaxAttached)
+		return nil, nil, registry.Errorf(registry.TooLarge, "statement and bundle have %d bytes: expected at most %d",
+			len(raw), MaxAttached)
 	}
 	var a attached
 	var pages []byte
@@ -39,7 +41,7 @@ func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 		return nil
 	})
 	if err := json.Unmarshal(raw, &a, json.RejectUnknownMembers(true), json.WithUnmarshalers(each)); err != nil {
-		return nil, nil, bad(`expected {"statement":"<JWS>","bundle":[<page>,…]}: %.200v`, err)
+		return nil, nil, bad(`expected {"statement":"<JWS>","bundle":[<page>,…]}, with at most %d pages`, MaxPages)
 	}
 	if b, err = ParsePages(pages); err != nil {
 		return nil, nil, bad("%v", err)

@@ -59,8 +59,8 @@ type History struct {
 	// Closings has a proof for each arrival of a passport. Only the last page has them.
 	Closings []Closing `json:"closings,omitempty"`
 
-	// To is the country to which a passport has moved. Once the donor has purged the entries, nothing here proves
-	// it: the recipient's bundle does.
+	// To is the country to which a passport has moved. Once the donor has purged the entries, nothing here
+	// proves it: the recipient's bundle does.
 	To registry.Country `json:"to,omitzero"`
 }
 

@@ -63,11 +63,11 @@
 // second leaf for that. Its salt is the entry's member standing. "from" counts such an entry twice.
 //
 // A passport that has moved has the entries of all its countries. After the transfer comes the closing, whose
-// signed object is the transfer again, and then the arrival. The trust file or the root zone must name the logs
-// of the donors.
+// signed object is the transfer again, and then the arrival. The trust file or the root zone must name the
+// logs of the donors.
 //
 // A strand has its disclosure, what the map says of it, the last statement of its provider, and the chain
-// before that statement. The last two are absent if there is no statement.
+// before that statement. The last two are absent if there is no statement, or if a move has left it behind.
 //
 // # What Verify checks
 //

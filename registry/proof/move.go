@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// A passport that has moved has one history, and parts of it in the logs of several countries (DESIGN 14). The
-// bundle has all entries in their order. For each country that the passport has left, a Closing proves that
-// the entries up to there are in that country's log.
+// A passport that has moved has one history, and parts of it in the logs of several countries (DESIGN 14).
+// The bundle has all entries in their order. For each country that the passport has left, a Closing proves
+// that the entries up to there are in that country's log.
 
 // MaxClosing is the maximum size of a Closing as JSON, in bytes.
 const MaxClosing = 128 << 10
@@ -31,8 +31,8 @@ type closed struct {
 	opening  merkle.Opening
 }
 
-// openClosings checks the signatures of the donors. It demands no quorum: the recipient did, and the witnesses
-// of that time may be gone.
+// openClosings checks the signatures of the donors. It demands no quorum: the recipient did, and the
+// witnesses of that time may be gone.
 func (v *verifier) openClosings(h *History) error {
 	v.closings = nil
 	for i := range h.Closings {
@@ -67,7 +67,8 @@ func (v *verifier) stay(s *Subject) (policies, error) {
 		in = v.closings[s.arrivals]
 	}
 	if in.country != s.country {
-		return nil, wrong("the record belongs to country %q here, and the proof is from the log of country %q", s.country, in.country)
+		return nil, wrong("the record belongs to country %q here, and the proof is from the log of country %q", s.country,
+			in.country)
 	}
 	return in.policies, nil
 }

@@ -17,7 +17,8 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	before := v.known(merkle.RecordKey(string(h.ID)))
 	if c := h.ID.Country(); c != v.log.country && v.home.Of(h.ID) != v.log.country &&
 		len(h.Closings) == 0 && !h.More && before.From() == 0 {
-		return nil, wrong("%s belongs to country %q, and the checkpoint is of %s, the log of country %q", h.ID, c, v.answer.Origin, v.log.country)
+		return nil, wrong("%s belongs to country %q, and the checkpoint is of %s, the log of country %q: if it has moved there "+
+			"and its history is gone, only a resolver can prove that (dcann resolve)", h.ID, c, v.answer.Origin, v.log.country)
 	}
 	if err := v.openClosings(h); err != nil {
 		return nil, err

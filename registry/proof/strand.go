@@ -90,7 +90,9 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if provider == nil {
 		return s, wrong("%s: the bundle does not prove its provider, %s", what, d.Strand.Provider)
 	}
-	if proved.Opening.Count > 0 {
+	// A statement can be left behind in a move. That hides no more than leaving the strand out would.
+	record := v.answer.Record(passport)
+	if moved := record.arrivals > 0 || record.Status() == registry.Moved; proved.Opening.Count > 0 && (p.Last != nil || !moved) {
 		err = s.hear(p, passport, proved, provider.history)
 	} else if p.Last != nil || p.Chain != nil {
 		err = wrong("the bundle has a statement of its provider, and the map has none")

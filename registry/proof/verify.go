@@ -50,8 +50,8 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 }
 
 // VerifyAt is Verify for an asker who has proved where a passport has moved. A log can then also say that a
-// passport of foreign birth was erased, or has moved on and was purged. Verify refuses that, since such a bundle
-// has no history to show that the passport ever lived there.
+// passport of foreign birth was erased, or has moved on and was purged. Verify refuses that, since such a
+// bundle has no history to show that the passport ever lived there.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	c, err := b.Sealed().open(trust)
 	if err == nil {
@@ -199,7 +199,8 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 	for i := range h.Entries {
 		e := &h.Entries[i]
 		if e.Time < s.last || e.Time > v.seal.Time {
-			return nil, wrong("%s, entry %d: its time %d is not between those of the entry before and of the seal", h.name(), s.From(), e.Time)
+			return nil, wrong("%s, entry %d: its time %d is not between those of the entry before and of the seal",
+				h.name(), s.From(), e.Time)
 		}
 		if err := apply(s, e); err != nil {
 			return nil, wrong("%s, entry %d: %v", h.name(), s.From(), err)

@@ -63,8 +63,8 @@ func (t *Trust) checkAdmitted(p *registry.Policy) error {
 // successorWord begins a line of a trust file that other readers of C2SP tlog-policy take for a comment.
 const successorWord = "#dcann-successor"
 
-// SuccessorLine returns the line of a trust file which says that a log was given to another operator. key is an
-// accreditation key of that operator. It may sign one policy without being in the policy before.
+// SuccessorLine returns the line of a trust file which says that a log was given to another operator. key is
+// an accreditation key of that operator. It may sign one policy without being in the policy before.
 func SuccessorLine(origin string, key jws.Multikey) string {
 	return fmt.Sprintf("%s %s %s\n", successorWord, origin, key)
 }
@@ -85,8 +85,8 @@ func (p *trustParser) successor(words []string) error {
 	return bad("expected: %s <host>/<country>/<epoch> <Multikey>", successorWord)
 }
 
-// Succeeds reports whether the operator with this accreditation key was given the log of a country, at this epoch
-// or before.
+// Succeeds reports whether the operator with this accreditation key was given the log of a country, at this
+// epoch or before.
 func (t *Trust) Succeeds(country registry.Country, key jws.Multikey, epoch uint64) bool {
 	from := t.everOf(country).successors[successor{country, key}]
 	return from > 0 && from <= epoch

@@ -6,11 +6,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Some statements rest on the log of another country, and come with its bundle (DESIGN 14). The proposer verifies
-// the bundle against the root zone. The command has only what was verified, so Apply needs no zone.
+// Some statements rest on the log of another country, and come with its bundle (DESIGN 14). The proposer
+// verifies the bundle against the root zone. The command has only what was verified, so Apply needs no zone.
 
-// Zone returns whose signatures the root zone demands of a country. The error's kind is Forbidden if the country
-// is not in the zone, or is suspended; it is Unavailable while there is no valid zone. It does no I/O.
+// Zone returns whose signatures the root zone demands of a country. The error's kind is Forbidden if the
+// country is not in the zone, or is suspended; it is Unavailable while there is no valid zone. It does no
+// I/O.
 type Zone func(registry.Country) (*proof.Trust, error)
 
 func noZone(country registry.Country) (*proof.Trust, error) {
@@ -40,8 +41,8 @@ type attached struct {
 // Bytes implements registry.Signed.
 func (o *attached) Bytes() []byte { return o.raw }
 
-// withBundle completes the row of a statement that comes with a bundle. check is the proposer's part. It returns
-// the content of the command, or the first result. apply gets that content.
+// withBundle completes the row of a statement that comes with a bundle. check is the proposer's part. It
+// returns the content of the command, or the first result. apply gets that content.
 func withBundle[T registry.Signed, C any](row commandRow, parse func([]byte) (T, error),
 	check func(grounds, T, *attached) (*C, *Result, error), apply func(*applier, *C) (Result, error)) commandRow {
 	row.parse = func(raw []byte) (registry.Signed, error) {
@@ -80,8 +81,9 @@ func withBundle[T registry.Signed, C any](row commandRow, parse func([]byte) (T,
 	return row
 }
 
-// prove verifies the bundle as one of this country, and returns what it proves of a record. An object is checked
-// again for each page of an arrival, so the answer is kept. The error's kind is Invalid, or that of the Zone.
+// prove verifies the bundle as one of this country, and returns what it proves of a record. An object is
+// checked again for each page of an arrival, so the answer is kept. The error's kind is Invalid, or that of
+// the Zone.
 func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*proof.Subject, error) {
 	trust, err := g.zone(country)
 	if err != nil {
@@ -95,8 +97,10 @@ func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*
 		o.trust, o.answer = trust, answer
 	}
 	s := o.answer.Record(id)
-	if by, _ := proof.SplitOrigin(o.answer.Origin); by != country || s == nil || o.bundle.Record != nil && o.bundle.Record.ID != id {
-		return nil, registry.Errorf(registry.Invalid, "bundle: expected what country %s proves of %s, not of another record", country, id)
+	if by, _ := proof.SplitOrigin(o.answer.Origin); by != country || s == nil ||
+		o.bundle.Record != nil && o.bundle.Record.ID != id {
+		return nil, registry.Errorf(registry.Invalid,
+			"bundle: expected what country %s proves of %s, not of another record", country, id)
 	}
 	return s, nil
 }
@@ -114,7 +118,8 @@ type foreignAcceptance struct {
 func checkForeignAcceptance(g grounds, acc *registry.Acceptance, o *attached) (*foreignAcceptance, *Result, error) {
 	country := g.home.Of(acc.Iss)
 	if country == g.policy.Country {
-		return nil, nil, registry.Errorf(registry.Invalid, "provider %s lives here: expected its statement without a bundle", acc.Iss)
+		return nil, nil, registry.Errorf(registry.Invalid,
+			"provider %s lives here: expected its statement without a bundle", acc.Iss)
 	}
 	s, err := o.prove(g, country, acc.Iss)
 	if err != nil {

@@ -107,7 +107,8 @@ func (n *network) prove(w *world, id registry.ID, known ...registry.Disclosure) 
 	return a
 }
 
-// once proposes one command for a statement with its bundle. with goes on until that is done, as a leader does.
+// once proposes one command for a statement with its bundle. with goes on until that is done, as a leader
+// does.
 func (w *world) once(t CommandType, raw []byte) (Result, error) {
 	o, err := Parse(t, raw)
 	if err != nil {
@@ -172,7 +173,8 @@ func TestWhatAForeignAcceptanceMustProve(t *testing.T) {
 	alice := n.xa.create(d)
 	pagesOf := func(w *world, id registry.ID) []byte { _, text := w.pages(id, proof.Query{}); return text }
 	send := func(by *org, pages []byte) (Result, error) {
-		return n.xa.with(ForeignAcceptanceCommand, proof.Attach(string(n.xa.acceptanceOf(by, alice.id, d.Digest, true).Bytes()), pages))
+		return n.xa.with(ForeignAcceptanceCommand,
+			proof.Attach(string(n.xa.acceptanceOf(by, alice.id, d.Digest, true).Bytes()), pages))
 	}
 	good, thief := pagesOf(n.xb, vault.id), *vault
 	thief.sign = other.sign
@@ -181,7 +183,7 @@ func TestWhatAForeignAcceptanceMustProve(t *testing.T) {
 	n.refuses(registry.Invalid, "another record")(send(vault, pagesOf(n.xb, other.id)))
 	n.refuses(registry.Invalid, "what country xb proves")(send(vault, pagesOf(n.xc, third.id)))
 	n.refuses(registry.Invalid, "page 1")(send(vault, nil))
-	n.refuses(registry.Invalid, "too many pages")(send(vault, bytes.Repeat([]byte("1\n"), 5000)))
+	n.refuses(registry.Invalid, "at most 1024 pages")(send(vault, bytes.Repeat([]byte("1\n"), 5000)))
 	n.refuses(registry.TooLarge, "")(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached)))
 	thief.id = registry.NewID("xd", vault.id.Create())
 	n.refuses(registry.Forbidden, "no country xd")(send(&thief, good))

@@ -33,7 +33,8 @@ func judgeAcceptanceBy(g grounds, acc *registry.Acceptance, provider *registry.L
 	if err != nil {
 		return verdict{}, err
 	}
-	env := registry.AcceptanceEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, Provider: provider, ProviderRecord: keys}
+	env := registry.AcceptanceEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, Provider: provider,
+		ProviderRecord: keys}
 	if g.proposing {
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
@@ -87,5 +88,6 @@ func (a *applier) enterAcceptance(acc *registry.Acceptance, passport ref, strand
 		typ = registry.EntryAccepted
 	}
 	strand.Accepted = newAcceptedRow(next)
-	return a.addStatement(&acc.Statement, passport, key(count), entryOf{typ: typ, subject: strand.disclosure().Subject(acc.Sub), seq: count, nth: nth})
+	return a.addStatement(&acc.Statement, passport, key(count),
+		entryOf{typ: typ, subject: strand.disclosure().Subject(acc.Sub), seq: count, nth: nth})
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file is the recipient's side of a move (DESIGN 14). The proposer verifies the whole history, and proposes
-// it page by page. Each page writes rows in their final places. No read finds them before the last page has
-// written the record's own row.
+// This file is the recipient's side of a move (DESIGN 14). The proposer verifies the whole history, and
+// proposes it page by page. Each page writes rows in their final places. No read finds them before the last
+// page has written the record's own row.
 
 const (
 	stagedPage = 256 << 10      // bytes of pieces in one command, at most
@@ -40,7 +40,8 @@ type arrivalPage struct {
 	Last   *arrived
 }
 
-// piece is an operation with its salt, or an earlier move. N is the seq of the one, or the number of the other.
+// piece is an operation with its salt, or an earlier move. N is the seq of the one, or the number of the
+// other.
 type piece struct {
 	_    struct{} `cbor:",toarray"`
 	N    uint64
@@ -66,11 +67,13 @@ type broughtStrand struct {
 }
 
 // welcome checks that the passport may arrive with this move. rec is what is left of an earlier stay, or nil.
-func (c *arrivalPage) welcome(r reader) (rec *record, away awayRow, known *Result, err error) {
+func (c *arrivalPage) welcome(r grounds) (rec *record, away awayRow, known *Result, err error) {
 	if rec, err = loadRecord(r, c.ID); err != nil {
 		return nil, away, nil, err
 	}
 	switch {
+	case rec == nil && r.home.Of(c.ID) == r.policy.Country: // it could still be created, beside the staged rows
+		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot come back", c.ID)
 	case rec == nil:
 	case rec.lineage.Status == registry.Erased:
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
@@ -129,9 +132,11 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 	case err != nil:
 		return nil, nil, err
 	case s.History() == nil || o.bundle.Record == nil:
-		return nil, nil, registry.Errorf(registry.Conflict, "the bundle has no history of %s: expected that of a closed passport", arrival.Sub)
+		return nil, nil, registry.Errorf(registry.Conflict,
+			"the bundle has no history of %s: expected that of a closed passport", arrival.Sub)
 	case arrival.Seal != registry.DigestOf(o.bundle.Seal.Root):
-		return nil, nil, registry.Errorf(registry.Invalid, "seal is %s: expected seal.root of the bundle's last page", arrival.Seal)
+		return nil, nil, registry.Errorf(registry.Invalid, "seal is %s: expected seal.root of the bundle's last page",
+			arrival.Seal)
 	}
 	l := s.History().Lineage()
 	if _, err := l.Arrive(arrival, g.env(s.History().InForce())); err != nil {
@@ -159,14 +164,16 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 // unpack turns the verified bundle of a closed passport into rows.
 func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *arrived, err error) {
 	l, operations, entries := history.Lineage(), history.Operations(), b.Record.Entries
-	closings := append(slices.Clip(b.Record.Closings), proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
+	closings := append(slices.Clip(b.Record.Closings),
+		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
 	for step := range l.Steps() {
 		e := entries[0]
 		switch entries = entries[1:]; step.Type {
 		case registry.EntryMoved:
 			move := &moveRow{MovedSalt: e.Salt}
 			if move.Closing, err = json.Marshal(&closings[step.Move]); err != nil || len(move.Closing) > proof.MaxClosing {
-				return nil, nil, registry.Errorf(registry.TooLarge, "checkpoint and policies of a donor: expected at most %d bytes", proof.MaxClosing)
+				return nil, nil, registry.Errorf(registry.TooLarge,
+					"checkpoint and policies of a donor: expected at most %d bytes", proof.MaxClosing)
 			}
 			pieces = append(pieces, piece{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
@@ -184,6 +191,7 @@ func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *ar
 
 // bring returns the proved strands in the order of the record, with their providers' last statements. This
 // registry shows the endpoints of its own providers. So their statements travel only if they still stand.
+// None travels that is dated ahead: the provider could not replace it.
 func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []broughtStrand, _ error) {
 	ids := map[string]bool{}
 	for _, digest := range in.Strands {
@@ -193,10 +201,11 @@ func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []brought
 		}
 		s := proved[i]
 		if _, taken := in.Key(s.Strand.ID); taken || ids[s.Strand.ID] {
-			return nil, registry.Errorf(registry.Invalid, "bundle: strand id %q is also that of a key or another strand", s.Strand.ID)
+			return nil, registry.Errorf(registry.Invalid, "bundle: strand id %q is also that of a key or another strand",
+				s.Strand.ID)
 		}
 		ids[s.Strand.ID] = true
-		brought, travels := broughtStrand{Disclosure: s.Text}, s.Last != nil
+		brought, travels := broughtStrand{Disclosure: s.Text}, s.Last != nil && s.Last.Iat <= g.clock.Unix()+g.policy.MaxClockSkew
 		if travels && g.home.Of(s.Strand.Provider) == g.policy.Country {
 			rec, err := loadRecord(g, s.Strand.Provider)
 			provider, other := rec.inForce()
@@ -236,7 +245,7 @@ var errStaged = registry.Errorf(registry.Unavailable, "a part of the history has
 
 // arrivalPage applies a page. A refusal comes before the first write.
 func (a *applier) arrivalPage(c *arrivalPage) (Result, error) {
-	rec, away, known, err := c.welcome(a.w)
+	rec, away, known, err := c.welcome(a.grounds())
 	if known != nil || err != nil {
 		return resultOf(known), err
 	}
@@ -325,7 +334,8 @@ func (a *applier) arrive(of ref, last *arrived, in *incoming) (Result, error) {
 	for i, d := range in.strands {
 		s, err := a.discloseAgain(rec, d)
 		if acc := in.statements[i]; acc != nil && err == nil {
-			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: cmp.Or(s.Accepted, new(acceptedRow)).Count + 1}
+			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now,
+				Count: cmp.Or(s.Accepted, new(acceptedRow)).Count + 1}
 			_, err = a.enterAcceptance(acc, of, s, next, byte(i+1))
 		}
 		if err != nil {
@@ -335,5 +345,6 @@ func (a *applier) arrive(of ref, last *arrived, in *incoming) (Result, error) {
 	}
 	a.touch(of)
 	return Result{ID: l.ID, Op: in.arrival.Name, Seq: l.Seq, Position: move.Position}, cmp.Or(
-		a.w.setRow(of.salt(l.Seq), &last.Transfer.Salt), a.w.setRow(of.move(len(l.Moves)-1), move), a.w.setRow(of.key(), &rec.recordRow))
+		a.w.setRow(of.salt(l.Seq), &last.Transfer.Salt), a.w.setRow(of.move(len(l.Moves)-1), move), a.w.setRow(of.key(),
+			&rec.recordRow))
 }

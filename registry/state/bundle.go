@@ -21,11 +21,12 @@ var ErrUnpublished = registry.Errorf(registry.Unavailable,
 		"see that its witnesses answer, or set checkpoint-key on all voters and run dcann cluster upgrade")
 
 // Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13).
-// It shows public strands, and q.Disclosures. step is called for each entry and strand, and its error ends the work.
+// It shows public strands, and q.Disclosures. step is called for each entry and strand, and its error ends
+// the work.
 //
-// The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is Misdirected for a record that never lived
-// here, NotFound for a version that the record did not have then, and Conflict if q claims to know entries that the
-// published log does not have.
+// The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is
+// Misdirected for a record that never lived here, NotFound for a version that the record did not have then,
+// and Conflict if q claims to know entries that the published log does not have.
 func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step func() error) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = step
@@ -302,7 +303,8 @@ func (w *walk) next(p *prover, rec *record) (e proof.Entry, err error) {
 	return e, err
 }
 
-// strands adds the public and the known strands of the record that operation seq carried, and their providers.
+// strands adds the public and the known strands of the record that operation seq carried, and their
+// providers.
 func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
 	row, err := operationAt(p, rec, seq)
 	if err != nil || row.recordJSON() == nil {
@@ -316,7 +318,8 @@ func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) e
 	for _, digest := range op.Record.Strands {
 		if s := held[digest]; s != nil && err == nil {
 			err = p.strand(rec, s.disclosure())
-		} else if i := slices.IndexFunc(known, func(d registry.Disclosure) bool { return d.Digest == digest }); i >= 0 && err == nil {
+		} else if i := slices.IndexFunc(known, func(d registry.Disclosure) bool { return d.Digest == digest }); i >= 0 &&
+			err == nil {
 			err = p.strand(rec, known[i])
 		}
 	}
@@ -336,20 +339,20 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	if opening.Count > 0 {
 		var row statementRow
 		found, err := p.view(rec.ref.acceptance(d.Digest.Bytes(), opening.Count-1), func(v []byte) error { return decodeRow(v, &row) })
-		// If level 1 has lost the strand's count, its leaves have other numbers than a verifier expects.
-		// A statement from before the passport's last arrival does not count, and may have been purged.
-		if n := rec.arrivals(); err != nil || !found || row.Position >= uint64(p.under.Size) || n > 0 && row.Time < rec.lineage.Moves[n-1].Arrived {
+		switch n := rec.arrivals(); {
+		case err != nil:
 			return err
+		case n > 0 && (!found || row.Time < rec.lineage.Moves[n-1].Arrived): // of an earlier stay, so it does not count
+		case !found || row.Position >= uint64(p.under.Size):
+			return nil // level 1 has lost the strand's count, so its leaves have other numbers than a verifier expects
+		default:
+			last, err := p.entry(row.Position, row.Message.message().Compact())
+			chain, other := trees.Chain(p, subject, opening.Count-1)
+			if err = cmp.Or(err, other); err != nil {
+				return err
+			}
+			placed.Last, placed.Chain = &last, (*proof.Bytes32)(&chain)
 		}
-		last, err := p.entry(row.Position, row.Message.message().Compact())
-		if err != nil {
-			return err
-		}
-		chain, err := trees.Chain(p, subject, opening.Count-1)
-		if err != nil {
-			return err
-		}
-		placed.Last, placed.Chain = &last, (*proof.Bytes32)(&chain)
 	}
 	b, provider := p.bundle, d.Strand.Provider
 	b.Strands = append(b.Strands, placed)

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// moved completes the bundle of a passport that has a transfer. Its history has entries of other countries too, so
-// q.From does not count leaves of this log.
+// moved completes the bundle of a passport that has a transfer. Its history has entries of other countries
+// too, so q.From does not count leaves of this log.
 func (p *prover) moved(rec *record, sealed merkle.Opening, q proof.Query) error {
 	h, l := p.bundle.Record, rec.lineage
 	var last registry.Step // under the seal

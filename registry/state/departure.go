@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
 )
 
 // This file is the donor's side of a move (DESIGN 14): it closes a passport, and later purges it.
@@ -16,8 +17,8 @@ import (
 // keptAfterArrival is how long a donor keeps a passport after it was shown the proof of its arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
-// moveRow is a row of spaceMove: what the leaves of one move commit to. Their journal entries have no salts. At
-// the donor, it has only MovedSalt.
+// moveRow is a row of spaceMove: what the leaves of one move commit to. Their journal entries have no salts.
+// At the donor, it has only MovedSalt.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
@@ -27,8 +28,8 @@ type moveRow struct {
 	Position    uint64 // of the arrival, at the recipient
 }
 
-// awayRow is a row of spaceAway. It says when the rows of a passport that does not live here are purged: those
-// that it has left behind, or the staged part of its history.
+// awayRow is a row of spaceAway. It says when the rows of a passport that does not live here are purged:
+// those that it has left behind, or the staged part of its history.
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
@@ -57,6 +58,18 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 	if _, err := g.zone(g.policy.Country); err != nil {
 		return err
 	}
+	// A closing has all policies, and so has each page of the bundle. The other half is for the checkpoint.
+	for version, size := uint64(1), 0; version <= g.counters.Policy; version++ {
+		m, err := policyMessage(g, version)
+		if err != nil {
+			return err
+		}
+		if size += len(m.Compact()); size > proof.MaxClosing/2 {
+			return registry.Errorf(registry.Forbidden,
+				"transfer: the policies of this registry have more than %d bytes, and no other takes that",
+				proof.MaxClosing/2)
+		}
+	}
 	size := 0
 	for seq := range op.Seq {
 		row, err := operationAt(g, rec, seq)
@@ -64,7 +77,8 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 			return err
 		}
 		if size += len(row.Message.message().Compact()); size > registry.MaxMovingBytes {
-			return registry.Errorf(registry.Forbidden, "transfer: the history has more than %d bytes, and no registry takes that", registry.MaxMovingBytes)
+			return registry.Errorf(registry.Forbidden,
+				"transfer: the history has more than %d bytes, and no registry takes that", registry.MaxMovingBytes)
 		}
 	}
 	return nil
@@ -90,7 +104,8 @@ func (a *applier) closeIfFinal(due []byte, of ref) error {
 }
 
 func (a *applier) enterMove(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
-	return a.append(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now, Commitment: commitment(salt, m)}})
+	return a.append(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
+		Commitment: commitment(salt, m)}})
 }
 
 // departure is the command which says that a passport that was closed here has arrived.
@@ -101,7 +116,8 @@ type departure struct {
 	Seq  uint64        // of the transfer
 }
 
-// departed returns the closed passport that c is about, and the result of c. That is Known if nothing is left to do.
+// departed returns the closed passport that c is about, and the result of c. That is Known if nothing is left
+// to do.
 func (c *departure) departed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
@@ -113,7 +129,8 @@ func (c *departure) departed(r reader) (*record, Result, error) {
 		return nil, Result{}, registry.Errorf(registry.Conflict, "%s is not closed here", c.ID)
 	}
 	away, err := loadAway(r, rec.ref)
-	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: rec.Op == nil || away.Until != 0}, err
+	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: rec.Op == nil ||
+		away.Until != 0}, err
 }
 
 func checkDeparture(g grounds, arrival *registry.Arrival, o *attached) (*departure, *Result, error) {
@@ -161,8 +178,8 @@ func (a *applier) vacate(rec *record) error {
 	return cmp.Or(a.unsalt(rec.Op.Position), a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position}))
 }
 
-// purgeAway removes up to budget rows of a passport that does not live here. The counts of its strands stay: if
-// it comes back, their leaves go on from there.
+// purgeAway removes up to budget rows of a passport that does not live here. The counts of its strands stay:
+// if it comes back, their leaves go on from there.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	away, other := loadAway(a.w, of)

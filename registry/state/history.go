@@ -31,7 +31,8 @@ func (s *Store) History(id registry.ID, after *uint64, limit int) (entries []His
 	return s.readHistory(committed{snap.Snapshot}, id, after, limit)
 }
 
-func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool, err error) {
+func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool,
+	err error) {
 	rec, err := loadRecord(r, id)
 	switch err = cmp.Or(err, s.elsewhere(id, rec)); {
 	case err != nil:

@@ -111,7 +111,8 @@ func dueParts(k []byte) (t registry.Millis, what byte, r ref, strand []byte, ok 
 		return 0, 0, r, nil, false
 	}
 	t, what, r, strand = registry.Millis(binary.BigEndian.Uint64(k[1:])), k[9], ref(k[10:]), k[10+len(r):]
-	return t, what, r, strand, purgeErased <= what && what <= purgeAway && len(strand) == 0 || what == dropDisclosure && len(strand) == 32
+	return t, what, r, strand, purgeErased <= what && what <= purgeAway && len(strand) == 0 ||
+		what == dropDisclosure && len(strand) == 32
 }
 
 // scrubKey returns the row in spaceScrub for key k, which the entry at index changed or deleted.

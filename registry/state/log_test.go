@@ -235,7 +235,8 @@ func TestASealWakesOnlyWhoAsksForSeals(t *testing.T) {
 // Something makes entries of each type that has a name, except the types that are only planned.
 func TestTypesOfEntries(t *testing.T) {
 	t.Parallel()
-	made := []registry.EntryType{registry.EntryPolicy, registry.EntrySeal, registry.EntryZone, registry.EntryMoved, registry.EntryArrived}
+	made := []registry.EntryType{registry.EntryPolicy, registry.EntrySeal, registry.EntryZone, registry.EntryMoved,
+		registry.EntryArrived}
 	for _, typ := range actEntries {
 		made = append(made, typ)
 	}
@@ -251,7 +252,8 @@ func TestTypesOfEntries(t *testing.T) {
 			missing = append(missing, typ)
 		}
 	}
-	want := []registry.EntryType{registry.EntryCredentialValid, registry.EntryCredentialSuspended, registry.EntryCredentialRevoked}
+	want := []registry.EntryType{registry.EntryCredentialValid, registry.EntryCredentialSuspended,
+		registry.EntryCredentialRevoked}
 	if !slices.Equal(missing, want) {
 		t.Errorf("nothing makes entries of the types %v: expected %v", missing, want)
 	}

@@ -31,7 +31,8 @@ func (w *world) arrivalOf(p *person, bundleOf registry.ID, known ...registry.Dis
 }
 
 func (w *world) signArrival(p *person, b *proof.Bundle) string {
-	m, err := registry.ArrivalContent{Sub: p.id, From: w.country, Seal: registry.DigestOf(b.Seal.Root), Iat: w.now.Unix()}.Sign(p.keys[1])
+	m, err := registry.ArrivalContent{Sub: p.id, From: w.country, Seal: registry.DigestOf(b.Seal.Root),
+		Iat: w.now.Unix()}.Sign(p.keys[1])
 	must(w.t, err)
 	return m.Compact()
 }
@@ -61,7 +62,8 @@ func (n *network) report(p *person, from, to *world) (Result, error) {
 func (n *network) livesIn(p *person, home *world) {
 	n.t.Helper()
 	for _, w := range n.all() {
-		if _, _, err := w.s.History(p.id, nil, 1000); w == home && err != nil || w != home && !errors.Is(err, registry.Misdirected) {
+		if _, _, err := w.s.History(p.id, nil, 1000); w == home && err != nil ||
+			w != home && !errors.Is(err, registry.Misdirected) {
 			n.t.Fatalf("history in %s: %v", w.country, err)
 		}
 		if w != home {
@@ -83,7 +85,8 @@ func (w *world) traces(p *person) (n int) {
 				n++
 			}
 		case bytes.Contains(it.Value(), []byte(p.keys[0].Public().Multikey())),
-			replicated(space) && space != spaceRecord && space != spaceStrand && bytes.Contains(slices.Concat(it.Key(), it.Value()), of[:]):
+			replicated(space) && space != spaceRecord && space != spaceStrand &&
+				bytes.Contains(slices.Concat(it.Key(), it.Value()), of[:]):
 			n++
 		}
 	}
@@ -94,7 +97,8 @@ func TestAMoveWithACrashAtEachStep(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
 	near, far := from.provider("Coffre"), to.provider("Tresor")
-	hidden, err := registry.NewDisclosure(registry.Strand{ID: "health", Provider: near.id, Path: "h", Visibility: registry.Granted})
+	hidden, err := registry.NewDisclosure(registry.Strand{ID: "health", Provider: near.id, Path: "h",
+		Visibility: registry.Granted})
 	must(t, err)
 	public := from.strand("purchases", far.id)
 	alice := from.create(public, hidden)
@@ -131,7 +135,8 @@ func TestAMoveWithACrashAtEachStep(t *testing.T) {
 	}
 	n.pass(2 * time.Hour)
 	crash(to)
-	if from.traces(alice) > 0 || n.prove(from, alice.id).Record(alice.id).Status() != registry.Moved || from.record(alice.id).To != "xb" {
+	if from.traces(alice) > 0 || n.prove(from, alice.id).Record(alice.id).Status() != registry.Moved ||
+		from.record(alice.id).To != "xb" {
 		t.Errorf("after the purge, the donor has %d rows and shows %+v", from.traces(alice), from.record(alice.id))
 	}
 	to.do(alice, to.op(alice, registry.Deactivate, 0, "", nil))
@@ -283,9 +288,11 @@ func TestAllWaysOfFourMoves(t *testing.T) {
 				after, err := proof.Verify(b, n.trust, before.Subject, to.now.Time())
 				must(t, err)
 				shown := to.record(alice.id).Strands[0].Acceptance
-				proved := slices.ContainsFunc(after.Strands, func(s proof.Strand) bool { return s.Last != nil && s.Last.Accepted })
+				proved := slices.ContainsFunc(after.Strands,
+					func(s proof.Strand) bool { return s.Last != nil && s.Last.Accepted })
 				if (shown == nil) != left || !left && shown.Accepted != accepted || proved != (accepted && !left) {
-					t.Errorf("move %d: shown %+v, proved %t: expected accepted %t, left behind %t", hop, shown, proved, accepted, left)
+					t.Errorf("move %d: shown %+v, proved %t: expected accepted %t, left behind %t", hop, shown, proved,
+						accepted, left)
 				}
 				n.prove(from, alice.id)
 			}

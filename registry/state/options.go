@@ -25,15 +25,16 @@ const (
 type Options struct {
 	FS vfs.FS // nil: the operating system's
 
-	// Home says where records live, unless the state knows that they have moved. Apply asks it, so it must give the
-	// same answer on all nodes for the same entry.
+	// Home says where records live, unless the state knows that they have moved. Apply asks it, so it must
+	// give the same answer on all nodes for the same entry.
 	Home registry.Home
 
 	// Foreign has the providers that live elsewhere. Only reads ask it. nil: their strands are
 	// withheld as registry.ProviderForeign.
 	Foreign ForeignProviders
 
-	// Zone is the root zone. Only Check asks it. nil: nothing from another country is accepted, and no transfer.
+	// Zone is the root zone. Only Check asks it. nil: nothing from another country is accepted, and no
+	// transfer.
 	Zone Zone
 
 	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.

@@ -15,7 +15,8 @@ var (
 	kindCodes   = []registry.RecordKind{1: registry.Passport, 2: registry.Organisation}
 	statusCodes = []registry.Status{1: registry.Active, 2: registry.Deactivated, 3: registry.Erased, 4: registry.Moved}
 	actCodes    = []registry.Act{
-		1: registry.Create, 2: registry.Update, 3: registry.Recover, 4: registry.Deactivate, 5: registry.Erase, 6: registry.Transfer,
+		1: registry.Create, 2: registry.Update, 3: registry.Recover, 4: registry.Deactivate, 5: registry.Erase,
+		6: registry.Transfer,
 	}
 )
 
@@ -123,12 +124,17 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 	return rec, nil
 }
 
-// home adds the moves of the record to what is given from outside. rec can be nil.
-func (rec *record) home(given registry.Home) registry.Home {
+// checkHome returns an error of kind Misdirected if a record does not live here. rec is nil if there is no
+// row.
+func (rec *record) checkHome(given registry.Home, id registry.ID, here registry.Country) error {
 	if rec == nil {
-		return given
+		return given.Check(id, here)
 	}
-	return given.After(rec.lineage)
+	err := given.After(rec.lineage).Check(id, here)
+	if err != nil && rec.lineage.Status == registry.Moved {
+		err = fmt.Errorf("%w; it can be changed there once its holder has finished the move", err)
+	}
+	return err
 }
 
 // check refuses a row without the parts that other code relies on.
@@ -194,8 +200,8 @@ func (rec *record) opName() registry.OpID {
 	return registry.OpID(rec.Op.Message.message().Name())
 }
 
-// inForce returns what the rules need of the record in force, or nil if rec is nil or a tombstone. For a passport
-// that is only the kind, the rotation and the keys.
+// inForce returns what the rules need of the record in force, or nil if rec is nil or a tombstone. For a
+// passport that is only the kind, the rotation and the keys.
 func (rec *record) inForce() (*registry.Record, error) {
 	if rec == nil || rec.Op == nil {
 		return nil, nil

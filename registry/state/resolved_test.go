@@ -41,6 +41,11 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch n.failing[w.country] {
 	case resolver.Unreachable:
 		return nil, io.EOF
+	case resolver.Moved: // a node leaves the history out, and names another country
+		if b, err := proof.ParseBundle(body); err == nil {
+			b.Record.Entries, b.Record.To = nil, "xc"
+			body = b.JSON()
+		}
 	case resolver.Unverifiable:
 		body = bytes.Replace(body, []byte(`"time":1`), []byte(`"time":2`), 1)
 	}
@@ -147,14 +152,16 @@ func TestAResolverFollowsAPassport(t *testing.T) {
 		for _, later := range []time.Duration{time.Second, 2 * keptAfterArrival} {
 			n.pass(later)
 			for _, r := range []*resolver.Resolver{old, n.resolver()} {
-				if found, _ := n.resolves(r, alice, ""); found.Head != alice.head || found.Proof.Origin != to.s.Log().Published().Origin {
+				if found, _ := n.resolves(r, alice, ""); found.Head != alice.head ||
+					found.Proof.Origin != to.s.Log().Published().Origin {
 					t.Errorf("%+v: expected it in %s", found, to.country)
 				}
 			}
 		}
 		from = to
 	}
-	if first, err := old.Find(t.Context(), string(alice.id), resolver.Query{Version: alice.id.Create()}); err != nil || first.Version.Seq != 0 {
+	if first, err := old.Find(t.Context(), string(alice.id), resolver.Query{Version: alice.id.Create()}); err != nil ||
+		first.Version.Seq != 0 {
 		t.Errorf("its first version: %+v, %v", first, err)
 	}
 	n.failing["xa"] = resolver.Suspended
@@ -192,4 +199,16 @@ func TestADonorThatShowsMovedToOneAndActiveToAnother(t *testing.T) {
 	if _, e := n.resolves(n.resolver(), alice, resolver.Unverifiable); !strings.Contains(e.Detail, "another history") {
 		t.Errorf("closed a second time: %v", e)
 	}
+}
+
+func TestANodeThatPointsTheWrongWay(t *testing.T) {
+	n := newNetwork(t)
+	alice, r := n.xa.create(), n.resolver()
+	n.move(alice, n.xa, n.xb)
+	n.failing["xa"] = resolver.Moved
+	n.resolves(r, alice, resolver.Unverifiable)
+	n.failing["xc"] = resolver.Untrusted
+	n.resolves(r, alice, resolver.Unverifiable)
+	clear(n.failing)
+	n.resolves(r, alice, "")
 }

@@ -72,10 +72,11 @@ func (g grounds) env(inForce *registry.Record) registry.Env {
 	return registry.Env{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, InForce: inForce}
 }
 
-// resident returns a record, or nil if there is none. The error's kind is Misdirected if it does not live here.
+// resident returns a record, or nil if there is none. The error's kind is Misdirected if it does not live
+// here.
 func (g grounds) resident(id registry.ID) (*record, error) {
 	rec, err := loadRecord(g, id)
-	return rec, cmp.Or(err, rec.home(g.home).Check(id, g.policy.Country))
+	return rec, cmp.Or(err, rec.checkHome(g.home, id, g.policy.Country))
 }
 
 // verdict says what becomes of an object that is not refused: it was accepted before, with the result known,

@@ -250,10 +250,10 @@ func (s *Store) ErasureIndex() uint64 { return s.shown.Load().applied.Erasure }
 // comes, the leader proposes a tick.
 func (s *Store) DueTick(now registry.Millis) bool { return s.shown.Load().firstDue < now }
 
-// elsewhere returns an error of kind Misdirected if a record does not live here. rec is nil if there is no row.
+// elsewhere is record.checkHome for reads.
 func (s *Store) elsewhere(id registry.ID, rec *record) error {
 	if policy := s.Policy(); policy != nil {
-		return rec.home(s.home).Check(id, policy.Country)
+		return rec.checkHome(s.home, id, policy.Country)
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 
 // View is a record at one of its versions. The caller may modify it, except StrandView.Endpoints.
 //
-// An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A deactivated
-// record still has its last content. The caller decides who may see that.
+// An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A
+// deactivated record still has its last content. The caller decides who may see that.
 type View struct {
 	ID     registry.ID
 	Kind   registry.RecordKind

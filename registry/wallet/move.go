@@ -1,6 +1,7 @@
 package wallet
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
@@ -9,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Transfer returns the draft that begins a move to another country (DESIGN 14). A stronger key can undo it within
-// the recovery window. After that, bring the passport there with FetchClosing and Closing.Arrival.
+// Transfer returns the draft that begins a move to another country (DESIGN 14). A stronger key can undo it
+// within the recovery window. After that, bring the passport there with FetchClosing and Closing.Arrival.
 func Transfer(history *registry.Replay, to registry.Country) *Draft {
 	d := Update(history)
 	d.Act, d.To = registry.Transfer, to
@@ -23,8 +24,8 @@ type Closing struct {
 	Pages  []byte
 }
 
-// FetchClosing fetches a Closing with the granted strands that the passport still has. The donor is told of no
-// others. fetch is client.Client.Bundle for the passport, and its error is returned.
+// FetchClosing fetches a Closing with the granted strands that the passport still has. The donor is told of
+// no others. fetch is client.Client.Bundle for the passport, and its error is returned.
 func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	if c.Bundle, c.Pages, err = fetch(proof.Query{}); err != nil || len(c.Bundle.Record.Entries) == 0 {
 		return c, err
@@ -40,8 +41,27 @@ func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof
 	return c, err
 }
 
-// Arrival signs the statement that goes to the recipient with c.Pages. key is in the rotation of the transfer.
+// LeaveBehind keeps the providers' statements about these strands from travelling. Each that travels is a
+// leaf right after the arrival, so whoever knows the identifier sees that the passport has one more strand.
+func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
+	at := bytes.LastIndexByte(bytes.TrimSpace(c.Pages), '\n') + 1
+	last, err := proof.ParseBundle(c.Pages[at:])
+	if err != nil {
+		return err
+	}
+	for i, s := range last.Strands {
+		if slices.ContainsFunc(strands, func(d registry.Disclosure) bool { return d.Text == s.Disclosure }) {
+			last.Strands[i].Last, last.Strands[i].Chain = nil, nil
+		}
+	}
+	c.Pages = append(c.Pages[:at], last.JSON()...)
+	return nil
+}
+
+// Arrival signs the statement that goes to the recipient with c.Pages. key is in the rotation of the
+// transfer.
 func (c Closing) Arrival(key jws.Signer, donor registry.Country, now time.Time) (string, error) {
-	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: donor, Seal: registry.DigestOf(c.Bundle.Seal.Root), Iat: now.Unix()}.Sign(key)
+	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: donor, Seal: registry.DigestOf(c.Bundle.Seal.Root),
+		Iat: now.Unix()}.Sign(key)
 	return m.Compact(), err
 }

@@ -110,6 +110,14 @@ func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	return err
 }
 
+// Home is a registry.Home that knows where the record of the kept proof lives.
+func (k Kept) Home(id registry.ID) registry.Country {
+	if k.Proof != nil && k.Proof.Record.ID == id {
+		return k.Proof.Country()
+	}
+	return id.Country()
+}
+
 // CheckHistory refuses a history that lacks the last operation of the kept proof. Whoever signs on top of
 // such a history has signed two branches. The error's kind is Unverifiable.
 func (k Kept) CheckHistory(history *registry.Replay) error {

@@ -158,7 +158,8 @@ func (p Problem) Err() *registry.Error {
 		detail = fmt.Sprintf("HTTP status %d", p.Status)
 	}
 	return &registry.Error{
-		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After, MinIndex: p.MinIndex,
+		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After,
+		MinIndex:   p.MinIndex,
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), maxRetry)) * time.Second,
 	}
 }

@@ -106,7 +106,8 @@ type HistoryEntry struct {
 	Undone    bool          `json:"undone"`
 	Operation string        `json:"operation,omitzero"`
 
-	// Only for a transfer after which the passport has moved: the two registry times, and the holder's statement.
+	// Only for a transfer after which the passport has moved: the two registry times, and the holder's
+	// statement.
 	Closed  Time   `json:"closed,omitzero"`
 	Arrived Time   `json:"arrived,omitzero"`
 	Arrival string `json:"arrival,omitzero"`

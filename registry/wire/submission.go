@@ -15,8 +15,8 @@ const (
 	PathAcceptances = "/v1/acceptances"
 )
 
-// These paths take an arrival with a bundle (proof.Attach), as TypeJSON. PathAcceptances takes the statement of a
-// foreign provider in the same form.
+// These paths take an arrival with a bundle (proof.Attach), as TypeJSON. PathAcceptances takes the statement
+// of a foreign provider in the same form.
 const (
 	PathArrivals   = "/v1/arrivals"   // at the recipient, with the donor's bundle
 	PathDepartures = "/v1/departures" // at the donor, with the recipient's bundle

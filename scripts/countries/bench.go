@@ -20,12 +20,13 @@ import (
 	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
-// bench measures a resolver in front of ten countries of one node each. The zone demands no witness.
+// bench measures a resolver in front of ten countries of one node each. The zone demands no witness. The
+// time limits are long, so that a slow disk does not end the run.
 func bench(n *network, passports int, round time.Duration) {
 	for range 10 {
 		n.addCountry(1)
 	}
-	n.begin(func(*country) string { return "" }, "", "--refresh 5m")
+	n.begin(func(*country) string { return "" }, "", "--refresh 5m --node-timeout 20s --deadline 20s")
 	ids := n.fill(max(passports, 10) + singles)
 	cold, ids := ids[:singles], ids[singles:]
 	node, batch := n.countries[0].nodes[0], ids[:min(len(ids), wire.MaxResolve)]
@@ -40,7 +41,8 @@ func bench(n *network, passports int, round time.Duration) {
 		atResolver = append(atResolver, n.timed(n.resolver, id))
 	}
 	row("cold resolve, median", "%.2f ms; at the node %.2f ms", median(atResolver), median(atNode))
-	row(fmt.Sprintf("batch of %d of ten countries", len(batch)), "cold %s; from the disk %s; warm %s", n.batch(batch), n.batch(batch), n.batch(batch))
+	row(fmt.Sprintf("batch of %d of ten countries", len(batch)), "cold %s; from the disk %s; warm %s", n.batch(batch),
+		n.batch(batch), n.batch(batch))
 
 	var hot []registry.ID
 	for i := 0; i < len(batch); i += 10 {
@@ -67,7 +69,8 @@ func bench(n *network, passports int, round time.Duration) {
 	}
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.resolver.cmd.Process.Pid))
 	if peak := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status); peak != nil {
-		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak", rogue.Must(strconv.Atoi(string(peak[1])))>>10)
+		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak",
+			rogue.Must(strconv.Atoi(string(peak[1])))>>10)
 	}
 }
 
@@ -113,7 +116,8 @@ func (n *network) timed(at *process, did registry.ID) float64 {
 
 func (n *network) batch(ids []registry.ID) time.Duration {
 	began := time.Now()
-	_, body, err := read(direct.Post(n.resolver.url()+wire.PathResolve, wire.TypeJSON, bytes.NewReader(rogue.Must(wire.Encode(ids)))))
+	_, body, err := read(direct.Post(n.resolver.url()+wire.PathResolve, wire.TypeJSON,
+		bytes.NewReader(rogue.Must(wire.Encode(ids)))))
 	if n.must(err); bytes.Count(body, []byte(`"status":200`)) != len(ids) {
 		n.must(fmt.Errorf("batch: %.400s", body[max(0, bytes.Index(body, []byte(`"problem"`))):]))
 	}
@@ -126,7 +130,8 @@ func (n *network) rate(at *process, ids []registry.ID, d time.Duration) float64 
 	n.must(os.WriteFile(n.path("wrk.lua"), fmt.Appendf(nil, `local all, i = {%s}, 0
 function init() for k, id in ipairs(all) do all[k] = wrk.format("GET", %q .. id) end end
 function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], wire.PathIdentifiers), 0o600))
-	out, err := exec.CommandContext(n.ctx, "wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s", n.path("wrk.lua"), at.url()).Output()
+	out, err := exec.CommandContext(n.ctx, "wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
+		n.path("wrk.lua"), at.url()).Output()
 	found := regexp.MustCompile(`Requests/sec:\s*([0-9.]+)`).FindSubmatch(out)
 	if n.must(err); found == nil || bytes.Contains(out, []byte("Non-2xx")) {
 		n.must(fmt.Errorf("wrk: %s", out))
@@ -134,8 +139,8 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 	return rogue.Must(strconv.ParseFloat(string(found[1]), 64))
 }
 
-// besideCountry measures the first country while the last has got a signal, and is asked for 50 unknown passports a
-// second. It returns the warm rate, and the median time of a resolve that passes the cache.
+// besideCountry measures the first country while the last has got a signal, and is asked for 50 unknown
+// passports a second. It returns the warm rate, and the median time of a resolve that passes the cache.
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
 	n.must(c.nodes[0].cmd.Process.Signal(signal))

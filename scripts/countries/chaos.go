@@ -80,7 +80,8 @@ func chaos(n *network, length time.Duration, seed uint64) {
 	if a.counts["moves"] == 0 || a.counts["answers: stale, and marked"] == 0 {
 		n.must(errors.New("no passport has moved, or no answer was stale: the run has shown too little"))
 	}
-	fmt.Println("no wrong answer, no stale one without its mark, every lie refused, every fork proved, one home for each passport")
+	fmt.Println("no wrong answer, no stale one without its mark, " +
+		"every lie refused, every fork proved, one home for each passport")
 }
 
 // live changes a passport every few seconds, and moves it about three times in the run.
@@ -143,12 +144,13 @@ func (a *attack) faults(dice *rand.Rand) {
 	defer a.over.Store(true)
 	some := func(of int) *country { return a.countries[dice.IntN(of)] }
 	all := map[string]func(){
-		"a node is killed":                   func() { a.killed(4*time.Second, nil, some(3).nodes[dice.IntN(3)]) },
-		"a country is killed":                func() { c := some(3); a.killed(8*time.Second, c, c.nodes...) },
-		"the resolver is killed":             func() { a.killed(time.Second, nil, a.resolver) },
-		"a cosigner is killed":               func() { a.killed(3*time.Second, nil, a.processes[9+dice.IntN(4)]) },
-		"a node is cut from its country":     func() { c := some(3); a.cut(nil, c.nodes[dice.IntN(3)], c.nodes) },
-		"a country is cut from the resolver": func() { c := some(2); a.cut(c, a.resolver, c.nodes) }, // not the liar, which is no node
+		"a node is killed":               func() { a.killed(4*time.Second, nil, some(3).nodes[dice.IntN(3)]) },
+		"a country is killed":            func() { c := some(3); a.killed(8*time.Second, c, c.nodes...) },
+		"the resolver is killed":         func() { a.killed(time.Second, nil, a.resolver) },
+		"a cosigner is killed":           func() { a.killed(3*time.Second, nil, a.processes[9+dice.IntN(4)]) },
+		"a node is cut from its country": func() { c := some(3); a.cut(nil, c.nodes[dice.IntN(3)], c.nodes) },
+		// not the liar, which is no node
+		"a country is cut from the resolver": func() { c := some(2); a.cut(c, a.resolver, c.nodes) },
 		"a hidden change, refused":           func() { a.lie(hideChange, func() {}) },
 		"a fork, proved by evidence":         func() { a.lie(a.fork(a.liar), a.checkEvidence) },
 	}
@@ -202,8 +204,8 @@ func (a *attack) cut(whole *country, one *process, others []*process) {
 	both(a.wires.Mend)
 }
 
-// lie lies until the resolver has refused the liar, and caught has returned. The resolver's operator then forgives
-// the country, so that it can lie again.
+// lie lies until the resolver has refused the liar, and caught has returned. The resolver's operator then
+// forgives the country, so that it can lie again.
 func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	a.liar.lie.Store(&lie)
 	a.sleep(2 * refresh)

@@ -25,8 +25,8 @@ func (a answer) country() registry.Country {
 	return country
 }
 
-// judge holds an answer against what its person has signed. seen is the highest seq of the answers before. cutOff
-// is the time since which the resolver could not reach the country, or zero.
+// judge holds an answer against what its person has signed. seen is the highest seq of the answers before.
+// cutOff is the time since which the resolver could not reach the country, or zero.
 func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff time.Time) error {
 	r, asOf := a.record, a.record.Proof.AsOf.Millis().Time()
 	if r.Seq >= uint64(len(history)) {
@@ -40,7 +40,8 @@ func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff tim
 		return errors.New("it is proved by a country in which the passport did not live")
 	case r.Seq < seen:
 		return fmt.Errorf("operation %d was shown before", seen)
-	case slices.ContainsFunc(history[r.Seq+1:], func(s signed) bool { return !s.acknowledged.IsZero() && s.acknowledged.Add(clockSlack).Before(asOf) }):
+	case slices.ContainsFunc(history[r.Seq+1:],
+		func(s signed) bool { return !s.acknowledged.IsZero() && s.acknowledged.Add(clockSlack).Before(asOf) }):
 		return errors.New("it lacks an operation that was acknowledged before its time")
 	case len(r.Strands) != 1 || !slices.Equal(r.Strands[0].Endpoint, []string{endpoint}) &&
 		(r.Strands[0].Endpoint != nil || !strings.HasPrefix(string(r.Strands[0].Withheld), "country-")):

@@ -29,7 +29,8 @@ func TestTheJudgeFindsEachSortOfWrongAnswer(t *testing.T) {
 	} {
 		seen, cutOff = 0, time.Time{}
 		a := answer{asked: now, record: wire.Record{ID: p.id, Head: head.Name, Record: head.RecordJSON(),
-			Strands: []wire.Strand{{Endpoint: []string{p.endpoint()}}}, Proof: &wire.Proof{Origin: "h/xa", AsOf: wire.Time(now.UnixMilli())}}}
+			Strands: []wire.Strand{{Endpoint: []string{p.endpoint()}}}, Proof: &wire.Proof{Origin: "h/xa",
+				AsOf: wire.Time(now.UnixMilli())}}}
 		alter(&a)
 		if err := a.judge(history, p.endpoint(), seen, cutOff); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%v: expected %q", err, want)

@@ -78,7 +78,8 @@ func (n *network) fork(l *liar) func(*proof.Bundle) {
 	for _, left := range p.Hashes { // the last leaf has no neighbours on its right
 		c.Root = tlog.NodeHash(left, c.Root)
 	}
-	signer := rogue.Registry{Origin: c.Origin, LogKey: rogue.Must(wallet.ReadKey(n.path(string(l.of.code) + "/n0/" + node.CheckpointKeyFile)))}
+	signer := rogue.Registry{Origin: c.Origin,
+		LogKey: rogue.Must(wallet.ReadKey(n.path(string(l.of.code) + "/n0/" + node.CheckpointKeyFile)))}
 	p.Checkpoint = []byte(signer.Sign(c.Text()))
 	return func(b *proof.Bundle) { b.Log, b.Seal = string(p.Marshal()), seal }
 }

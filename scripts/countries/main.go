@@ -1,12 +1,13 @@
-// Countries runs a network of countries with a resolver, as real processes. It attacks the network, or measures it.
+// Countries runs a network of countries with a resolver, as real processes. It attacks the network, or
+// measures it.
 //
 //	go run ./scripts/countries -d 15m       as root: chaos in network namespaces
 //	go run ./scripts/countries -bench       the figures of the resolver, on loopback
 //
-// In the chaos run, three countries of three nodes each witness each other. People change their passports and move
-// them, while cables are cut, processes are killed, and one country lies. Each answer of the resolver is held
-// against what the people have signed. The exit code is 1 after a wrong answer, a stale one without its mark, or a
-// lie that was not caught. The directory with all logs then stays.
+// In the chaos run, three countries of three nodes each witness each other. People change their passports and
+// move them, while cables are cut, processes are killed, and one country lies. Each answer of the resolver is
+// held against what the people have signed. The exit code is 1 after a wrong answer, a stale one without its
+// mark, or a lie that was not caught. The directory with all logs then stays.
 package main
 
 import (

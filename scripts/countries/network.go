@@ -23,7 +23,8 @@ import (
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
-// network is the directory, the cables and the processes of a run. Each process has a place of its own in the wires.
+// network is the directory, the cables and the processes of a run. Each process has a place of its own in the
+// wires.
 type network struct {
 	ctx  context.Context
 	fail context.CancelCauseFunc
@@ -168,7 +169,8 @@ func (p *process) kill() {
 func (n *network) cosigner(command, owner string) string {
 	n.dcann("key new --out %s.pem", owner)
 	key := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", owner)
-	return n.dcann("witness key %s", key) + "@" + n.add(owner+"-"+command, "%s --data %s-cosigner %s --http", command, owner, key).url()
+	return n.dcann("witness key %s", key) + "@" + n.add(owner+"-"+command, "%s --data %s-cosigner %s --http", command,
+		owner, key).url()
 }
 
 // addCountry founds the next country. It is started with the zone.
@@ -177,12 +179,16 @@ func (n *network) addCountry(nodes int) *country {
 	var members string
 	var urls []string
 	for i := range nodes {
-		p := n.add(fmt.Sprint(c.code, i), "serve --config %s/n%d/node.yaml --min-free 32MiB --creations-per-hour=-1 --http", c.code, i)
-		c.nodes, urls, members = append(c.nodes, p), append(urls, p.url()), members+fmt.Sprintf(" --node n%d=%s,%s", i, p.peer, p.address)
+		p := n.add(fmt.Sprint(c.code, i), "serve --config %s/n%d/node.yaml --min-free 32MiB --creations-per-hour=-1 --http",
+			c.code, i)
+		c.nodes, urls, members = append(c.nodes, p), append(urls, p.url()), members+fmt.Sprintf(" --node n%d=%s,%s", i,
+			p.peer, p.address)
 	}
-	n.dcann("cluster init --dir %s --country %[1]s --log-host %[1]s.example --recovery-window 2s --per-hour 1000 --per-day 1000%s", c.code, members)
+	n.dcann("cluster init --dir %s --country %[1]s --log-host %[1]s.example "+
+		"--recovery-window 2s --per-hour 1000 --per-day 1000%s", c.code, members)
 	var err error
-	c.client, err = client.New(strings.Join(urls, ","), client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable})
+	c.client, err = client.New(strings.Join(urls, ","),
+		client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable})
 	n.must(err)
 	n.countries = append(n.countries, c)
 	return c

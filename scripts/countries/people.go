@@ -28,7 +28,8 @@ func (n *network) newVault(c *country) vault {
 	at := " --retry 3m --proof-wait 0 --registry " + c.nodes[0].url()
 	v := vault{sign: rogue.NewKey(), url: fmt.Sprintf("https://vault.%s.example/", c.code)}
 	n.dcann("key new --out %s-vault.pem", c.code)
-	v.id = registry.ID(n.dcann("org create --rotation %s-vault.pem --sign-key sign=%s --name Vault --role provider --endpoint %s%s",
+	v.id = registry.ID(n.dcann("org create --rotation %s-vault.pem --sign-key sign=%s --name Vault "+
+		"--role provider --endpoint %s%s",
 		c.code, v.sign.Public().Multikey(), v.url, at))
 	n.dcann("org status --accreditation-key %s/accreditation.pem --status active %s%s", c.code, v.id, at)
 	return v
@@ -56,8 +57,9 @@ type signed struct {
 // newPerson signs a passport, and sends nothing.
 func newPerson(home *country, v vault) *person {
 	p := &person{key: rogue.NewKey(), vault: v, home: home}
-	p.strand = rogue.Must(registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: v.id, Path: "s/8f3c", Visibility: registry.Public,
-		Class: []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"}}))
+	p.strand = rogue.Must(registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: v.id, Path: "s/8f3c",
+		Visibility: registry.Public,
+		Class:      []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"}}))
 	d := wallet.Create(home.code, &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.key.Public().Multikey()},
 		Keys: []registry.Key{{ID: "grant-1", Key: v.sign.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}})
 	op := rogue.Must(rogue.Must(d, d.Pad(p.key, p.strand)).Sign(p.key, time.Now()))
@@ -91,11 +93,13 @@ func (n *network) accept(p *person, of *country) {
 // operate sends the next operation until it is acknowledged. to is for a transfer.
 func (n *network) operate(p *person, act registry.Act, to registry.Country) {
 	head := p.signed[len(p.signed)-1]
-	op := rogue.Must(registry.Content{Act: act, ID: p.id, Prev: head.Name, Seq: head.Seq + 1, Iat: time.Now().Unix(), To: to, Record: head.Record}.Sign(p.key))
+	op := rogue.Must(registry.Content{Act: act, ID: p.id, Prev: head.Name, Seq: head.Seq + 1, Iat: time.Now().Unix(),
+		To: to, Record: head.Record}.Sign(p.key))
 	p.mu.Lock()
 	p.signed = append(p.signed, signed{Operation: op, in: p.home.code})
 	p.mu.Unlock()
-	if _, err := p.home.client.Submit(n.ctx, op.Bytes()); to == "" || !errors.Is(err, registry.Misdirected) { // closed before the second try
+	// closed before the second try
+	if _, err := p.home.client.Submit(n.ctx, op.Bytes()); to == "" || !errors.Is(err, registry.Misdirected) {
 		n.must(err)
 	}
 	p.mu.Lock()
@@ -108,7 +112,8 @@ func (n *network) move(p *person, to *country) {
 	n.operate(p, registry.Transfer, to.code)
 	var arrival string
 	n.until("the arrival of "+string(p.id), func() error {
-		closing, err := wallet.FetchClosing(nil, func(q proof.Query) (*proof.Bundle, []byte, error) { return p.home.client.Bundle(n.ctx, p.id, q, true) })
+		closing, err := wallet.FetchClosing(nil,
+			func(q proof.Query) (*proof.Bundle, []byte, error) { return p.home.client.Bundle(n.ctx, p.id, q, true) })
 		if err == nil { // the recipient refuses until the donor has closed
 			arrival = rogue.Must(closing.Arrival(p.key, p.home.code, time.Now()))
 			_, err = to.client.SubmitWith(n.ctx, wire.PathArrivals, arrival, closing.Pages)
@@ -128,7 +133,8 @@ func (n *network) move(p *person, to *country) {
 
 func (n *network) checkOneHome(p *person) {
 	for _, c := range n.countries {
-		if _, err := c.client.Home(n.ctx, p.id); (c == p.home) != (err == nil) || err != nil && !errors.Is(err, registry.Misdirected) {
+		if _, err := c.client.Home(n.ctx, p.id); (c == p.home) != (err == nil) ||
+			err != nil && !errors.Is(err, registry.Misdirected) {
 			n.must(fmt.Errorf("%s lives in %s, and %s says: %v", p.id, p.home.code, c.code, err))
 		}
 	}

@@ -86,7 +86,8 @@ func (n *Node) spawn() error {
 // command returns a command that runs the node's program. place is the number of the node in whose network it
 // runs, usually this node's own. env overrides the settings that every process of the node gets.
 func (n *Node) command(place int, env ...string) *exec.Cmd {
-	argv := n.fleet.wires.Command(place, []string{n.fleet.config.Binary, "serve", "--config", n.fleet.path("d/" + n.Name + "/node.yaml")})
+	argv := n.fleet.wires.Command(place,
+		[]string{n.fleet.config.Binary, "serve", "--config", n.fleet.path("d/" + n.Name + "/node.yaml")})
 	cmd := exec.Command(argv[0], argv[1:]...)
 	// All clients have the same address, so the limits for one address are off.
 	cmd.Env = append(os.Environ(), "DCANN_DATA="+n.data(), fmt.Sprintf("DCANN_MIN_FREE=%d", MinFree), fmt.Sprintf("DCANN_LOG_BYTES=%d", LogBytes),

@@ -57,8 +57,8 @@ func (s *Session) ClientWith(o client.Options) (*client.Client, error) {
 	return s.ClientAt(s.Registry, "--registry", o)
 }
 
-// ClientAt is ClientWith for the URL in another flag. The client follows a registry to other countries. Only a
-// registry on this machine may refer to an address that is not public, or not https.
+// ClientAt is ClientWith for the URL in another flag. The client follows a registry to other countries. Only
+// a registry on this machine may refer to an address that is not public, or not https.
 func (s *Session) ClientAt(base, flag string, o client.Options) (*client.Client, error) {
 	t, err := s.Transport()
 	if err != nil {

@@ -25,8 +25,10 @@ type ZoneFlags struct {
 func (z *ZoneFlags) Add(f *pflag.FlagSet) {
 	if z.flags == nil {
 		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
-		z.flags.StringSliceVar(&z.places, "zone", nil, "`URL` or directory of the root zone; several with commas between (DCANN_ZONE)")
-		z.flags.StringVar(&z.root, "zone-root", "", "`file` with a root of the zone that you trust, such as 1.root.json (DCANN_ZONE_ROOT)")
+		z.flags.StringSliceVar(&z.places, "zone", nil,
+			"`URL` or directory of the root zone; several with commas between (DCANN_ZONE)")
+		z.flags.StringVar(&z.root, "zone-root", "",
+			"`file` with a root of the zone that you trust, such as 1.root.json (DCANN_ZONE_ROOT)")
 	}
 	f.AddFlagSet(z.flags)
 }

@@ -171,7 +171,8 @@ func (c *fleet) watch(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			c.Say("node %s has ended; start it again with: dcann serve --config %s %s", n.name, n.config, strings.Join(n.args, " "))
+			c.Say("node %s has ended; start it again with: dcann serve --config %s %s", n.name, n.config,
+				strings.Join(n.args, " "))
 		}
 	}
 	return errors.New("all nodes have ended")

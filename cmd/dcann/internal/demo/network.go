@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The last scenes add a second country and a resolver, under a root zone. The zone stays for later stories on the
-// same data, because the first registry has logged it.
+// The last scenes add a second country and a resolver, under a root zone. The zone stays for later stories on
+// the same data, because the first registry has logged it.
 
 // abroad is the second country.
 const abroad = "xy"
@@ -41,7 +41,8 @@ func (s *story) quietly(ctx context.Context, commands ...[]string) error {
 	return nil
 }
 
-// found makes the second country and the keys of the board. It returns the command that proposes the first zone.
+// found makes the second country and the keys of the board. It returns the command that proposes the first
+// zone.
 func (s *story) found(ctx context.Context) ([]string, error) {
 	free, err := freeAddresses(2)
 	if err = cmp.Or(err, os.RemoveAll(s.inNetwork("")), os.Mkdir(s.inNetwork(""), 0o700)); err != nil {
@@ -66,9 +67,11 @@ func (s *story) decide(ctx context.Context, reason string, propose ...string) er
 	file, zone := filepath.Join(s.dir, fmt.Sprintf("%02d-proposal.json", s.files)), []string{"--dir", s.inNetwork("zone")}
 	sign := []string{"zone", "sign", file}
 	if propose[0] != "init" {
-		propose, sign = append(propose, zone...), slices.Concat(sign, zone, []string{"--zone-root", s.inNetwork("zone/1.root.json")})
+		propose, sign = append(propose, zone...), slices.Concat(sign, zone,
+			[]string{"--zone-root", s.inNetwork("zone/1.root.json")})
 	}
-	commands := [][]string{slices.Concat([]string{"zone"}, propose, []string{"--reason", reason, "--decision", filepath.Base(file), "--out", file})}
+	commands := [][]string{slices.Concat([]string{"zone"}, propose,
+		[]string{"--reason", reason, "--decision", filepath.Base(file), "--out", file})}
 	for _, name := range boardMembers[:2] {
 		commands = append(commands, append(slices.Clip(sign), "--key", s.inNetwork(name+".pem")))
 	}
@@ -94,7 +97,8 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 	}
 	for code, cluster := range map[string][]string{string(s.country): home, abroad: {s.inNetwork(abroad)}} {
 		var entry bytes.Buffer
-		args := append([]string{"zone", "entry", "--operator", "Registry " + code, "--contact", "ops@example.org", "--cluster"}, cluster...)
+		args := append([]string{"zone", "entry", "--operator", "Registry " + code, "--contact", "ops@example.org",
+			"--cluster"}, cluster...)
 		if err := cmp.Or(s.fleet.dcann(ctx, &entry, args...), s.save(code+".json", entry.Bytes())); err != nil {
 			return err
 		}
@@ -106,7 +110,8 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 	if err := s.joinNetwork(ctx); err != nil {
 		return err
 	}
-	s.tell(fmt.Sprintf("All nodes follow the zone now; xy is at %s. A company runs a resolver,\nwhich believes only the zone's root:\n\n$ dcann %s",
+	s.tell(fmt.Sprintf("All nodes follow the zone now; xy is at %s. A company runs a resolver,\n"+
+		"which believes only the zone's root:\n\n$ dcann %s",
 		s.second.url, strings.Join(s.resolver.command(), " ")))
 	return nil
 }
@@ -114,21 +119,27 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 // joinNetwork restarts the first country under the zone, and starts the second and the resolver.
 func (s *story) joinNetwork(ctx context.Context) error {
 	follow := []string{"--zone", s.inNetwork("zone"), "--zone-root", s.inNetwork("zone/1.root.json"), "--zone-refresh", "1s"}
-	free, err := freeAddresses(1)
-	if err != nil {
-		return err
-	}
 	env := s.fleet.nodes[0].env
-	s.second = &process{name: abroad, config: s.inNetwork(abroad + "/n1/" + nodeFile), ready: s.inNetwork("ready"), log: s.inNetwork("xy.log"), env: env}
-	s.resolver = &process{name: "resolver", url: "http://" + free[0], log: s.inNetwork("resolver.log"), env: env,
-		args: append([]string{"resolver", "--data", s.inNetwork("resolver"), "--listen", free[0], "--refresh", "1s", "--min-free", minFree}, follow...)}
+	s.second = &process{name: abroad, config: s.inNetwork(abroad + "/n1/" + nodeFile), ready: s.inNetwork("ready"),
+		log: s.inNetwork("xy.log"), env: env}
 	s.fleet.stop()
-	s.fleet.others = []*process{s.second, s.resolver}
+	s.fleet.others = []*process{s.second}
 	nodes := append(slices.Clip(s.fleet.nodes), s.second)
 	for _, n := range nodes {
 		n.args = follow
 	}
-	return cmp.Or(s.resolver.start(), start(ctx, nodes...))
+	if err := start(ctx, nodes...); err != nil {
+		return err
+	}
+	free, err := freeAddresses(1)
+	if err != nil {
+		return err
+	}
+	s.resolver = &process{name: "resolver", url: "http://" + free[0], log: s.inNetwork("resolver.log"), env: env,
+		args: append([]string{"resolver", "--data", s.inNetwork("resolver"), "--listen", free[0], "--refresh", "1s",
+			"--min-free", minFree}, follow...)}
+	s.fleet.others = append(s.fleet.others, s.resolver)
+	return s.resolver.start()
 }
 
 // resolved asks the resolver for Bob until the answer has this text, and prints that answer.
@@ -184,7 +195,8 @@ func (s *story) strandCrossesBorder(ctx context.Context) error {
 			shown, err = s.inSecond(ctx, append(args, string(s.bob))...)
 		}
 	}
-	if err = cmp.Or(err, s.expect(strings.Contains(shown, string(registry.ProviderForeign)), "the node to show no endpoint")); err != nil {
+	if err = cmp.Or(err, s.expect(strings.Contains(shown, string(registry.ProviderForeign)),
+		"the node to show no endpoint")); err != nil {
 		return err
 	}
 	s.tell("A node speaks only for its own country. The resolver proves both records, and has the endpoint.")
@@ -210,13 +222,15 @@ func (s *story) countryIsSuspended(ctx context.Context) error {
 func (s *story) passportMoves(ctx context.Context) error {
 	s.tell("The node comes back, and the board admits xy again. But Bob has had enough, and moves to xz.\n" +
 		"His transfer can be undone for two seconds here; in a real country, for 72 hours.")
-	if err := cmp.Or(s.decide(ctx, "it answers again", "propose", "--status", abroad+"=active"), start(ctx, s.second)); err != nil {
+	if err := cmp.Or(s.decide(ctx, "it answers again", "propose", "--status", abroad+"=active"),
+		start(ctx, s.second)); err != nil {
 		return err
 	}
 	newest, err := os.ReadFile(s.inNetwork("zone/" + federation.TimestampFile))
 	for _, n := range append(slices.Clip(s.fleet.nodes), s.second) {
 		err = cmp.Or(err, s.until(ctx, n.name+" to follow the zone", func() bool {
-			_, err := s.try(ctx, n.url, request{method: http.MethodGet, path: wire.PathZone + federation.TimestampFile, header: "Accept", media: "*/*"})
+			_, err := s.try(ctx, n.url, request{method: http.MethodGet, path: wire.PathZone + federation.TimestampFile,
+				header: "Accept", media: "*/*"})
 			return err == nil && bytes.Equal(s.last, newest)
 		}))
 	}

@@ -157,7 +157,8 @@ place of all accreditation keys: name the keys that stay, too.`,
 	}
 	f := c.Flags()
 	f.StringVar(&keyFile, "key", "", "key file of an accreditation key in force to sign with")
-	successor := f.Bool("successor", false, "the root zone has given the registry to you: --key replaces the accreditation keys in force")
+	successor := f.Bool("successor", false,
+		"the root zone has given the registry to you: --key replaces the accreditation keys in force")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	parts.add(f)
 	f.Lookup("accreditation").Usage = "all accreditation keys from now on: key files or Multikeys"

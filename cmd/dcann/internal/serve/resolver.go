@@ -42,13 +42,16 @@ func (s *resolverSettings) add(f *pflag.FlagSet, a *cli.Session) {
 	f.StringVar(&s.trust, "trust", "", "trust file: demand its witnesses instead of the zone's, for the countries that it names")
 	f.StringVar(&a.CA, "ca", "", "PEM file with the authorities that sign the certificates of registries (default: the system's)")
 	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long an answer is used without asking again: 1s to 5m")
-	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale, "greatest age of an answer while its country is unreachable: 5m to 24h")
+	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
+		"greatest age of an answer while its country is unreachable: 5m to 24h")
 	f.DurationVar(&c.Deadline, "deadline", api.DefaultDeadline, "how long a request waits for registries: 100ms to 20s")
 	f.DurationVar(&c.NodeTimeout, "node-timeout", resolving.DefaultNodeTimeout, "how long one node may take: 100ms to 1m")
-	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond, "for each address; negative: no limit")
+	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
+		"for each address; negative: no limit")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
 		"identifiers that are not cached, for each address; 120 times as many at once; negative: no limit")
-	f.Var(size[uint64]{&c.MinFree}, "min-free", "free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
+	f.Var(size[uint64]{&c.MinFree}, "min-free",
+		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
 	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
 	mark(f, isPath, "data", "zone-root", "tls-cert", "tls-key", "trust", "ca")
 }
@@ -59,7 +62,8 @@ func (s *resolverSettings) read(a *cli.Session, f *pflag.FlagSet) (err error) {
 		return err
 	}
 	for name, limits := range map[string][2]time.Duration{
-		"zone-refresh": {time.Second, time.Hour}, "refresh": {time.Second, proof.MaxAge}, "max-stale": {proof.MaxAge, resolver.LongestStale},
+		"zone-refresh": {time.Second, time.Hour}, "refresh": {time.Second, proof.MaxAge}, "max-stale": {proof.MaxAge,
+			resolver.LongestStale},
 		"deadline": {100 * time.Millisecond, 20 * time.Second}, "node-timeout": {100 * time.Millisecond, time.Minute},
 	} {
 		if d, _ := f.GetDuration(name); d < limits[0] || d > limits[1] {
@@ -161,7 +165,8 @@ func newResolverUnitCommand(a *cli.Session) *cobra.Command {
 		if err = cmp.Or(err, f.Set("config", path), s.read(a, f)); err != nil {
 			return err
 		}
-		return WriteServiceUnit(a.Stdout, "validating resolver", s.service.HTTP, []string{s.service.Data}, "resolver", "--config", path)
+		return WriteServiceUnit(a.Stdout, "validating resolver", s.service.HTTP, []string{s.service.Data}, "resolver",
+			"--config", path)
 	}
 	cli.Required(c, "config")
 	return c

@@ -43,7 +43,8 @@ key of the new log.`,
 	f.StringVar(&entry.Operator, "operator", "", "who runs the registry")
 	f.StringVar(&entry.Contact, "contact", "", "how the operator is reached")
 	f.StringSliceVar(&entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: their http settings, for trials)")
-	cosigner := f.String("cosigner", "", "the witness that the country runs for the others: `KEY@URL`, with the output of dcann witness key")
+	cosigner := f.String("cosigner", "",
+		"the witness that the country runs for the others: `KEY@URL`, with the output of dcann witness key")
 	successor := f.String("successor", "", "your accreditation `key`, if you take the country over: a key file or a Multikey")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@"); *cosigner != "" && entry.Cosigner.URL == "" {
@@ -84,7 +85,8 @@ func readCluster(entry *federation.Country, dir string) (voter node.Config, _ er
 	return voter, nil
 }
 
-// addKeys adds the keys of a new registry, or those of a successor. The restored registry knows the epoch of its log.
+// addKeys adds the keys of a new registry, or those of a successor. The restored registry knows the epoch of
+// its log.
 func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter node.Config, successor string) error {
 	var log federation.Log
 	var epoch uint64
