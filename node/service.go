@@ -96,6 +96,11 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 		case err := <-served:
 			return errors.Join(err, server.Close())
 		case <-ctx.Done():
+			if s.public { // requests under way get their answers
+				grace, cancel := context.WithTimeout(context.Background(), api.DefaultDeadline)
+				_ = server.Shutdown(grace)
+				cancel()
+			}
 			_ = server.Close() // callers ask again
 			return <-served
 		}

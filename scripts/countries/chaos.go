@@ -66,9 +66,14 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		n.shows(p.id, p.endpoint())
 		people[i] = p
 	})
-	fmt.Printf("three countries of three nodes, %d passports, %s of faults, -seed %d\n", population, length, seed)
+	traveller := a.newTraveller()
+	fmt.Printf("three countries of three nodes, %d passports, %s of faults, -seed %d\n", population+1, length, seed)
 	n.work.Go(func() { a.faults(rand.New(rand.NewPCG(seed, 0))) })
-	n.atOnce(2*population, func(i int) { []func(*person){a.live, a.watch}[i%2](people[i/2]) })
+	parts := []func(){func() { a.travel(traveller) }}
+	for _, p := range people {
+		parts = append(parts, func() { a.live(p) }, func() { a.watch(p) })
+	}
+	n.atOnce(len(parts), func(i int) { parts[i]() })
 	n.atOnce(population, func(i int) {
 		p := people[i]
 		n.checkOneHome(p)
@@ -97,6 +102,29 @@ func (a *attack) live(p *person) {
 			a.count("updates")
 		}
 	}
+}
+
+// newTraveller makes a passport with a history of more than a MiB, which arrives in several pages.
+func (a *attack) newTraveller() *person {
+	p := newPerson(a.countries[0], a.countries[0].vault)
+	_, err := p.home.client.Submit(a.ctx, p.signed[0].Bytes())
+	a.must(err)
+	for r := p.signed[0].Record; len(r.Strands) < registry.MaxStrands; {
+		r.Strands = append(r.Strands, registry.DigestOf([32]byte{byte(len(r.Strands))}))
+	}
+	for range 220 {
+		a.operate(p, registry.Update, "")
+	}
+	return p
+}
+
+func (a *attack) travel(p *person) {
+	for i := range registry.MaxMoves {
+		a.sleep(a.length / (2 * registry.MaxMoves))
+		a.move(p, a.countries[(i+1)%3])
+		a.count("moves of a long history")
+	}
+	a.shows(p.id, string(p.signed[len(p.signed)-1].Name))
 }
 
 // watch asks the resolver for one passport, and judges each answer.

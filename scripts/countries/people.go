@@ -114,7 +114,10 @@ func (n *network) move(p *person, to *country) {
 	n.until("the arrival of "+string(p.id), func() error {
 		closing, err := wallet.FetchClosing(nil,
 			func(q proof.Query) (*proof.Bundle, []byte, error) { return p.home.client.Bundle(n.ctx, p.id, q, true) })
-		if err == nil { // the recipient refuses until the donor has closed
+		if err == nil && closing.Bundle.Record.To == "" {
+			err = errors.New("the donor has not closed it")
+		}
+		if err == nil {
 			arrival = rogue.Must(closing.Arrival(p.key, p.home.code, time.Now()))
 			_, err = to.client.SubmitWith(n.ctx, wire.PathArrivals, arrival, closing.Pages)
 		}
