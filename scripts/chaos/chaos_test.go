@@ -46,12 +46,14 @@ func TestSeededBug(t *testing.T) {
 		t.Skip("takes minutes and root: run with CI=true, or scripts/chaos.sh -guards-off confirm -expect-violation")
 	}
 	t.Parallel()
+	// Three checks can see an old answer. Which of them do depends on the client that got it.
+	oldAnswer := []string{"stale linearizable", "not linearizable", "staler than stated"}
 	for guard, tc := range map[string]struct {
 		faults string
 		found  []string // at least one of these
 	}{
-		"confirm": {"-faults freeze-leader", []string{"stale linearizable", "false refusal"}},
-		"fsync":   {"-faults power-cut -netns", []string{"no recovery", "lost write", "states differ", "stale linearizable"}},
+		"confirm": {"-faults freeze-leader", append([]string{"false refusal"}, oldAnswer...)},
+		"fsync":   {"-faults power-cut -netns", append([]string{"no recovery", "lost write", "states differ"}, oldAnswer...)},
 	} {
 		t.Run(guard, func(t *testing.T) {
 			t.Parallel()
