@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/scripts/chaos/check"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
 )
 
@@ -46,14 +47,15 @@ func TestSeededBug(t *testing.T) {
 		t.Skip("takes minutes and root: run with CI=true, or scripts/chaos.sh -guards-off confirm -expect-violation")
 	}
 	t.Parallel()
-	// Three checks can see an old answer. Which of them do depends on the client that got it.
-	oldAnswer := []string{"stale linearizable", "not linearizable", "staler than stated"}
+	// Either of two checks can see an old answer.
+	oldAnswer := []check.Fault{check.StaleRead, check.Staler}
 	for guard, tc := range map[string]struct {
 		faults string
-		found  []string // at least one of these
+		found  []check.Fault // at least one of these
 	}{
-		"confirm": {"-faults freeze-leader", append([]string{"false refusal"}, oldAnswer...)},
-		"fsync":   {"-faults power-cut -netns", append([]string{"no recovery", "lost write", "states differ"}, oldAnswer...)},
+		"confirm": {"-faults freeze-leader", append([]check.Fault{check.FalseRefusal}, oldAnswer...)},
+		"fsync": {"-faults power-cut -netns",
+			append([]check.Fault{check.NoRecovery, check.Lost, check.Differ, check.NotLinearizable}, oldAnswer...)},
 	} {
 		t.Run(guard, func(t *testing.T) {
 			t.Parallel()
@@ -62,7 +64,8 @@ func TestSeededBug(t *testing.T) {
 			if code := run(t.Context(), args, &out, &told); code != 0 {
 				t.Fatalf("exit code %d\n%s\n%s", code, &out, &told)
 			}
-			if !slices.ContainsFunc(tc.found, func(what string) bool { return strings.Contains(out.String(), "VIOLATION: "+what) }) {
+			named := func(what check.Fault) bool { return strings.Contains(out.String(), "VIOLATION: "+string(what)) }
+			if !slices.ContainsFunc(tc.found, named) {
 				t.Errorf("something else was found than one of %q:\n%s", tc.found, &out)
 			}
 		})
