@@ -102,7 +102,7 @@ func (p *SignedPolicy) Check(current *Policy) error {
 	return p.signature
 }
 
-// CheckSuccession is Check for the first policy of an operator to whom the board has given the registry
+// CheckSuccession is Check for the first policy of a new operator, who has the registry from the board
 // (DESIGN 14). Its signer need not be in current, but must be in p. The caller checks that the board has
 // named the signer.
 func (p *SignedPolicy) CheckSuccession(current *Policy) error {

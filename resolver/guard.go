@@ -16,7 +16,7 @@ import (
 
 const (
 	fetchesAtOnce = 32   // for one country
-	fetchesQueued = 1024 // the same, with those that wait
+	fetchesQueued = 1024 // for one country, running or waiting
 
 	breakAfter  = 3      // fetches in a row that reach no node
 	maxFailures = 10_000 // records of one country whose failures are remembered

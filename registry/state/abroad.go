@@ -145,7 +145,7 @@ func (a *applier) foreignAcceptance(c *foreignAcceptance) (Result, error) {
 	return a.carryOut(judgeAcceptanceBy(a.grounds(), acc, provider, &registry.Record{Keys: keys}))
 }
 
-// succeeds reports whether p is the first policy of an operator to whom the board has given this registry.
+// succeeds reports whether the board has given this registry to the signer of p, and p is its first policy.
 func succeeds(g grounds, p *registry.SignedPolicy) (bool, error) {
 	trust, err := g.zone(g.policy.Country)
 	if err != nil || g.counters.Level < abroadLevel || !trust.Succeeds(g.policy.Country, p.Signer, g.epoch) {

@@ -28,8 +28,8 @@ type moveRow struct {
 	Position    uint64 // of the arrival, at the recipient
 }
 
-// awayRow is a row of spaceAway. It says when the rows of a passport that does not live here are purged:
-// those that it has left behind, or the staged part of its history.
+// awayRow is a row of spaceAway. It says when the rows of a passport that does not live here are purged.
+// The rows are left from an earlier stay, or are the staged part of its history.
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
