@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/node/calls"
 )
@@ -113,13 +113,12 @@ func TestAConfirmedReadGivesUpNoQuestion(t *testing.T) {
 // the time after the election, so it must not confirm the read.
 func TestAnAnswerToAnEarlierReaderConfirmsNothing(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		nets, change := watch("n1", "n2", "n3")
-		network := newNet()
-		network.timeout = time.Minute // the answer arrives, however late
-		f, n1, p := deposedOn(t, network, func(name string, c *Config) {
+		nets, change := watch("n3")
+		var reader atomic.Pointer[node]
+		f, n1, p := deposedWith(t, func(name string, c *Config) {
 			change(name, c)
 			if name == "n1" {
-				only(off, confirmedEarly)(c)
+				only(off, confirmedEarly(&reader))(c)
 			}
 		}, func(f *fleet, n1 *node) {
 			f.net.cutOneWay("n3", "n1")
@@ -130,10 +129,10 @@ func TestAnAnswerToAnEarlierReaderConfirmsNothing(t *testing.T) {
 			eventually(t, "n3 has answered", func() bool { return nets["n3"].sum() > before })
 		})
 		mustReadTruly(t, n1, p, off, func(ctx context.Context) error {
-			before := nets["n2"].sum()
+			reader.Store(n1)
 			answer := make(chan error, 1)
 			go func() { answer <- n1.ReadIndex(ctx) }()
-			eventually(t, "n2 was asked", func() bool { return nets["n2"].sum() > before })
+			eventually(t, "the read waits for n3", func() bool { return n1.openQuestions()["n3"] > 0 })
 			f.net.mend("n3", "n1")
 			return <-answer
 		})

@@ -21,16 +21,18 @@ import (
 // already held back and no other node has been elected yet. change takes a guard of n1 out, or does nothing.
 func deposed(t *testing.T, change func(*Config), asked func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
-	return deposedOn(t, newNet(), func(name string, c *Config) {
+	return deposedWith(t, func(name string, c *Config) {
 		if name == "n1" {
 			change(c)
 		}
 	}, asked)
 }
 
-// deposedOn is like deposed, but with the test's own network and settings.
-func deposedOn(t *testing.T, network *memNet, change func(string, *Config), asked func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
+// deposedWith is like deposed, but change is called for every node.
+func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
+	network := newNet()
+	network.timeout = time.Minute // what was held back arrives, however late
 	f = startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		change(name, c)
 		if name == "n1" {
@@ -42,6 +44,11 @@ func deposedOn(t *testing.T, network *memNet, change func(string, *Config), aske
 	p, op := create()
 	f.write("n1", op)
 	f.settled()
+	n1.pauseFollow(t) // its own questions would use up the answers that a test holds back
+	if err := n1.ReadIndex(inTime(t)); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "n1 has no open question", func() bool { return len(n1.openQuestions()) == 0 })
 	f.net.holdRaft("n2", "n1")
 	f.net.holdRaft("n3", "n1")
 	asked(f, n1)
@@ -53,6 +60,27 @@ func deposedOn(t *testing.T, network *memNet, change func(string, *Config), aske
 		t.Fatal("n1 does not believe that it leads: the test shows nothing")
 	}
 	return f, n1, p
+}
+
+// pauseFollow stops the loop in which a node keeps its freshness, until resume is called or the test ends.
+func (n *node) pauseFollow(t *testing.T) (resume func()) {
+	n.follower.fresh.mu.Lock()
+	resume = sync.OnceFunc(n.follower.fresh.mu.Unlock)
+	t.Cleanup(resume)
+	return resume
+}
+
+// openQuestions has an entry for each voter that the node is asking to confirm its leadership. The value is the
+// number of callers that wait for the next question.
+func (n *node) openQuestions() map[string]int {
+	q := &n.reads.confirmations
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	open := make(map[string]int)
+	for name, callers := range q.waiting {
+		open[name] = len(callers)
+	}
+	return open
 }
 
 // mustReadTruly requires that a linearizable read on n1 fails or shows the acknowledged update. With the
@@ -82,6 +110,7 @@ func TestAnswersOfThePastConfirmNothing(t *testing.T) {
 			eventually(t, "answers to heartbeats are under way", func() bool {
 				return f.net.answersHeld("n2", "n1") > 1 && f.net.answersHeld("n3", "n1") > 1
 			})
+			f.net.holdRaft("n1", "*") // the answer to a new heartbeat would tell n1 of the new term
 		})
 		mustReadTruly(t, n1, p, off, func(ctx context.Context) error {
 			answer := make(chan error, 1)
@@ -147,9 +176,7 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 		f.settled()
 		n1 := f.makeLeader("n1")
 		resumeRaft := n1.pauseRaft(t)
-		n1.follower.fresh.mu.Lock()
-		resumeRest := sync.OnceFunc(n1.follower.fresh.mu.Unlock)
-		t.Cleanup(resumeRest)
+		resumeRest := n1.pauseFollow(t)
 		f.net.isolate("n1")
 		p, op := create()
 		f.write(f.leader("n1").cfg.Name, op)

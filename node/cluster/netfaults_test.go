@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -79,34 +78,24 @@ func confirmedByRaft(c *Config) {
 	}}
 }
 
-// confirmedEarly makes a voter's answer count twice: for the question that it answers, and for the next one
-// if that is asked within 100 ms.
-func confirmedEarly(c *Config) {
-	type answered struct {
-		reply []byte
-		at    time.Time
-	}
-	var mu sync.Mutex
-	last := make(map[string]answered)
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
+// confirmedEarly makes a voter's answer count also for the callers that came while it was under way. It begins
+// when the test has stored the asking node in reader.
+func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
+	var early sync.Map // by voter, the answer that serves for the next question too
+	call := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
 		if method != calls.MethodConfirm {
 			return links.Call(ctx, name, method, request)
 		}
-		mu.Lock()
-		before := last[name]
-		delete(last, name)
-		mu.Unlock()
-		if time.Since(before.at) < 100*time.Millisecond {
-			return before.reply, nil
+		if reply, ok := early.LoadAndDelete(name); ok {
+			return reply.([]byte), nil
 		}
 		reply, err := links.Call(ctx, name, method, request)
-		if err == nil {
-			mu.Lock()
-			last[name] = answered{reply, time.Now()}
-			mu.Unlock()
+		if n := reader.Load(); err == nil && n != nil && n.openQuestions()[name] > 0 {
+			early.Store(name, reply)
 		}
 		return reply, err
-	}}
+	}
+	return func(c *Config) { c.Net = faultyNet{Network: c.Net, call: call} }
 }
 
 // unadmitted lets a node without data run Raft with its vote, as soon as one other node has data. No leader
