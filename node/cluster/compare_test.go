@@ -142,11 +142,11 @@ func TestAFullCheckFindsADamagedEntry(t *testing.T) {
 func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
 	t.Parallel()
 	// The long time-out keeps the others from leading.
-	f, leader, s := oneStopped(t, func(_ string, c *Config) { c.HeartbeatTimeout = 2 * time.Second })
+	f, leader, s := oneStopped(t, func(_ string, c *Config) { c.HeartbeatTimeout, c.LeaseTimeout = 2*time.Second, time.Second })
 	index := leader.AppliedIndex() + 1
 	all := f.fill(leader.cfg.Name, 3)
 	for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
-		eventually(t, "one more entry", func() bool { _, err := leader.office.appendTick(inTime(t)); return err == nil })
+		eventually(t, "one more entry", func() bool { _, err := f.leader().office.appendTick(inTime(t)); return err == nil })
 	}
 	leader.spoilEntry(t, index)
 	s.start()

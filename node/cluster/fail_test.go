@@ -47,7 +47,7 @@ func TestAnEntryThatCannotBeAppliedStopsTheNode(t *testing.T) {
 func TestAStalledLogIsNoticed(t *testing.T) {
 	t.Parallel()
 	for _, alone := range []bool{true, false} {
-		n := start(t, t.TempDir(), func(c *Config) { c.LogStall = 40 * time.Millisecond })
+		n := start(t, t.TempDir(), func(c *Config) { c.LogStall, c.StartRaft = 40*time.Millisecond, startSteadyRaft })
 		if !alone {
 			// The new configuration counts at once. It is never committed, because there is no b.
 			n.raft.AddVoter("b", "b", 0, 0)

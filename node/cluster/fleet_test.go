@@ -148,7 +148,7 @@ func (f *fleet) prepare() {
 	// A founder that began late gets its vote when it has caught up.
 	eventually(f.t, "the vote of every founder", func() bool {
 		for _, p := range f.founders {
-			if leader := f.leader(); leader.data.IsNonvoter(p.Name) {
+			if f.server(p.Name).node() == nil || f.leader().data.IsNonvoter(p.Name) {
 				return false
 			}
 		}

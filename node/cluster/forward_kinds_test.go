@@ -13,7 +13,7 @@ import (
 // A follower forwards every kind of write to the leader.
 func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 	t.Parallel()
-	f, leader, forwarded := startForwarding(t, patient)
+	f, leader, forwarded := startForwarding(t)
 	follower := f.server(f.followers(leader)[0]).node()
 
 	sign := newKey()

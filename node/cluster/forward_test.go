@@ -43,12 +43,11 @@ func (n *memNet) submitted() (since func() []submitRequest) {
 
 // startForwarding starts three nodes. forwarded returns the writes that they have forwarded since its last
 // call.
-func startForwarding(t *testing.T, change func(string, *Config)) (f *fleet, leader *node, forwarded func() []submitRequest) {
+func startForwarding(t *testing.T) (f *fleet, leader *node, forwarded func() []submitRequest) {
 	t.Helper()
 	network := newNet()
-	network.timeout = time.Minute // no write is sent twice because a log was slow
 	forwarded = network.submitted()
-	f = startClusterOn(t, 3, network, inMemory, change)
+	f = startSteadyOn(t, network, nil) // no write is sent twice because a log was slow
 	return f, f.settled(), forwarded
 }
 
@@ -56,7 +55,7 @@ func startForwarding(t *testing.T, change func(string, *Config)) (f *fleet, lead
 // deadline.
 func TestAWriteIsForwardedOnceAsItCame(t *testing.T) {
 	t.Parallel()
-	f, leader, forwarded := startForwarding(t, patient)
+	f, leader, forwarded := startForwarding(t)
 	follower := f.server(f.followers(leader)[0]).node()
 	p, op := create()
 	ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
@@ -88,7 +87,7 @@ func TestAWriteIsForwardedOnceAsItCame(t *testing.T) {
 // operations do not load the leader.
 func TestAForgedCreateIsNotForwarded(t *testing.T) {
 	t.Parallel()
-	f, leader, forwarded := startForwarding(t, nil)
+	f, leader, forwarded := startForwarding(t)
 	_, op := create()
 	header, payload, signature := op.Message().Parts()
 	signature = append([]byte{signature[0] ^ 1}, signature[1:]...)

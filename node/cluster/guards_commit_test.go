@@ -44,6 +44,8 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 	f.allUp()
 	f.fill("n1", 3)
 	deposed := f.makeLeader("n1")
+	f.mustSeal() // a follower that is held while it writes a seal could not vote
+	f.settled()
 	next, other := f.server("n2").node(), f.server("n3").node()
 	network.isolate("n1")
 	written, writes := next.hold(t), other.hold(t)

@@ -21,20 +21,22 @@ func TestWhoJoinsCostsNoMajority(t *testing.T) {
 		name := leader.cfg.Name
 		dead := f.server(f.followers(leader)[0])
 		dead.crash(vfs.CrashCloneCfg{})
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		if off {
-			leader.raft.AddVoter("n4", raft.ServerAddress(addressOf("n4")), 0, 0)
-		} else if err := leader.Join(ctx, calls.Peer{Name: "n4", Address: addressOf("n4")}, false); err == nil {
-			t.Error("a node that nobody has heard of was told to vote")
-		}
 		_, op := create()
 		if off {
+			leader.raft.AddVoter("n4", raft.ServerAddress(addressOf("n4")), 0, 0)
 			if err := f.tryWrite(name, op, stuckFor); err == nil {
 				t.Error("a write succeeded without the guard: the test shows nothing")
 			}
 			return
 		}
+		eventually(t, "n4 is a member without a vote", func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			if leader.Join(ctx, calls.Peer{Name: "n4", Address: addressOf("n4")}, false) == nil {
+				t.Fatal("a node that nobody has heard of was told to vote")
+			}
+			return f.leader().data.IsNonvoter("n4")
+		})
 		f.write(name, op)
 		n4 := f.add("n4", false)
 		n4.start()

@@ -70,8 +70,8 @@ func (n *node) pauseFollow(t *testing.T) (resume func()) {
 	return resume
 }
 
-// openQuestions has an entry for each voter that the node is asking to confirm its leadership. The value is the
-// number of callers that wait for the next question.
+// openQuestions has an entry for each voter that the node is asking to confirm its leadership. The value is
+// the number of callers that wait for the next question.
 func (n *node) openQuestions() map[string]int {
 	q := &n.reads.confirmations
 	q.mu.Lock()

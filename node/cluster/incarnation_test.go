@@ -64,7 +64,7 @@ func TestARestoreBeginsAnIncarnation(t *testing.T) {
 func TestARecoveryBeginsAnIncarnation(t *testing.T) {
 	t.Parallel()
 	network := newNet()
-	f := startClusterOn(t, 3, network, inMemory, patient)
+	f := startSteadyOn(t, network, nil)
 	f.fill("n1", 5)
 	f.settled()
 	deposed := f.makeLeader("n1")
@@ -74,10 +74,12 @@ func TestARecoveryBeginsAnIncarnation(t *testing.T) {
 	network.isolate("n1")
 	end := deposed.raft.LastIndex()
 	_, op := create()
-	_ = f.tryWrite("n1", op, time.Second)
-	if deposed.raft.LastIndex() == end {
-		t.Fatal("n1 has no entry of its own: the test shows nothing")
-	}
+	eventually(t, "n1 has an entry of its own", func() bool {
+		_ = f.tryWrite("n1", op, time.Second)
+		return deposed.raft.LastIndex() > end
+	})
+	network.refuse("n1") // so that no node waits for n1
+	f.server("n2").node().entrance.trans.standForElection("n2")
 	f.leader("n1")
 	f.fill("n2", 3)
 	told, err := f.leader("n1").st.Journal(shared, 1)
@@ -87,7 +89,8 @@ func TestARecoveryBeginsAnIncarnation(t *testing.T) {
 	for _, s := range f.servers {
 		s.halt()
 	}
-	network.mend("n1", "*")
+	network.setAdmits(nil)
+	f.change = nil // a steady node would wait long for the former members
 
 	n1 := f.server("n1")
 	n1.recover()

@@ -23,7 +23,7 @@ import (
 // to join them.
 func TestNodesJoin(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, nil)
+	f := startSteady(t, nil)
 	leader := f.settled()
 	all := f.fill("n1", 20)
 	ask := f.server(f.followers(leader)[0]).node()
@@ -107,7 +107,7 @@ func TestANodeMoves(t *testing.T) {
 // refused. It would report a move that does not happen.
 func TestAFoundingNodeIsNotMovedByAJoin(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, nil)
+	f := startSteady(t, nil)
 	leader := f.settled()
 	asked, moved := f.server(f.followers(leader)[0]).node(), f.server(f.followers(leader)[1])
 	before, _ := leader.data.CommittedMembers()
@@ -139,7 +139,7 @@ func TestAFoundingNodeIsNotMovedByAJoin(t *testing.T) {
 
 func TestLeadershipIsHandedOver(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, nil)
+	f := startSteady(t, nil)
 	for _, s := range f.servers {
 		if f.makeLeader(s.name); f.leader().cfg.Name != s.name {
 			t.Errorf("%s was to lead", s.name)
@@ -155,7 +155,7 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 // Nodes can be removed while a majority of the others is alive. The leader can be removed too.
 func TestNodesAreRemoved(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, nil)
+	f := startSteady(t, nil)
 	leader := f.settled()
 	name := leader.cfg.Name
 	others := f.followers(leader)
@@ -219,9 +219,7 @@ func TestTheDeadAreTakenOutWhileThreeRemain(t *testing.T) {
 // Every node answers with what the leader knows of all nodes.
 func TestTheOverviewIsThatOfTheLeader(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, func(_ string, c *Config) {
-		c.Version, c.HeartbeatTimeout, c.LeaseTimeout = "v9", time.Second, time.Second // keeps the leader
-	})
+	f := startSteady(t, func(_ string, c *Config) { c.Version = "v9" })
 	leader := f.settled()
 	for _, s := range f.servers {
 		eventually(t, "an overview from "+s.name, func() bool {
@@ -252,7 +250,7 @@ func TestTheOverviewIsThatOfTheLeader(t *testing.T) {
 // command of the new level.
 func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, patient)
+	f := startSteady(t, nil)
 	leader := f.makeLeader("n1")
 	refused := func(what string, level uint32, parts ...string) {
 		t.Helper()
@@ -300,7 +298,7 @@ func TestAChangeOfMembersThatComesLateIsNotMade(t *testing.T) {
 // The operator then went on to the next disk.
 func TestJoiningAMemberSaysWhetherItIsThere(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, nil)
+	f := startSteady(t, nil)
 	f.fill("n1", 1)
 	leader := f.makeLeader("n1")
 	join := func() error { return leader.Join(inTime(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false) }

@@ -78,8 +78,8 @@ func confirmedByRaft(c *Config) {
 	}}
 }
 
-// confirmedEarly makes a voter's answer count also for the callers that came while it was under way. It begins
-// when the test has stored the asking node in reader.
+// confirmedEarly makes a voter's answer count also for the callers that came while it was under way. It
+// begins when the test has stored the asking node in reader.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	var early sync.Map // by voter, the answer that serves for the next question too
 	call := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {

@@ -60,7 +60,7 @@ func patient(_ string, c *Config) {
 // next leader might not know it, and count the votes of a node that has forgotten what it acknowledged.
 func TestAWipedMemberWaitsForItsDemotion(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, patient)
+	f := startSteady(t, nil)
 	leader := f.allUp()
 	wiped, other := f.followers(leader)[0], f.server(f.followers(leader)[1]).node()
 	f.server(wiped).crash(vfs.CrashCloneCfg{})
@@ -87,7 +87,7 @@ func TestAWipedMemberWaitsForItsDemotion(t *testing.T) {
 // Former bug: reports that a member had sent before it lost its data gave it the vote back at once.
 func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, patient)
+	f := startSteady(t, nil)
 	leader := f.allUp()
 	wiped := f.followers(leader)[0]
 	eventually(t, "the leader has heard from it", func() bool { return leader.reports.all()[wiped].Last > 0 })
@@ -105,7 +105,7 @@ func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
 // Former bug: dead voters were never removed, because none was counted as a voter that could go.
 func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 	t.Parallel()
-	const dead = time.Second
+	const dead = 2 * time.Second
 	f := startCluster(t, 5, func(_ string, c *Config) { c.RemoveDeadAfter = dead })
 	leader := f.allUp()
 	replica := f.add("r1", true)
@@ -138,7 +138,7 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 // again, because Raft was not told on which configuration the promotion was based.
 func TestAPromotionThatComesTooLateUndoesNoRemoval(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, patient)
+	f := startSteady(t, nil)
 	leader := f.allUp()
 	const name, wait = "n4", time.Minute
 	if err := leader.raft.AddNonvoter(name, raft.ServerAddress(addressOf(name)), 0, wait).Error(); err != nil {
@@ -185,7 +185,7 @@ func promoterOf(n *node) promoter { return promoter{n.raft, n.data.CommittedMemb
 // Former bug: a removed node kept its connection. It could still write, and make itself a member again.
 func TestARemovedNodeIsToldNothing(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, patient)
+	f := startSteady(t, nil)
 	leader := f.allUp()
 	gone := f.followers(leader)[0]
 	leader.mustRemove(t, gone)
@@ -229,7 +229,7 @@ func TestARemovedNodeIsToldNothing(t *testing.T) {
 // up meanwhile.
 func TestAChangeOfMembersThatIsGivenUpIsNotMade(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, patient)
+	f := startSteady(t, nil)
 	leader := f.allUp()
 	others := f.followers(leader)
 	for _, tt := range []struct {
@@ -280,7 +280,7 @@ func (a waitingContext) Done() <-chan struct{} {
 // earlier term, so leaders of the terms between could have made the node follow them.
 func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, nil)
+	f := startSteady(t, nil)
 	n1 := f.makeLeader("n1")
 	n3 := f.server("n3")
 	n3.halt()

@@ -30,7 +30,7 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 		return nil
 	}
 	f := startClusterOn(t, 3, network, inMemory, change)
-	n2 := f.makeLeader("n2")
+	f.makeLeader("n2")
 	n1 := f.server("n1").node()
 	cutOff.Store(true)
 	eventually(t, "n1 knows nothing of the others", func() bool {
@@ -38,10 +38,19 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 		return !known
 	})
 	eventually(t, "n1 leads", func() bool {
-		_ = n2.office.handOver("n1")
+		f.offerLeadership(n1)
 		return n1.raft.State() == raft.Leader
 	})
 	return f, n1
+}
+
+// offerLeadership tries once to hand leadership to a node, from whichever other node leads.
+func (f *fleet) offerLeadership(to *node) {
+	for _, name := range f.followers(to) {
+		if n := f.server(name).node(); n != nil && n.office.leading() != nil {
+			_ = n.office.handOver(to.cfg.Name)
+		}
+	}
 }
 
 // Former bug: a leader that the others could not call never accepted a write, and led for ever.
@@ -81,11 +90,7 @@ func TestALeaderThatNobodyCanCallNorReplaceIsGivenUp(t *testing.T) {
 	t.Parallel()
 	f, n1 := startUnheardLeader(t, false, func(_ string, c *Config) { c.TransferStall = time.Hour })
 	eventually(t, "n1 ends", func() bool {
-		for _, name := range f.followers(n1) { // on a busy machine n1 may be deposed before it gives up
-			if n := f.server(name).node(); n != nil && n.office.leading() != nil {
-				_ = n.office.handOver("n1")
-			}
-		}
+		f.offerLeadership(n1) // on a busy machine n1 may be deposed before it gives up
 		return n1.Err() != nil
 	})
 	if !strings.Contains(n1.Err().Error(), "n1:7500") {

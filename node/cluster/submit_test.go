@@ -155,15 +155,13 @@ func TestABatchKeepsItsCaps(t *testing.T) {
 func TestABatchKeepsItsBytes(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
-	p := n.writes.proposer
-	big := state.Command{Bytes: make([]byte, minBatchBytes/2)}
+	p := newProposer(n.office) // it does not run, so only the test takes from its queue
+	big := proposal{command: state.Command{Bytes: make([]byte, minBatchBytes/3+1)}}
 	for range 3 {
-		p.queue <- proposal{command: big, outcome: make(chan outcome, 1)}
+		p.queue <- big
 	}
-	p.slots <- struct{}{} // as run does; the proposals fail, because they belong to no term
-	rest := p.send([]proposal{<-p.queue})
-	if len(rest) > 1 {
-		t.Errorf("%d proposals carried over", len(rest))
+	if batch, rest := p.fill([]proposal{big}); len(batch) != 2 || len(rest) != 1 {
+		t.Errorf("%d proposals in the batch, %d carried over: expected 2 and 1", len(batch), len(rest))
 	}
 }
 

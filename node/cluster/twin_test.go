@@ -13,7 +13,7 @@ import (
 // member its vote.
 func TestAMemberThatRunsDoesNotLoseItsVoteToItsTwin(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, nil)
+	f := startSteady(t, nil)
 	f.fill("n1", 3)
 	leader := f.settled()
 	name := f.followers(leader)[0]
