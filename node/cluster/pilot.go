@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -24,7 +25,10 @@ type pilot struct {
 	autopilot.StablePromoter
 	*core
 	reports *reports
-	since   time.Time // when this node began to lead; silence before that does not count
+
+	mu     sync.Mutex
+	since  time.Time // see listeningSince
+	looked time.Time // the last call of listeningSince
 }
 
 // runPilot runs the autopilot while this node leads.
@@ -49,7 +53,7 @@ func (m *membership) runPilot() {
 		}
 		switch leads := m.office.leading() != nil; {
 		case leads && running == nil:
-			p := &pilot{core: m.core, reports: m.reports, since: time.Now()}
+			p := &pilot{core: m.core, reports: m.reports}
 			running = autopilot.New(promoter{m.raft, m.data.CommittedMembers}, p, autopilot.WithPromoter(p), autopilot.WithLogger(m.hclog.Named("autopilot")),
 				autopilot.WithUpdateInterval(pilotEvery), autopilot.WithReconcileInterval(pilotEvery))
 			running.Start(ctx)
@@ -84,7 +88,10 @@ func (p *pilot) FetchServerStats(context.Context, map[raft.ServerID]*autopilot.S
 
 // KnownServers implements autopilot.ApplicationIntegration. It returns all members. One that has been silent
 // for Config.RemoveDeadAfter is marked as failed.
-func (p *pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
+func (p *pilot) KnownServers() map[raft.ServerID]*autopilot.Server { return p.serversAt(time.Now()) }
+
+func (p *pilot) serversAt(now time.Time) map[raft.ServerID]*autopilot.Server {
+	since := p.listeningSince(now)
 	servers := make(map[raft.ServerID]*autopilot.Server)
 	heard := p.reports.all()
 	for _, s := range p.members().Servers {
@@ -96,16 +103,28 @@ func (p *pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 			// The autopilot counts the voters to know how many it may remove.
 			server.NodeType = autopilot.NodeVoter
 		}
-		at := p.since
+		at := since
 		if h, ok := heard[server.Name]; ok && h.at.After(at) {
 			at = h.at
 		}
-		if !server.IsLeader && p.cfg.RemoveDeadAfter > 0 && time.Since(at) > p.cfg.RemoveDeadAfter {
+		if !server.IsLeader && p.cfg.RemoveDeadAfter > 0 && now.Sub(at) > p.cfg.RemoveDeadAfter {
 			server.NodeStatus = autopilot.NodeFailed
 		}
 		servers[s.ID] = server
 	}
 	return servers
+}
+
+// listeningSince returns since when this node has led without a long pause. Silence before that does not
+// count: a process that stands still hears nobody. A pause shows as a gap between two calls.
+func (p *pilot) listeningSince(now time.Time) time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if now.Sub(p.looked) > max(p.cfg.RemoveDeadAfter/2, 2*pilotEvery) {
+		p.since = now
+	}
+	p.looked = now
+	return p.since
 }
 
 // RemoveFailedServer implements autopilot.ApplicationIntegration.
