@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/dcann/dcann/node/begin"
@@ -47,7 +48,7 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 // first entry.
 func TestAReleaseThatDoesNotKnowTheLevelIsNotJoined(t *testing.T) {
 	t.Parallel()
-	f := startCluster(t, 3, func(_ string, c *Config) {
+	f := startSteady(t, func(_ string, c *Config) {
 		c.Net = otherRelease{c.Net, begin.HelloReply{MaxLevel: 0, Version: "of old"}}
 	})
 	leader := f.settled()
@@ -86,4 +87,29 @@ func TestANewRegistryBeginsAtTheNewestLevel(t *testing.T) {
 	if got := f.settled().st.Level(); got != state.MaxLevel {
 		t.Errorf("the level is %d: expected %d", got, state.MaxLevel)
 	}
+}
+
+// Former bug: a founder that missed the first election waited to be admitted, while the leader waited for its
+// report. The registry then began at level 1, without proofs.
+func TestALateFounderDoesNotKeepTheLevelDown(t *testing.T) {
+	t.Parallel()
+	network := newNet()
+	var elected atomic.Bool
+	network.onCall = func(from, _, _ string, _ []byte) error {
+		if from == "n3" && !elected.Load() { // it answers, but does not learn that all founders are there
+			return errors.New("connection refused")
+		}
+		return nil
+	}
+	f := newFleet(t, 3, network, nil)
+	for _, s := range f.servers {
+		s.start()
+	}
+	level := f.leader().st.Level()
+	elected.Store(true)
+	if level != state.MaxLevel {
+		t.Errorf("the registry began at level %d: expected %d", level, state.MaxLevel)
+	}
+	f.prepare()
+	f.mustAgree()
 }

@@ -84,14 +84,14 @@ func (o *office) takeLeadership() {
 }
 
 // beginAtNewestLevel raises the level of an empty registry to the newest one, so that it needs no upgrade. It
-// waits until all members have reported that they know this level. The founders have just met, so that takes
+// waits until all members have said that they know this level. The founders have just met, so that takes
 // a moment. If one of them is gone again, the registry begins at its present level, and an operator raises it
 // later. The result says whether this node may go on to propose.
 func (o *office) beginAtNewestLevel(ctx context.Context) bool {
 	if o.data.State.NextPosition() > 0 || o.data.State.Policy() != nil || o.data.State.Level() >= state.MaxLevel {
 		return true
 	}
-	for began := time.Now(); o.reports.checkLevelKnown(state.MaxLevel) != nil; {
+	for began := time.Now(); !o.foundersKnowNewestLevel(ctx); {
 		if o.raft.State() != raft.Leader || o.Err() != nil {
 			return false
 		}
@@ -109,6 +109,25 @@ func (o *office) beginAtNewestLevel(ctx context.Context) bool {
 		_, err = o.appendOwn(ctx, p)
 	}
 	return err == nil
+}
+
+// foundersKnowNewestLevel asks the members that have sent no report. A founder that missed the first election
+// sends none: it waits for this leader to admit it.
+func (o *office) foundersKnowNewestLevel(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, o.cfg.HeartbeatTimeout)
+	defer cancel()
+	heard := o.reports.all()
+	for _, s := range o.members().Servers {
+		name := string(s.ID)
+		if name == o.cfg.Name || heard[name].MaxLevel >= state.MaxLevel {
+			continue
+		}
+		var hello begin.HelloReply
+		if err := o.others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello); err != nil || hello.MaxLevel < state.MaxLevel {
+			return false
+		}
+	}
+	return true
 }
 
 // beginIncarnation begins another incarnation of the journal if this node was restored or recovered, and none

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
@@ -108,7 +109,13 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 			return nil, err
 		}
 	}
-	return l.Links.Call(ctx, name, method, request)
+	answer, err := l.Links.Call(ctx, name, method, request)
+	var hello begin.HelloReply
+	if method == calls.MethodHello && err == nil && calls.Open(answer, &hello) == nil {
+		hello.MaxLevel = min(hello.MaxLevel, l.known.Load())
+		return calls.Reply(hello, nil)
+	}
+	return answer, err
 }
 
 // A registry from a release without the journal's log gets this log while clients write. Each node puts the
