@@ -77,9 +77,21 @@ func withNetwork(ctx context.Context, netns bool, play func(*network)) (err erro
 		p.kill()
 	}
 	if n.ctx.Err() != nil {
+		n.showLogs()
 		return fmt.Errorf("%w (see %s)", context.Cause(n.ctx), n.dir)
 	}
 	return os.RemoveAll(n.dir)
+}
+
+// showLogs prints the last lines that each process has logged. In CI, the files are gone with the machine.
+func (n *network) showLogs() {
+	for _, p := range n.processes {
+		text, _ := os.ReadFile(n.path(p.name + ".log")) // none if it was never started
+		lines := slices.Collect(strings.Lines(string(text)))
+		for _, line := range lines[max(0, len(lines)-3):] {
+			fmt.Fprintf(os.Stderr, "%s: %s", p.name, line)
+		}
+	}
 }
 
 // must ends the run and this goroutine after an error, or if the run has ended.
