@@ -9,7 +9,7 @@ import (
 )
 
 // startSteady starts three nodes that keep their leader even if the machine stalls for seconds. It is for
-// tests that hold on to one leader. A failover takes ten seconds or more; a transfer is as fast as ever.
+// tests that hold on to one leader. A failover takes ten seconds or more.
 func startSteady(t testing.TB, change func(name string, c *Config)) *fleet {
 	t.Helper()
 	return startSteadyOn(t, newNet(), change)

@@ -93,26 +93,26 @@ func (o *office) handOver(to string) error {
 func (o *office) watchTransfers() {
 	tick := time.NewTicker(o.cfg.HeartbeatTimeout)
 	defer tick.Stop()
-	var since time.Time
+	var refused stopwatch
 	for {
 		select {
 		case <-tick.C:
 		case <-o.quit:
 			return
 		}
-		if !since.IsZero() && !o.transferring.Load() && o.leading() != nil {
+		if refused.running() && !o.transferring.Load() && o.leading() != nil {
 			ctx, cancel := context.WithTimeout(context.Background(), o.cfg.HeartbeatTimeout)
 			_, _ = o.appendTick(ctx)
 			cancel()
 		}
 		if !o.transferring.Swap(false) || o.raft.State() != raft.Leader {
-			since = time.Time{}
+			refused = stopwatch{}
 			continue
 		}
-		if o.newTransfer.Swap(false) || since.IsZero() {
-			since = time.Now()
+		if o.newTransfer.Swap(false) {
+			refused = stopwatch{}
 		}
-		if stuck := time.Since(since); stuck > o.cfg.TransferStall {
+		if stuck := refused.lap(time.Now(), 2*o.cfg.HeartbeatTimeout); stuck > o.cfg.TransferStall {
 			o.fail(fmt.Errorf("a leadership transfer has not ended for %s, and Raft refuses writes meanwhile: the node must be started anew", stuck.Round(time.Millisecond)))
 			return
 		}

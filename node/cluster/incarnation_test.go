@@ -69,6 +69,7 @@ func TestARecoveryBeginsAnIncarnation(t *testing.T) {
 	f.settled()
 	deposed := f.makeLeader("n1")
 	f.mustSeal() // so that n1 adds no seal before it is alone
+	f.settled()
 	shared := deposed.st.NextPosition()
 	before := deposed.st.Incarnations()
 	network.isolate("n1")

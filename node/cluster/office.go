@@ -91,15 +91,16 @@ func (o *office) beginAtNewestLevel(ctx context.Context) bool {
 	if o.data.State.NextPosition() > 0 || o.data.State.Policy() != nil || o.data.State.Level() >= state.MaxLevel {
 		return true
 	}
-	for began := time.Now(); !o.foundersKnowNewestLevel(ctx); {
+	var wait stopwatch
+	for !o.foundersKnowNewestLevel() {
 		if o.raft.State() != raft.Leader || o.Err() != nil {
 			return false
 		}
-		if time.Since(began) > o.cfg.ReportWait {
+		if wait.lap(time.Now(), 2*o.cfg.HeartbeatTimeout) > o.cfg.ReportWait {
 			return true
 		}
 		select {
-		case <-time.After(tickEvery / 5):
+		case <-time.After(tickEvery):
 		case <-o.quit:
 			return false
 		}
@@ -111,15 +112,15 @@ func (o *office) beginAtNewestLevel(ctx context.Context) bool {
 	return err == nil
 }
 
-// foundersKnowNewestLevel asks the members that have sent no report. A founder that missed the first election
-// sends none: it waits for this leader to admit it.
-func (o *office) foundersKnowNewestLevel(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, o.cfg.HeartbeatTimeout)
+// foundersKnowNewestLevel goes by the members' recent reports, and asks a member if that is not enough. A
+// founder that missed the first election sends no report: it waits for this leader to admit it.
+func (o *office) foundersKnowNewestLevel() bool {
+	ctx, cancel := context.WithTimeout(o.ctx, o.cfg.HeartbeatTimeout)
 	defer cancel()
 	heard := o.reports.all()
 	for _, s := range o.members().Servers {
 		name := string(s.ID)
-		if name == o.cfg.Name || heard[name].MaxLevel >= state.MaxLevel {
+		if h := heard[name]; name == o.cfg.Name || h.MaxLevel >= state.MaxLevel && time.Since(h.at) <= clockReportAge {
 			continue
 		}
 		var hello begin.HelloReply
@@ -149,7 +150,7 @@ func (o *office) beginIncarnation(ctx context.Context) bool {
 // is not doubted (DESIGN 6, rule 5). If the clock is wrong or doubted, or no majority reports, this node
 // proposes nothing, and tries to hand leadership over.
 func (o *office) clocksAgree(term uint64) bool {
-	began := time.Now()
+	var wait stopwatch
 	for o.raft.State() == raft.Leader && o.raft.CurrentTerm() == term {
 		if err := o.clocks.doubted(true); err != nil {
 			o.stepDownForClock(err)
@@ -167,7 +168,7 @@ func (o *office) clocksAgree(term uint64) bool {
 			o.failedHandOvers = 0
 			return true
 		}
-		if time.Since(began) > o.cfg.ReportWait {
+		if wait.lap(time.Now(), 2*o.cfg.HeartbeatTimeout) > o.cfg.ReportWait {
 			o.stepDownUnheard()
 			return false
 		}

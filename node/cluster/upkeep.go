@@ -113,19 +113,31 @@ func (u *upkeep) cutLog(trailing uint64) error {
 // heartbeats, and no other node would stand for election (DESIGN 9). The only voter stays, since nobody can
 // lead in its place; Ready reports the hang.
 func (u *upkeep) watchLogStall() {
-	u.repeat(max(u.cfg.LogStall/4, 10*time.Millisecond), func() {
-		if err := u.logStalled(); err != nil && !begin.SoleVoter(u.raft.GetConfiguration().Configuration(), u.cfg.Name) {
-			u.fail(err)
+	watch := stallWatch{limit: u.cfg.LogStall}
+	u.repeat(watch.every(), func() {
+		if d := u.data.Log.Stalled(); watch.hangs(time.Now(), d) && !begin.SoleVoter(u.members(), u.cfg.Name) {
+			u.fail(calls.Unavailable("a write to the Raft log has taken %s so far: expected less than %s",
+				d.Round(time.Millisecond), u.cfg.LogStall))
 		}
 	})
 }
 
-// logStalled returns an error if the log write under way takes too long.
-func (u *upkeep) logStalled() error {
-	if d := u.data.Log.Stalled(); d > u.cfg.LogStall {
-		return calls.Unavailable("a write to the Raft log has taken %s so far: expected less than %s", d.Round(time.Millisecond), u.cfg.LogStall)
+// stallWatch tells a write that hangs from a write during which the whole process stood still.
+type stallWatch struct {
+	limit time.Duration
+	seen  stopwatch // for how long the write has been seen to be slow
+}
+
+// every is how often hangs must be called.
+func (w *stallWatch) every() time.Duration { return max(w.limit/4, 10*time.Millisecond) }
+
+// hangs takes how long the write under way has taken so far; 0 if there is none.
+func (w *stallWatch) hangs(now time.Time, taken time.Duration) bool {
+	if taken < w.every() {
+		w.seen = stopwatch{}
+		return false
 	}
-	return nil
+	return w.seen.lap(now, w.every()) > w.every() && taken > w.limit
 }
 
 // cutPast cuts the log so that it begins after index. When it returns nil, the state holds everything up to
