@@ -195,7 +195,14 @@ func TestUnreadAnswers(t *testing.T) {
 		}
 		return n
 	}
-	first := f.unread(path, "192.0.2.1")
+	var first net.Conn
+	eventually(t, "an answer to begin", func() bool { // a refusal is sent whole, so it is never given up
+		first = f.unread(path, "192.0.2.1")
+		_ = first.SetReadDeadline(time.Now().Add(patience))
+		status := make([]byte, len("HTTP/1.1 200"))
+		_, err := io.ReadFull(first, status)
+		return err == nil && string(status) == "HTTP/1.1 200"
+	})
 	for range 40 {
 		f.unread(path, "192.0.2.1")
 	}

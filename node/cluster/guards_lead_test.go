@@ -154,7 +154,11 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 		follower := f.server(f.followers(leader)[0]).node()
 		stop := make(chan struct{})
 		var writers sync.WaitGroup
-		for range 16 {
+		count := 16
+		if testing.Short() { // with the race detector, so many would leave no processor to the nodes
+			count = 3
+		}
+		for range count {
 			writers.Go(func() {
 				for {
 					select {
@@ -188,8 +192,10 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 			if off && f.progress(name) == "" {
 				return
 			}
-			if !off && f.server(name).node().office.leading() != nil {
-				t.Fatal("replication stopped")
+			if !off { // a sender that hangs does so for ever
+				eventually(t, "replication goes on", func() bool {
+					return follower.raft.LastIndex() != before || leader.office.leading() == nil
+				})
 			}
 			f.makeLeader(name) // replication was slow, or the leader was deposed
 		}
