@@ -154,7 +154,7 @@ func (w *world) act(id int, rng *rand.Rand, h *host, s *subject, writes int) {
 	if l == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), clientPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), paced(clientPatience))
 	defer cancel()
 	e := court.Event{Client: id, Node: h.name}
 	l.use(func() {

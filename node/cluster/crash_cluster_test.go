@@ -99,7 +99,7 @@ func newWorld(t *testing.T, seed uint64, b bug) *world {
 	if w.dir, err = os.MkdirTemp(t.TempDir(), "world"); err != nil {
 		t.Fatal(err)
 	}
-	w.net.timeout = 250 * time.Millisecond
+	w.net.timeout = paced(250 * time.Millisecond)
 	w.net.onRPC = w.onRPC
 	w.seesPages = seesUnsyncedPages(w.dir)
 	for _, name := range []string{"n1", "n2", "n3"} {
@@ -392,21 +392,23 @@ func (w *world) inspect(all []*subject) {
 // A cluster loses its power, links, disks and members, again and again, while clients use it.
 func TestCrashCluster(t *testing.T) {
 	t.Parallel()
-	const atOnce = 3
+	atOnce := 3
 	seed, wanted := *wantedSeed, *wantedCrashes
 	if seed == 0 {
 		seed = rand.Uint64() >> 32
 	}
 	if testing.Short() {
-		wanted = min(wanted, 60)
+		wanted, atOnce = min(wanted, 60), 1
 	}
 	t.Logf("to repeat these faults: -run CrashCluster -crashes %d -seed %d", wanted, seed)
 	var total counts
 	var next atomic.Uint64
 	var living sync.WaitGroup
+	shown := func() bool { return total.acked.Load() > 0 && total.installs.Load() > 0 }
+	enough := func() bool { n := total.crashes.Load(); return n >= wanted && shown() || n >= 4*wanted }
 	for range atOnce {
 		living.Go(func() {
-			for total.crashes.Load() < wanted && !t.Failed() {
+			for !enough() && !t.Failed() {
 				w := newWorld(t, seed+next.Add(1)-1, bug{})
 				w.live(6)
 				total.add(&w.counts)
@@ -422,7 +424,7 @@ func TestCrashCluster(t *testing.T) {
 	}
 	living.Wait()
 	t.Log(&total)
-	if total.crashes.Load() < wanted && !t.Failed() || total.acked.Load() == 0 || total.installs.Load() == 0 {
+	if !shown() {
 		t.Error("the test shows nothing")
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -145,8 +146,8 @@ func (h *host) config() Config {
 	w := h.w
 	c := Config{
 		Dir: h.dir, Name: h.name, MinFree: 1, Net: w.net.of(h.name, addressOf(h.name)), Address: addressOf(h.name),
-		Nodes: w.founders, Replica: h.replica, HeartbeatTimeout: 100 * time.Millisecond, Clock: ownClock{},
-		ProposeTimeout: 1500 * time.Millisecond, LeaderWait: 200 * time.Millisecond, FlushInterval: time.Second,
+		Nodes: w.founders, Replica: h.replica, HeartbeatTimeout: paced(100 * time.Millisecond), Clock: ownClock{},
+		ProposeTimeout: paced(1500 * time.Millisecond), LeaderWait: paced(200 * time.Millisecond), FlushInterval: time.Second,
 		TrailingBytes: 128 << 10, RemoveDeadAfter: -1,
 	}
 	if w.bug.change != nil {
@@ -368,4 +369,13 @@ func seesUnsyncedPages(dir string) bool {
 	err := syncFile(path)
 	after, _ := unsyncedPages(path)
 	return err == nil && before > 0 && after == 0
+}
+
+// paced lengthens a time-out for -short, which CI sets with the race detector. On a busy machine, no election
+// then ends within 100 ms.
+func paced(d time.Duration) time.Duration {
+	if testing.Short() {
+		return 4 * d
+	}
+	return d
 }
