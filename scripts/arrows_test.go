@@ -3,7 +3,6 @@
 package scripts_test
 
 import (
-	"bytes"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -35,32 +34,18 @@ type house map[string]*pkg
 
 // pkg is the code of a package without its tests.
 type pkg struct {
-	lines   int
 	imports []string // paths below the root for packages of this module, full import paths for others
 }
 
-// TestArrows compares the table of packages in registry/DESIGN.md with the code.
+// TestArrows compares the table of packages with the code: each package has a row, each row has a package, and
+// imports go only to rows above.
 func TestArrows(t *testing.T) {
 	t.Parallel()
 	packages, table := readHouse(t, ".."), readPackageTable(t)
 	if len(packages) < 10 {
 		t.Fatalf("found %d packages: expected the whole house", len(packages))
 	}
-	built := table.sum(t, packages)
-	for i, row := range table {
-		is := built[row.name]
-		switch {
-		case is == nil && !row.planned:
-			t.Errorf("%s: there is no such package. Remove this row:\n%s", packageTable, row)
-		case is != nil && !row.agrees(is):
-			t.Errorf("%s: the row of %s does not fit the code. Replace\n%s\nby\n%s", packageTable, row.name, row, row.of(is))
-		}
-		for _, imported := range row.imports {
-			if at := table.find(imported); at < 0 || at >= i {
-				t.Errorf("%s: %s imports %s, which has no row above it. Remove the import, or move the row", packageTable, row.name, imported)
-			}
-		}
-	}
+	table.check(t, packages)
 	for _, name := range slices.Sorted(maps.Keys(packages)) {
 		for part := range strings.SplitSeq(name, "/") {
 			if slices.Contains(badNames, part) {
@@ -133,7 +118,6 @@ func (p *pkg) add(file string) error {
 	if err != nil {
 		return err
 	}
-	p.lines += bytes.Count(src, []byte("\n"))
 	for _, spec := range parsed.Imports {
 		imported, err := strconv.Unquote(spec.Path.Value)
 		if err != nil {

@@ -1,0 +1,105 @@
+package scripts_test
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const contributing = "docs/contributing.md"
+
+// readDocument returns a file of this repository, by its path from the top.
+func readDocument(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", filepath.FromSlash(path)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+var namedRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| [^|]+ \\|$")
+
+// tableNames returns the first column of the table under a heading of the page on contributing.
+func tableNames(t *testing.T, heading string) (names []string) {
+	t.Helper()
+	_, section, _ := strings.Cut(readDocument(t, contributing), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	for _, row := range namedRow.FindAllStringSubmatch(section, -1) {
+		names = append(names, row[1])
+	}
+	if rows := strings.Count(section, "\n| `"); len(names) != rows || rows < 10 {
+		t.Fatalf("%s, %s: %d of %d rows have the form | `name` | what for |", contributing, heading, len(names), rows)
+	}
+	return names
+}
+
+// packageRows are the names in the table of packages. A package imports only packages above it.
+type packageRows []string
+
+func readPackageTable(t *testing.T) packageRows {
+	t.Helper()
+	return tableNames(t, "Packages")
+}
+
+// find returns the index of the first row that covers a package, or -1. A row that ends in /… also covers the
+// packages below its own.
+func (rows packageRows) find(name string) int {
+	return slices.IndexFunc(rows, func(row string) bool {
+		parent, below := strings.CutSuffix(row, "/…")
+		return name == parent || below && strings.HasPrefix(name, parent+"/")
+	})
+}
+
+// check compares the table with the code.
+func (rows packageRows) check(t *testing.T, packages house) {
+	t.Helper()
+	used := map[int]bool{}
+	for _, name := range slices.Sorted(maps.Keys(packages)) {
+		at, lowest := rows.find(name), -1
+		used[at] = true
+		for _, imported := range packages[name].imports {
+			if packages[imported] != nil {
+				lowest = max(lowest, rows.find(imported))
+			}
+		}
+		switch {
+		case at < 0 && lowest < 0:
+			t.Errorf("%s: add the row | `%s` | its job | above the packages that import it", contributing, name)
+		case at < 0:
+			t.Errorf("%s: add the row | `%s` | its job | below the row of %s", contributing, name, rows[lowest])
+		case lowest > at:
+			t.Errorf("%s: %s imports %s, whose row is below its own. Remove the import, or move a row", contributing, name, rows[lowest])
+		}
+	}
+	for at, row := range rows {
+		if !used[at] {
+			t.Errorf("%s: the row of %s covers no package. Remove it", contributing, row)
+		}
+	}
+}
+
+// TestDependencies compares the table of dependencies with what go.mod requires for this module's own imports,
+// including the imports of tests.
+func TestDependencies(t *testing.T) {
+	t.Parallel()
+	var required []string
+	for _, line := range regexp.MustCompile(`(?m)^\t(\S+) v\S+$`).FindAllStringSubmatch(readDocument(t, "go.mod"), -1) {
+		required = append(required, line[1]) // indirect ones have a comment, and do not match
+	}
+	listed := tableNames(t, "Dependencies")
+	for _, m := range required {
+		if !slices.Contains(listed, m) {
+			t.Errorf("%s: go.mod requires %s, and the table of dependencies has no row that says what for", contributing, m)
+		}
+	}
+	for _, m := range listed {
+		if !slices.Contains(required, m) {
+			t.Errorf("%s: %s is in the table of dependencies, and go.mod does not require it directly", contributing, m)
+		}
+	}
+}
