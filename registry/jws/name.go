@@ -3,16 +3,15 @@ package jws
 import (
 	"crypto/sha256"
 	"encoding/base32"
+
+	"github.com/multiformats/go-multihash"
 )
 
 // NameLen is the length of a name in bytes: "b" and 55 characters for 34 bytes.
 const NameLen = 56
 
-// A name is the multibase base32 encoding of a multihash: code 0x12 (sha2-256), length 0x20, digest.
-const (
-	hashCode = 0x12
-	hashLen  = sha256.Size
-)
+// multihashLen is the length of a name's multihash: code (sha2-256), length of the digest, digest.
+const multihashLen = 2 + sha256.Size
 
 const nameAlphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
@@ -20,23 +19,24 @@ var nameEncoding = base32.NewEncoding(nameAlphabet).WithPadding(base32.NoPadding
 
 // NameOf returns the name of a signed text: "b" + base32(multihash(sha2-256(signingInput))), [NameLen] bytes
 // (DESIGN 4). The name of a create operation is the suffix of the record's identifier.
-func NameOf(signingInput []byte) string { return FormatName(sha256.Sum256(signingInput)) }
+func NameOf(signingInput []byte) string {
+	// Not multihash.Sum: any package of a program can register another function for its code.
+	return FormatName(sha256.Sum256(signingInput))
+}
 
 // FormatName returns the name with this SHA-256 digest.
 func FormatName(digest [32]byte) string {
-	var hash [2 + hashLen]byte
-	hash[0], hash[1] = hashCode, hashLen
-	copy(hash[2:], digest[:])
+	hash, _ := multihash.Encode(digest[:], multihash.SHA2_256) // its error is documented as always nil
 	var text [NameLen]byte
 	text[0] = 'b'
-	nameEncoding.Encode(text[1:], hash[:])
+	nameEncoding.Encode(text[1:], hash)
 	return string(text[:])
 }
 
 // ParseName returns the digest in a name. It accepts only what [FormatName] returns. The error's kind is
 // Invalid.
 func ParseName(s string) ([32]byte, error) {
-	var hash [2 + hashLen]byte
+	var hash [multihashLen]byte
 	if len(s) != NameLen || s[0] != 'b' {
 		return [32]byte{}, invalid("name %s: expected b and %d characters of base32", quoted(s), NameLen-1)
 	}
@@ -63,8 +63,9 @@ func ParseName(s string) ([32]byte, error) {
 	if bits&(1<<held-1) != 0 {
 		return [32]byte{}, invalid("name %s: trailing bits are not zero", quoted(s))
 	}
-	if hash[0] != hashCode || hash[1] != hashLen {
+	decoded, err := multihash.Decode(hash[:])
+	if err != nil || decoded.Code != multihash.SHA2_256 || decoded.Length != sha256.Size {
 		return [32]byte{}, invalid("name %s: not a sha2-256 multihash, expected it to begin with bciq", quoted(s))
 	}
-	return [32]byte(hash[2:]), nil
+	return [32]byte(decoded.Digest), nil
 }

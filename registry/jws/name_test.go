@@ -91,6 +91,18 @@ func TestNameForm(t *testing.T) {
 	}
 }
 
+// Of all values of the two bytes before the digest, only 0x12 0x20 makes a name. Others are multihashes too, of
+// another function or with a longer code.
+func TestOnlyOnePrefixMakesAName(t *testing.T) {
+	t.Parallel()
+	for prefix := range 1 << 16 {
+		hash := append([]byte{byte(prefix >> 8), byte(prefix), 31}, make([]byte, 31)...)
+		if _, err := ParseName("b" + nameEncoding.EncodeToString(hash)); (err == nil) != (prefix == 0x1220) {
+			t.Fatalf("prefix %04x: %v", prefix, err)
+		}
+	}
+}
+
 func FuzzName(f *testing.F) {
 	for _, s := range []string{"", "b", NameOf(nil), NameOf([]byte("abc")), strings.ToUpper(NameOf(nil)), NameOf(nil) + "\n"} {
 		f.Add(s)
