@@ -42,8 +42,24 @@ func (r *Record) checkEndpoints() error {
 	return nil
 }
 
-// checkEndpointURL accepts an https URL only in its normal form. So no two readers can see different hosts in
-// it, and a strand's path that is appended to it stays below it.
+// OnLocalhost reports whether the record has the domain localhost:PORT, or an endpoint at
+// http://localhost:PORT/. Both are reached by http. Only records of a country with a user-assigned code may
+// have them.
+func (r *Record) OnLocalhost() bool {
+	return isLocalhost(r.Domain) ||
+		slices.ContainsFunc(r.Endpoints, func(e Endpoint) bool { return strings.HasPrefix(e.URL, "http://") })
+}
+
+// isLocalhost reports whether host is localhost:PORT. Browsers leave the default ports out of a URL, so these
+// are refused.
+func isLocalhost(host string) bool {
+	port, ok := strings.CutPrefix(host, "localhost:")
+	n, valid := parseCount(port, 65535)
+	return ok && valid && n != 80 && n != 443
+}
+
+// checkEndpointURL accepts a URL only in its normal form. So no two readers can see different hosts in it, and
+// a strand's path that is appended to it stays below it. checkForm checks who may use http://localhost.
 func checkEndpointURL(s string) error {
 	if len(s) > MaxURL {
 		return invalid("longer than %d bytes", MaxURL)
@@ -52,8 +68,8 @@ func checkEndpointURL(s string) error {
 	switch {
 	case err != nil || strings.ContainsFunc(s, func(c rune) bool { return c <= ' ' || c > '~' || c == '\\' }):
 		return invalid("expected an absolute URL in ASCII, without spaces or backslashes")
-	case u.Scheme != "https" || u.Hostname() == "":
-		return invalid("expected https://host/…")
+	case (u.Scheme != "https" || u.Hostname() == "") && (u.Scheme != "http" || !isLocalhost(u.Host)):
+		return invalid("expected https://host/…, or in a test country http://localhost:PORT/… with a port other than 80 and 443")
 	case u.User != nil || strings.ContainsAny(s, "?#"):
 		return invalid("expected no userinfo, query or fragment")
 	case !strings.HasSuffix(s, "/") || u.Path == "":
@@ -62,7 +78,7 @@ func checkEndpointURL(s string) error {
 	if err := checkHost(u); err != nil {
 		return err
 	}
-	if normal := "https://" + u.Host + u.EscapedPath(); normal != s {
+	if normal := u.Scheme + "://" + u.Host + u.EscapedPath(); normal != s {
 		return invalid("expected the normal form %.80q", normal)
 	}
 	segments := strings.Split(u.EscapedPath(), "/")

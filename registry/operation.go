@@ -160,6 +160,10 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 	if err := op.Record.check(); err != nil {
 		return signer, err
 	}
+	if c := op.ID.Country(); op.Record.OnLocalhost() && !c.UserAssigned() {
+		return signer, invalid("record.domain, record.endpoints: expected no localhost:PORT and no http in country %s: "+
+			"only test countries, such as xa, have them", c)
+	}
 	if err := op.Record.checkKeyPoints(op.Signer, keys); err != nil {
 		return signer, err
 	}

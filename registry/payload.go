@@ -64,7 +64,7 @@ type recordJSON struct {
 	Roles        []Role         `json:"roles,omitzero"`
 	Domain       *string        `json:"domain,omitzero"`
 	Endpoints    []Endpoint     `json:"endpoints,omitzero"`
-	Uses         []purposeJSON  `json:"uses,omitzero"`
+	Uses         []Purpose      `json:"uses,omitzero"`
 }
 
 type keyJSON struct {
@@ -72,11 +72,6 @@ type keyJSON struct {
 	Key     jws.Multikey `json:"key"`
 	Use     []Use        `json:"use"`
 	Retired *int64       `json:"retired,omitzero"`
-}
-
-type purposeJSON struct {
-	Purpose []string `json:"purpose"`
-	Class   []string `json:"class"`
 }
 
 // digestList is an array of objects {"...":"<digest>"} (RFC 9901, section 4.2.4.2). It has its own decoder
@@ -300,7 +295,7 @@ func (r *Record) readOrganisation(j recordJSON) (err error) {
 		if u.Purpose == nil || u.Class == nil {
 			return invalid("record.uses[%d]: expected purpose and class", i)
 		}
-		r.Uses = append(r.Uses, Purpose(u))
+		r.Uses = append(r.Uses, u)
 	}
 	return nil
 }
@@ -325,8 +320,20 @@ func (r *Record) form() recordJSON {
 		j.Domain = &r.Domain
 	}
 	j.Endpoints = r.Endpoints
-	for _, u := range r.Uses {
-		j.Uses = append(j.Uses, purposeJSON(u))
-	}
+	j.Uses = append(j.Uses, r.Uses...) // absent if it is empty
 	return j
+}
+
+// ReplayRecord parses a record as it stands in an operation that was checked before, such as the member record
+// of a registry's answer. Like ReplayOperation it does not check most values. The error's kind is Invalid.
+func ReplayRecord(text []byte) (*Record, error) {
+	var j recordJSON
+	if err := jws.DecodeJSON(text, &j); err != nil {
+		return nil, invalid("record: %v", err)
+	}
+	r, err := readRecord(j)
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
 }

@@ -51,7 +51,7 @@ const (
 )
 
 // Endpoint is an address of a provider. Its URL is https and ends in "/". It has no userinfo, query or
-// fragment.
+// fragment. In a test country it may begin with http://localhost:PORT/ (Record.OnLocalhost).
 type Endpoint struct {
 	Protocol string `json:"protocol"` // an absolute URI that names the protocol
 	URL      string `json:"url"`
@@ -63,8 +63,9 @@ const ProtocolHTTP = "urn:ietf:rfc:9110"
 
 // Purpose names classes of data that a recipient wants, and the purposes that it wants them for.
 type Purpose struct {
-	Purpose []string `json:"purpose"` // DPV purposes
-	Class   []string `json:"class"`   // DPV personal data
+	Purpose []string `json:"purpose"`      // DPV purposes
+	Class   []string `json:"class"`        // DPV personal data
+	Max     *Bounds  `json:"max,omitzero"` // nil if the use has no bounds
 }
 
 // Record is the full content of a record, as an operation carries it. Only a passport has Strands. Only an
@@ -80,7 +81,7 @@ type Record struct {
 	LEI          string // optional, ISO 17442
 	Jurisdiction Country
 	Roles        []Role
-	Domain       string // optional
+	Domain       string // optional; a host name, or in a test country localhost:PORT
 	Endpoints    []Endpoint
 	Uses         []Purpose
 }
@@ -212,8 +213,9 @@ func (r *Record) checkOrganisation() error {
 	if r.LEI != "" && !validLEI(r.LEI) {
 		return invalid("record.lei %.24q: expected 20 characters of ISO 17442 with a right checksum", r.LEI)
 	}
-	if r.Domain != "" && (len(r.Domain) > 253 || !domainPattern.MatchString(r.Domain)) {
-		return invalid("record.domain %.64q: expected a host name in lower case with a dot, such as vault.example", r.Domain)
+	if r.Domain != "" && !isLocalhost(r.Domain) && (len(r.Domain) > 253 || !domainPattern.MatchString(r.Domain)) {
+		return invalid("record.domain %.64q: expected a host name in lower case with a dot, such as vault.example, "+
+			"or in a test country localhost:PORT", r.Domain)
 	}
 	if len(r.Roles) == 0 {
 		return invalid("record.roles is empty: expected provider, recipient or attestor")
@@ -270,6 +272,9 @@ func (r *Record) checkPurposes() error {
 		}
 		if _, err := checkClasses(u.Class); err != nil {
 			return invalid("record.uses[%d].%v", i, err)
+		}
+		if u.Max != nil && *u.Max == (Bounds{}) {
+			return invalid("record.uses[%d].max is empty: expected life, frequency or retention", i)
 		}
 	}
 	return nil

@@ -75,5 +75,15 @@ func (r *Replay) Accreditation() (Accreditation, OrgStatus) {
 	return r.accreditation, r.accreditation.Standing(r.InForce(), named)
 }
 
+// AccreditedUses returns the uses of the record in force that the last active status has confirmed. It is
+// empty unless both the record and its standing are active.
+func (r *Replay) AccreditedUses() []Purpose {
+	if _, standing := r.Accreditation(); standing != OrgActive || r.lineage.Status != Active {
+		return nil
+	}
+	named, _ := r.RecordAt(r.accreditation.Seq) // an active standing rests on it
+	return AccreditedUses(r.InForce(), named)
+}
+
 // Acceptance returns the last acceptance or withdrawal of a strand by its provider, or nil if there is none.
 func (r *Replay) Acceptance(strand Digest) *AcceptanceState { return r.acceptances[strand] }

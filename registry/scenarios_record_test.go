@@ -129,7 +129,7 @@ var recordScenarios = map[string]scenario{
 				}
 			},
 			"record.keys[0].use: of others":     func(r *Record) { r.Keys[0].Use = []Use{UseGrant} },
-			"record.uses: of no recipient":      func(r *Record) { r.Uses = []Purpose{{[]string{service}, []string{purchases}}} },
+			"record.uses: of no recipient":      func(r *Record) { r.Uses = []Purpose{{Purpose: []string{service}, Class: []string{purchases}}} },
 			"record.uses[0].purpose has 0: bad": func(r *Record) { uses(r, nil, purchases) },
 			"record.uses[0].purpose[0]: bad":    func(r *Record) { uses(r, []string{"https://w3id.org/dpv#Fun"}, purchases) },
 			"record.uses[0].purpose[1]: twice":  func(r *Record) { uses(r, []string{service, service}, purchases) },

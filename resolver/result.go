@@ -29,6 +29,10 @@ type Result struct {
 	Strands      []wire.Strand  `json:"strands,omitzero"`      // the public ones that the node has shown
 	Organisation *wire.Standing `json:"organisation,omitzero"` // look at its Status: it may be suspended
 
+	// AccreditedUses are the uses of an organisation that its accreditation covers now, also if Version is set.
+	// Only an active organisation has any.
+	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
+
 	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as it left
 	// them.
 	Version *Version `json:"version,omitzero"`
@@ -57,6 +61,12 @@ func (r *Result) Keys() []registry.Key { return r.content().Keys }
 
 // Endpoints returns the endpoints that the record of an organisation lists.
 func (r *Result) Endpoints() []registry.Endpoint { return r.content().Endpoints }
+
+// Content returns the record, parsed anew at each call. It is nil if there is none: the record is not active.
+func (r *Result) Content() *registry.Record {
+	record, _ := registry.ReplayRecord(r.Record) // it was parsed when it was verified
+	return record
+}
 
 type content struct {
 	Keys      []registry.Key      `json:"keys"`
@@ -89,6 +99,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	if l.Kind == registry.Organisation {
 		status, _ := history.Accreditation()
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
+		r.AccreditedUses = cloneUses(history.AccreditedUses())
 	}
 	if l.Leaving() {
 		r.To = l.LastMove().To
@@ -113,6 +124,19 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 		})
 	}
 	return r
+}
+
+// cloneUses returns a copy that shares no memory with uses, which belong to the cache.
+func cloneUses(uses []registry.Purpose) []registry.Purpose {
+	uses = slices.Clone(uses)
+	for i, u := range uses {
+		uses[i] = registry.Purpose{Purpose: slices.Clone(u.Purpose), Class: slices.Clone(u.Class)}
+		if u.Max != nil {
+			bounds := *u.Max
+			uses[i].Max = &bounds
+		}
+	}
+	return uses
 }
 
 func indexOf(all []registry.Accepted, name registry.OpID) int {

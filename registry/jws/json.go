@@ -2,6 +2,7 @@ package jws
 
 import (
 	"bytes"
+	"encoding"
 	"errors"
 	"fmt"
 	"io"
@@ -176,6 +177,9 @@ func found(k jsontext.Kind) string {
 func expected(t reflect.Type) string {
 	if t == nil {
 		return "another value"
+	}
+	if reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
+		return "a string"
 	}
 	switch t.Kind() {
 	case reflect.String:

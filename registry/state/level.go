@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/dcann/dcann/registry"
 )
@@ -13,7 +14,7 @@ import (
 // a member, a rule or a table.
 const (
 	firstLevel = 1
-	MaxLevel   = 6 // the newest level that this release knows
+	MaxLevel   = 7 // the newest level that this release knows
 
 	// LogLevel brings the log: policies are entries of the journal, and seals too. Checkpoints are published.
 	LogLevel = 4
@@ -23,6 +24,9 @@ const (
 
 	// abroadLevel brings statements of foreign providers, moves, and the first policy of another operator.
 	abroadLevel = 6
+
+	// grantsLevel brings the bounds of uses, and localhost in test countries.
+	grantsLevel = 7
 )
 
 // CommandType says what a command does.
@@ -101,6 +105,18 @@ var additions = []addition{
 		op, ok := o.(*registry.Operation)
 		return ok && op.Act == registry.Transfer
 	}},
+	{grantsLevel, "record.uses[].max", inRecord(func(r *registry.Record) bool {
+		return slices.ContainsFunc(r.Uses, func(u registry.Purpose) bool { return u.Max != nil })
+	})},
+	{grantsLevel, "localhost:PORT in record.domain or record.endpoints", inRecord((*registry.Record).OnLocalhost)},
+}
+
+// inRecord returns the function in of an addition to the record that an operation carries.
+func inRecord(has func(*registry.Record) bool) func(any) bool {
+	return func(o any) bool {
+		op, ok := o.(*registry.Operation)
+		return ok && op.Record != nil && has(op.Record)
+	}
 }
 
 // allow refuses an object with an addition of a higher level than the state's. Only proposers call it. Apply

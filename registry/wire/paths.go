@@ -13,6 +13,7 @@ const (
 	PathIdentifiers   = "/1.0/identifiers/" // + DID: W3C DID Resolution
 	PathRecords       = "/v1/records/"      // + DID
 	SuffixOperations  = "/operations"       // after PathRecords + DID: the history
+	SuffixPrivate     = "/private"          // after PathRecords + DID: takes a registry.Ask, and shows all strands
 	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
 	SuffixBundle      = "/bundle"           // after a record or a subject: its proof
 	PathZone          = "/zone/"            // + the name of a file of the root zone

@@ -25,6 +25,9 @@ type Record struct {
 
 	Organisation *Standing `json:"organisation,omitzero"` // organisations only
 	Proof        *Proof    `json:"proof,omitzero"`        // only from a resolver, which leaves Position out
+
+	// AccreditedUses are the uses in Record that the accreditation covers. Only an active organisation has any.
+	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 }
 
 // Proof says what a resolver's answer rests on.
@@ -46,7 +49,7 @@ type Proof struct {
 	ZoneStale bool `json:"zoneStale,omitzero"`
 }
 
-// Strand is a public strand of a passport. It has Endpoint or Withheld, never both.
+// Strand is a strand of a passport; a public one, unless its holder has asked. It has Endpoint or Withheld, never both.
 type Strand struct {
 	ID         string              `json:"id"`
 	Digest     registry.Digest     `json:"digest"`
@@ -58,6 +61,8 @@ type Strand struct {
 	Accepted   bool                `json:"accepted"` // as the provider last stated; false if it never did
 	Endpoint   Endpoints           `json:"endpoint,omitempty"`
 	Withheld   registry.Withheld   `json:"withheld,omitzero"` // why there is no endpoint
+
+	Disclosure string `json:"disclosure,omitzero"` // only in the answer to the holder's own request (SuffixPrivate)
 }
 
 // Endpoints are URLs. One URL is written as a string, several as an array.

@@ -1,0 +1,81 @@
+package registry
+
+import (
+	"time"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// TypAsk is the JWS type of the text with which a holder asks for her granted strands.
+const TypAsk = "dcann-ask+jwt"
+
+// askSkew is how far the iat of an Ask may be from the node's clock. A copy of the text works for as long.
+const askSkew = 60 * time.Second
+
+// AskContent is the payload of an Ask.
+type AskContent struct {
+	V   int     `json:"v"`
+	Iss ID      `json:"iss"` // the passport
+	Aud Country `json:"aud"` // of the registry that is asked
+	Iat int64   `json:"iat"`
+}
+
+// Ask is a holder's request for all strands that a registry stores of her passport. It is not logged and
+// changes nothing. It is immutable.
+type Ask struct {
+	Statement
+	AskContent
+	Signer jws.Multikey
+}
+
+// Sign returns the signed text. signer is a rotation key in force.
+func (c AskContent) Sign(signer jws.Signer) (jws.Message, error) {
+	c.V = 1
+	return signStatement(signer, string(signer.Public().Multikey()), TypAsk, c)
+}
+
+// ParseAsk checks the size, form and signature of an Ask. Check decides whether it is answered. The error's
+// kind is TooLarge, Invalid or BadSignature.
+func ParseAsk(raw []byte) (*Ask, error) {
+	a := new(Ask)
+	var err error
+	if a.Statement, err = parseStatement(raw, TypAsk, &a.AskContent); err != nil {
+		return nil, err
+	}
+	if _, err := ParseID(string(a.Iss)); err != nil {
+		return nil, invalid("iss: %v", err)
+	}
+	if _, err := ParseCountry(string(a.Aud)); err != nil {
+		return nil, invalid("aud: %v", err)
+	}
+	switch {
+	case a.V != 1:
+		return nil, invalid("v: expected 1")
+	case a.Iat <= 0:
+		return nil, invalid("iat: expected seconds since 1970")
+	}
+	a.Signer = jws.Multikey(a.message.Header().Kid)
+	key, err := parseMultikey(a.Signer)
+	if err != nil {
+		return nil, invalid("header.kid: %v", err)
+	}
+	if err := a.message.Verify(key); err != nil {
+		return nil, err
+	}
+	return a, nil
+}
+
+// Check decides whether the registry of a country answers a at time now. inForce is the record in force of
+// a.Iss; only its Rotation counts. The error's kind is Invalid or Forbidden.
+func (a *Ask) Check(country Country, now Millis, inForce *Record) error {
+	skew := int64(askSkew / time.Second)
+	switch {
+	case a.Aud != country:
+		return invalid("aud is %s: this is the registry of %s", a.Aud, country)
+	case a.Iat < now.Unix()-skew || a.Iat > now.Unix()+skew:
+		return invalid("iat is %d: expected at most %d s from the registry's time, %d: check your clock", a.Iat, skew, now.Unix())
+	case !inForce.Entitled(a.Signer):
+		return Errorf(Forbidden, "header.kid %s: expected a rotation key in force of %s", a.Signer, a.Iss)
+	}
+	return nil
+}

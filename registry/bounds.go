@@ -1,0 +1,125 @@
+package registry
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The largest values of Days and of Frequency.N. They are part of the contract, like the limits of a record.
+const (
+	maxDays     = 36500
+	maxAccesses = 1000
+)
+
+// Days is a span of 1 to 36,500 days of 24 hours. Its text is an ISO 8601 duration such as P90D. Zero stands
+// for a span that is not given, and has no text that ParseDays reads.
+type Days int
+
+// ParseDays accepts only the form that String writes. The error's kind is Invalid.
+func ParseDays(s string) (Days, error) {
+	number, begins := strings.CutPrefix(s, "P")
+	number, ends := strings.CutSuffix(number, "D")
+	n, ok := parseCount(number, maxDays)
+	if !begins || !ends || !ok {
+		return 0, invalid("%.24q: expected 1 to %d days, written like P90D", s, maxDays)
+	}
+	return Days(n), nil
+}
+
+// parseCount reads a number from 1 to most, without sign or leading zero.
+func parseCount(s string, most int) (int, bool) {
+	n, err := strconv.Atoi(s)
+	return n, err == nil && n >= 1 && n <= most && strconv.Itoa(n) == s
+}
+
+// String returns the text of d, such as P90D.
+func (d Days) String() string { return "P" + strconv.Itoa(int(d)) + "D" }
+
+// Duration returns the length of d.
+func (d Days) Duration() time.Duration { return time.Duration(d) * 24 * time.Hour }
+
+// MarshalText implements encoding.TextMarshaler. It refuses a value that ParseDays would refuse.
+func (d Days) MarshalText() ([]byte, error) {
+	_, err := ParseDays(d.String())
+	return []byte(d.String()), err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (d *Days) UnmarshalText(text []byte) (err error) {
+	*d, err = ParseDays(string(text))
+	return err
+}
+
+// Frequency allows N accesses, 1 to 1,000, in any span of Per. Its text is 4/P30D. The zero value stands for a
+// frequency that is not given.
+type Frequency struct {
+	N   int
+	Per Days
+}
+
+// ParseFrequency accepts only the form that String writes. The error's kind is Invalid.
+func ParseFrequency(s string) (Frequency, error) {
+	number, span, _ := strings.Cut(s, "/")
+	n, ok := parseCount(number, maxAccesses)
+	per, err := ParseDays(span)
+	if !ok || err != nil {
+		return Frequency{}, invalid("%.24q: expected 1 to %d accesses in 1 to %d days, written like 4/P30D", s, maxAccesses, maxDays)
+	}
+	return Frequency{N: n, Per: per}, nil
+}
+
+// String returns the text of f, such as 4/P30D.
+func (f Frequency) String() string { return strconv.Itoa(f.N) + "/" + f.Per.String() }
+
+// IsZero reports whether no frequency is given.
+func (f Frequency) IsZero() bool { return f == Frequency{} }
+
+// MarshalText implements encoding.TextMarshaler. It refuses a value that ParseFrequency would refuse.
+func (f Frequency) MarshalText() ([]byte, error) {
+	_, err := ParseFrequency(f.String())
+	return []byte(f.String()), err
+}
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (f *Frequency) UnmarshalText(text []byte) (err error) {
+	*f, err = ParseFrequency(string(text))
+	return err
+}
+
+// Bounds is the most that a recipient may ask for under one of its uses. A zero field sets no bound. A record
+// has no Bounds in which all are zero.
+type Bounds struct {
+	Life      Days      `json:"life,omitzero"`      // of a grant
+	Frequency Frequency `json:"frequency,omitzero"` // of accesses to one strand
+	Retention Days      `json:"retention,omitzero"` // how long the recipient keeps what it has read
+}
+
+// AccreditedUses returns the uses of inForce that also stand in named, the record that the last active status
+// names. Two uses are the same if they have the same purposes, classes and bounds, in any order. Either record
+// may be nil. The result shares memory with inForce.
+//
+// It does not look at the organisation's standing: an accredited use counts only while that is OrgActive.
+func AccreditedUses(inForce, named *Record) []Purpose {
+	if inForce == nil || named == nil {
+		return nil
+	}
+	var both []Purpose
+	for _, u := range inForce.Uses {
+		if slices.ContainsFunc(named.Uses, u.Equal) {
+			both = append(both, u)
+		}
+	}
+	return both
+}
+
+// Equal reports whether two uses have the same purposes, classes and bounds, in any order.
+func (p Purpose) Equal(o Purpose) bool {
+	sameBounds := p.Max == o.Max || p.Max != nil && o.Max != nil && *p.Max == *o.Max
+	return sameBounds && sameSet(p.Purpose, o.Purpose) && sameSet(p.Class, o.Class)
+}
+
+func sameSet(a, b []string) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}
