@@ -1,0 +1,154 @@
+// Package boltdb keeps a gate's rows in one file, with bbolt. One process at a time can open the file.
+//
+// The bucket "rows" has the rows as they are. The bucket "meta" has the file's format, a decimal number, under "format".
+package boltdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+const format = 1
+
+var rowsBucket, metaBucket, formatKey = []byte("rows"), []byte("meta"), []byte("format")
+
+// Store is a storage.Rows.
+type Store struct {
+	db         *bolt.DB
+	committing atomic.Pointer[group] // the latest group whose commit has begun
+	waiting    atomic.Int64          // Updates that wait for mu
+
+	mu   sync.Mutex
+	open *group // nil, unless an Update waits that will commit it or pass it on
+}
+
+// Open opens the file at path, and creates it if its directory has none. It reads no rows.
+func Open(path string) (*Store, error) {
+	options := &bolt.Options{
+		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoStatistics: true, InitialMmapSize: mapSize(path),
+	}
+	db, err := bolt.Open(path, 0o600, options)
+	if errors.Is(err, syscall.ENOMEM) { // the address space of this process is limited
+		options.InitialMmapSize = 0
+		db, err = bolt.Open(path, 0o600, options)
+	}
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return nil, fmt.Errorf("%s is in use by another process: stop that first", path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", path, markFull(err))
+	}
+	if err := prepare(db); err != nil {
+		return nil, errors.Join(fmt.Errorf("open %s: %w", path, markFull(err)), db.Close())
+	}
+	return &Store{db: db}, nil
+}
+
+// mapSize reserves address space, which costs no memory, far beyond the file's size. A file that outgrows its
+// mapping must wait for all readers, so a long Snapshot would stop the writers.
+func mapSize(path string) int {
+	if runtime.GOOS == "windows" { // there the file would get this size
+		return 0
+	}
+	size := int64(64 << 30)
+	if info, err := os.Stat(path); err == nil {
+		size = max(size, 4*info.Size())
+	}
+	return int(min(size, math.MaxInt/4))
+}
+
+// prepare checks the format, or gives a new file its buckets. It writes nothing to a file that has them, so that
+// a gate starts on a full disk.
+func prepare(db *bolt.DB) error {
+	var empty bool
+	err := db.View(func(tx *bolt.Tx) error {
+		first, _ := tx.Cursor().First()
+		empty = first == nil
+		if empty {
+			return nil
+		}
+		return checkFormat(tx)
+	})
+	if err != nil || !empty {
+		return err
+	}
+	if err := syncDir(filepath.Dir(db.Path())); err != nil {
+		return err
+	}
+	return db.Update(func(tx *bolt.Tx) error {
+		if _, err := tx.CreateBucket(rowsBucket); err != nil {
+			return err
+		}
+		meta, err := tx.CreateBucket(metaBucket)
+		if err != nil {
+			return err
+		}
+		return meta.Put(formatKey, []byte(strconv.Itoa(format)))
+	})
+}
+
+func checkFormat(tx *bolt.Tx) error {
+	var found int
+	if meta := tx.Bucket(metaBucket); meta != nil {
+		found, _ = strconv.Atoi(string(meta.Get(formatKey)))
+	}
+	if found > format {
+		return fmt.Errorf("it has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
+	}
+	if found != format || tx.Bucket(rowsBucket) == nil {
+		return errors.New("it is not the store of a gate")
+	}
+	return nil
+}
+
+func syncDir(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	d, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+// View runs fn on one consistent state.
+func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	tx, err := s.db.Begin(false)
+	if err != nil {
+		return fmt.Errorf("read rows: %w", err)
+	}
+	defer func() { _ = tx.Rollback() }()
+	// bbolt shows a transaction before its last fsync has ended. A gate must not act on a receipt that a power
+	// failure could still take away.
+	if g := s.committing.Load(); g != nil && g.id == tx.ID() {
+		<-g.done
+	}
+	return fn(&reader{rows: tx.Bucket(rowsBucket), ended: ctx.Err})
+}
+
+// Snapshot is View. While it lasts, the file grows by all that is written.
+func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
+	return s.View(ctx, fn)
+}
+
+// Close waits for the transactions under way.
+func (s *Store) Close() error { return s.db.Close() }

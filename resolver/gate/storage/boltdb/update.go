@@ -1,0 +1,102 @@
+package boltdb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"syscall"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// maxGroup bounds how long the first Update of a group waits for later ones.
+const maxGroup = 512
+
+// group is the Updates that share one bbolt transaction, and so one pair of fsyncs. They are those that arrived
+// while the commit before was under way. An Update that is alone waits for nothing.
+type group struct {
+	id      int
+	tx      *bolt.Tx
+	size    int
+	written bool
+	done    chan struct{}
+	err     error // final once done is closed
+}
+
+// Update runs fn in the caller's goroutine, and one fn at a time.
+func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
+	g, err := s.run(ctx, fn)
+	if g == nil {
+		return err
+	}
+	// A failed fn waits too: its error may rest on what others of the group wrote, as in "revoked already".
+	<-g.done
+	if g.err != nil {
+		return fmt.Errorf("write rows: %w", markFull(g.err))
+	}
+	return err
+}
+
+// run returns fn's error, and the group whose commit the result depends on, if any.
+func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, error) {
+	s.waiting.Add(1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.waiting.Add(-1)
+	defer s.commitIfLast()
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	if s.open == nil {
+		tx, err := s.db.Begin(true)
+		if err != nil {
+			return nil, fmt.Errorf("write rows: %w", err)
+		}
+		s.open = &group{id: tx.ID(), tx: tx, done: make(chan struct{})}
+	}
+	g := s.open
+	g.size++
+	w := &writer{reader: reader{rows: g.tx.Bucket(rowsBucket), ended: ctx.Err}}
+	defer func() { g.err = errors.Join(g.err, w.rollBack()) }() // also if fn panics
+	err := fn(w)
+	if err == nil && len(w.undo) > 0 {
+		g.written, w.undo = true, nil
+	}
+	if !g.written {
+		return nil, err
+	}
+	return g, err
+}
+
+// commitIfLast ends the open group, unless another Update is about to join it. The caller holds mu.
+func (s *Store) commitIfLast() {
+	g := s.open
+	if g == nil || s.waiting.Load() > 0 && g.size < maxGroup {
+		return
+	}
+	s.open = nil
+	defer close(g.done)
+	tx := g.tx
+	g.tx = nil
+	if !g.written || g.err != nil {
+		_ = tx.Rollback() // fails only for a closed transaction
+		return
+	}
+	s.committing.Store(g)
+	g.err = errors.New("the commit was interrupted") // stays if bbolt panics on a damaged file
+	defer func() { _ = tx.Rollback() }()
+	g.err = tx.Commit()
+}
+
+// markFull adds storage.ErrFull to an error that means it. It compares texts, since bbolt wraps only some errors.
+func markFull(err error) error {
+	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
+		if strings.HasSuffix(err.Error(), full.Error()) {
+			return fmt.Errorf("%w: %w", storage.ErrFull, err)
+		}
+	}
+	return err
+}

@@ -1,0 +1,250 @@
+// Package dir keeps a gate's blobs as files in a directory:
+//
+//	format       "1"
+//	a/ … 7/      each blob under the first character of its name
+//	uploads/     blobs that are being written
+//
+// It follows no symbolic link below the directory. Several processes may use one directory.
+package dir
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+const (
+	format   = 1
+	uploads  = "uploads"
+	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
+)
+
+// Store is a storage.Blobs.
+type Store struct {
+	root    *os.Root
+	folders map[string]*os.Root // held open, which saves two system calls for each read
+}
+
+// Open opens the directory, creates it if need be, and removes what crashed uploads have left.
+func Open(dir string) (*Store, error) {
+	s := &Store{folders: map[string]*os.Root{}}
+	if err := s.open(dir); err != nil {
+		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, markFull(err)), s.Close())
+	}
+	return s, nil
+}
+
+func (s *Store) open(dir string) (err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	if s.root, err = os.OpenRoot(dir); err != nil {
+		return err
+	}
+	text, err := s.root.ReadFile("format")
+	fresh := errors.Is(err, fs.ErrNotExist)
+	if !fresh {
+		if err != nil {
+			return err
+		}
+		if err := checkFormat(string(text)); err != nil {
+			return err
+		}
+	}
+	for _, name := range append(strings.Split(alphabet, ""), uploads) {
+		if err := s.openFolder(name); err != nil {
+			return err
+		}
+	}
+	if err := s.removeLeftovers(); err != nil {
+		return err
+	}
+	if fresh {
+		if err := s.write(context.Background(), "format", strings.NewReader(strconv.Itoa(format)+"\n")); err != nil {
+			return err
+		}
+		if err := syncDir(os.Open(filepath.Join(dir, ".."))); err != nil {
+			return err
+		}
+	}
+	return syncDir(s.root.Open("."))
+}
+
+func checkFormat(text string) error {
+	found, _ := strconv.Atoi(strings.TrimSpace(text))
+	if found > format {
+		return fmt.Errorf("it has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
+	}
+	if found != format {
+		return errors.New(`its file "format" was not written by a gate: name another directory`)
+	}
+	return nil
+}
+
+func (s *Store) openFolder(name string) error {
+	if err := s.root.Mkdir(name, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	info, err := s.root.Lstat(name)
+	if err != nil {
+		return err
+	}
+	if !info.IsDir() {
+		return fmt.Errorf("%q in it must be a directory, and not a link to one", name)
+	}
+	folder, err := s.root.OpenRoot(name)
+	if err != nil {
+		return err
+	}
+	s.folders[name] = folder
+	return nil
+}
+
+// removeLeftovers spares the uploads of other processes, which hold a lock on theirs.
+func (s *Store) removeLeftovers() error {
+	folder := s.folders[uploads]
+	entries, err := fs.ReadDir(folder.FS(), ".")
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if !entry.Type().IsRegular() {
+			continue
+		}
+		f, err := folder.OpenFile(entry.Name(), os.O_RDWR, 0)
+		if err == nil {
+			if tryLock(f) {
+				err = folder.Remove(entry.Name())
+			}
+			_ = f.Close()
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// Put writes the blob to uploads/, and moves it to its place once it is on disk.
+func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
+	if err := storage.CheckName(name); err != nil {
+		return err
+	}
+	if err := s.write(ctx, name[:1]+"/"+name, r); err != nil {
+		return fmt.Errorf("write blob %s: %w", name, markFull(err))
+	}
+	folder := s.folders[name[:1]]
+	if err := syncDir(folder.Open(".")); err != nil {
+		return errors.Join(fmt.Errorf("write blob %s: %w", name, markFull(err)), folder.Remove(name))
+	}
+	return nil
+}
+
+func (s *Store) write(ctx context.Context, target string, r io.Reader) (err error) {
+	temp := path.Join(uploads, rand.Text())
+	f, err := s.root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		_ = f.Close() // Sync has reported all that Close could
+		if err != nil {
+			_ = s.root.Remove(temp) // or else the next Open does
+		}
+	}()
+	tryLock(f)
+	if err := fill(ctx, f, r); err != nil {
+		return err
+	}
+	if err := f.Sync(); err != nil {
+		return err
+	}
+	return s.root.Rename(temp, target)
+}
+
+// fill copies r to f in steps, and looks at ctx before each.
+func fill(ctx context.Context, f *os.File, r io.Reader) error {
+	for {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if n, err := io.Copy(f, io.LimitReader(r, step)); err != nil || n < step {
+			return err
+		}
+	}
+}
+
+const step = 1 << 20
+
+// Open returns an *os.File, so that net/http can use sendfile.
+func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) {
+	if err := storage.CheckName(name); err != nil {
+		return nil, err
+	}
+	f, err := openRegular(s.folders[name[:1]], name)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = storage.ErrNotFound
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open blob %s: %w", name, err)
+	}
+	return f, nil
+}
+
+// openRegular refuses also the links that os.Root would follow, those to another blob.
+func openRegular(folder *os.Root, name string) (*os.File, error) {
+	info, err := folder.Lstat(name)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, errors.New("it is not a regular file")
+	}
+	// With O_NONBLOCK, package os spares itself four calls of fcntl. It means nothing to a regular file.
+	return folder.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+}
+
+// Delete removes the blob for good. Readers that have it open read on.
+func (s *Store) Delete(_ context.Context, name string) error {
+	if err := storage.CheckName(name); err != nil {
+		return err
+	}
+	folder := s.folders[name[:1]]
+	err := folder.Remove(name)
+	if err == nil {
+		err = syncDir(folder.Open("."))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("delete blob %s: %w", name, err)
+	}
+	return nil
+}
+
+// Close releases the directory.
+func (s *Store) Close() (err error) {
+	for _, folder := range s.folders {
+		err = errors.Join(err, folder.Close())
+	}
+	if s.root != nil {
+		err = errors.Join(err, s.root.Close())
+	}
+	return err
+}
+
+func markFull(err error) error {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG) {
+		return fmt.Errorf("%w: %w", storage.ErrFull, err)
+	}
+	return err
+}

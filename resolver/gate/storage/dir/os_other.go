@@ -1,0 +1,16 @@
+//go:build !(linux || darwin || freebsd)
+
+package dir
+
+import "os"
+
+// tryLock has no lock here. So Open makes the uploads of another process fail, which loses nothing acknowledged.
+func tryLock(*os.File) bool { return true }
+
+// syncDir only closes the directory: Windows cannot sync one.
+func syncDir(d *os.File, err error) error {
+	if err != nil {
+		return err
+	}
+	return d.Close()
+}

@@ -1,0 +1,90 @@
+// Package storage says what a gate needs from its stores: Rows for grants, receipts and the index of files,
+// and Blobs for the contents of files. The gate's logic exists once, on these two interfaces.
+//
+// One gate alone uses the packages boltdb and dir. Several gates of one provider share postgres and bucket.
+// All stores are safe for concurrent use.
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+)
+
+var (
+	// ErrNotFound says that there is no such row or blob.
+	ErrNotFound = errors.New("not found")
+	// ErrFull says that the store has no space. Nothing was written, and the store works again once there is space.
+	ErrFull = errors.New("the store is full")
+)
+
+// MaxKey is the size of the longest key, in bytes.
+const MaxKey = 2048
+
+// Rows is an ordered, transactional store of small values. A function that is passed to one of its methods must
+// not call the store's methods itself.
+type Rows interface {
+	// View sees every Update that had returned before it was called, at any gate, and nothing that is not durable.
+	// The reads of one View need not be one snapshot.
+	View(ctx context.Context, fn func(Reader) error) error
+	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is
+	// written and fn's error is returned as it is. Other Updates may have to wait for fn, so keep it short.
+	Update(ctx context.Context, fn func(Tx) error) error
+	// Snapshot is View on one consistent state, for backups. It may last long.
+	Snapshot(ctx context.Context, fn func(Reader) error) error
+	Close() error
+}
+
+// Reader reads rows. It is for one goroutine, and until the function that got it returns. So are the values
+// that it gives, which must not be changed.
+type Reader interface {
+	// Get returns ErrNotFound if the row is absent.
+	Get(key string) ([]byte, error)
+	// Scan calls fn in ascending byte order for the keys with the prefix that are greater than after ("" for
+	// all), until fn returns false. fn may call Get, and must not write.
+	Scan(prefix, after string, fn func(key string, value []byte) bool) error
+}
+
+// Tx reads and writes rows. Its reads see its own writes.
+type Tx interface {
+	Reader
+	// Lock waits until no other Update holds name, holds it to the end, and makes later reads see all that
+	// earlier holders wrote. Updates that take several locks must take them in one order.
+	Lock(name string) error
+	// Put copies value, which may be empty. The key must pass CheckKey.
+	Put(key string, value []byte) error
+	// Delete removes a row. An absent row is no error.
+	Delete(key string) error
+}
+
+// Blobs keeps immutable contents under random names that the gate chooses. A name must pass CheckName.
+type Blobs interface {
+	// Put streams r, whose size is unknown. The blob is whole and durable on return, or absent. An error of r is
+	// returned wrapped.
+	Put(ctx context.Context, name string, r io.Reader) error
+	// Open returns ErrNotFound if the blob is absent. Reading may fail once ctx has ended.
+	Open(ctx context.Context, name string) (io.ReadSeekCloser, error)
+	// Delete removes a blob. An absent blob is no error.
+	Delete(ctx context.Context, name string) error
+}
+
+// CheckKey accepts any 1 to MaxKey bytes.
+func CheckKey(key string) error {
+	if len(key) == 0 || len(key) > MaxKey {
+		return fmt.Errorf("the key of a row has %d bytes: it must have 1 to %d", len(key), MaxKey)
+	}
+	return nil
+}
+
+// CheckName accepts 26 characters of a-z and 2-7, which is 130 bits in base32.
+func CheckName(name string) error {
+	ok := len(name) == 26
+	for i := 0; ok && i < len(name); i++ {
+		ok = 'a' <= name[i] && name[i] <= 'z' || '2' <= name[i] && name[i] <= '7'
+	}
+	if !ok {
+		return fmt.Errorf("%.40q is not the name of a blob: that has 26 characters of a-z and 2-7", name)
+	}
+	return nil
+}
