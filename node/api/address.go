@@ -1,134 +1,15 @@
 package api
 
 import (
-	"net"
 	"net/http"
-	"net/netip"
-	"strings"
+
+	"github.com/dcann/dcann/internal/limit"
 )
-
-// clientAddress returns the address for which a request is counted. local reports whether a program on this
-// machine sent it.
-//
-// Behind trusted proxies, it is the last address in X-Forwarded-For that is not a trusted proxy's. The client
-// may have written anything to the left of it. Requests whose address cannot be read share the zero address.
-// They are counted too, except from a unix socket.
-func (l *limits) clientAddress(r *http.Request) (addr netip.Addr, local bool) {
-	port, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil {
-		return netip.Addr{}, r.RemoteAddr == "@" || r.RemoteAddr == "" // a unix socket
-	}
-	addr = port.Addr().Unmap().WithZone("")
-	if len(l.proxies) == 0 || !l.trusted(addr) {
-		return addr, addr.IsLoopback() && forItself(r)
-	}
-	hops := r.Header["X-Forwarded-For"]
-	for i := len(hops) - 1; i >= 0; i-- {
-		list := hops[i]
-		for list != "" {
-			var hop string
-			if cut := strings.LastIndexByte(list, ','); cut >= 0 {
-				list, hop = list[:cut], list[cut+1:]
-			} else {
-				list, hop = "", list
-			}
-			seen, ok := parseHop(strings.TrimSpace(hop))
-			if !ok {
-				return netip.Addr{}, false
-			}
-			if addr = seen; !l.trusted(addr) {
-				return addr, false
-			}
-		}
-	}
-	return addr, false
-}
-
-func (l *limits) trusted(addr netip.Addr) bool {
-	for _, p := range l.proxies {
-		if p.Contains(addr) {
-			return true
-		}
-	}
-	return false
-}
-
-// parseHop reads an address as proxies write it, with or without a port.
-func parseHop(s string) (netip.Addr, bool) {
-	if a, err := netip.ParseAddr(s); err == nil {
-		return a.Unmap().WithZone(""), true
-	}
-	if p, err := netip.ParseAddrPort(s); err == nil {
-		return p.Addr().Unmap().WithZone(""), true
-	}
-	return netip.Addr{}, false
-}
-
-// forItself reports whether a program on this machine made a request for itself. r must come from a loopback
-// address. Other clients reach one through a proxy on this machine, or through a web page in a browser on it.
-func forItself(r *http.Request) bool { return !FromPage(r) && !throughProxy(r) }
-
-// throughProxy reports whether a request to a loopback address seems to come through a proxy.
-func throughProxy(r *http.Request) bool {
-	return !NamesLoopback(r.Host) || len(r.Header["X-Forwarded-For"]) > 0 || len(r.Header["Forwarded"]) > 0
-}
-
-// warnOfProxy logs once that a proxy on this machine is not among the trusted proxies. All clients of that
-// proxy share the limits of one address.
-func (s *Server) warnOfProxy(r *http.Request) {
-	if !isLoopback(r.RemoteAddr) || !throughProxy(r) {
-		return
-	}
-	port, err := netip.ParseAddrPort(r.RemoteAddr)
-	if err != nil || s.limits.trusted(port.Addr()) {
-		return
-	}
-	s.proxyWarning.Do(func() {
-		s.log.Warn("requests seem to come through a proxy on this machine, and all its clients share the limits of one address: "+
-			"add it to trusted-proxies, and have it set X-Forwarded-For",
-			"trusted_proxies", netip.PrefixFrom(port.Addr(), port.Addr().BitLen()).String())
-	})
-}
 
 // FromPage reports whether a web page made the request, according to the headers that browsers send to
 // loopback addresses. A page can evade this check by making its own name point to this machine: see
 // NamesLoopback.
-func FromPage(r *http.Request) bool {
-	return len(r.Header["Origin"]) > 0 || len(r.Header["Sec-Fetch-Site"]) > 0
-}
+func FromPage(r *http.Request) bool { return limit.FromPage(r) }
 
-// NamesLoopback reports whether a Host header names this machine by localhost or a loopback address. A web
-// page can make its own name point to 127.0.0.1 (DNS rebinding). The browser then sends that name as Host.
-func NamesLoopback(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
-	return err == nil && addr.IsLoopback() || strings.EqualFold(host, "localhost")
-}
-
-// isLoopback reports whether the text of an address with a port begins like a loopback address. Every request
-// needs it, so it parses nothing and knows only the usual spellings.
-func isLoopback(remote string) bool {
-	return strings.HasPrefix(remote, "127.") || strings.HasPrefix(remote, "[::1]:")
-}
-
-// source is the client for which the limits count a request. All limits and budgets of this package use it.
-// For connections, package node counts by peer.Network, which follows the same rule.
-type source struct {
-	address netip.Prefix // an IPv4 address, or the /64 of an IPv6 address
-	site    netip.Prefix // the /48 of an IPv6 address; not valid for IPv4
-	exempt  bool         // not limited by address
-}
-
-// sourceOf returns the source for which the limits count requests from an address. All invalid addresses
-// count as one source.
-func sourceOf(a netip.Addr) (s source) {
-	if a.Is6() {
-		s.address, _ = a.Prefix(64)
-		s.site, _ = a.Prefix(48)
-	} else {
-		s.address, _ = a.Prefix(32)
-	}
-	return s
-}
+// NamesLoopback reports whether a Host header names this machine by localhost or a loopback address.
+func NamesLoopback(host string) bool { return limit.NamesLoopback(host) }

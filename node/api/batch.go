@@ -11,6 +11,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -58,13 +59,13 @@ func (s *Server) operationBatch(c echo.Context) error {
 	if err := untagged(r); err != nil {
 		return err
 	}
-	from := s.limits.source(r)
-	if err := s.limits.batches.take(from, 1); err != nil {
+	from := s.limits.Source(r)
+	if err := s.limits.batches.Take(from, 1); err != nil {
 		return err
 	}
-	defer s.limits.batches.give(from, 1)
-	results := hold{of: s.limits.memory, from: from}
-	defer results.release()
+	defer s.limits.batches.Give(from, 1)
+	results := limit.Hold{Of: s.limits.memory, From: from}
+	defer results.Release()
 	items, err := s.takeIn(c, &results)
 	if err != nil {
 		c.Set(unreadKey, true)
@@ -104,7 +105,7 @@ func shownFrom(items []*batchItem) (index wire.Cursor) {
 
 // takeIn reads all lines, submits them, and returns when all are done. An error concerns the body as a whole.
 // The lines before the error have been submitted, and may be sent again.
-func (s *Server) takeIn(c echo.Context, results *hold) ([]*batchItem, error) {
+func (s *Server) takeIn(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
 		last    = make(map[registry.ID]*batchItem)
@@ -126,11 +127,11 @@ func (s *Server) takeIn(c echo.Context, results *hold) ([]*batchItem, error) {
 			return nil, registry.Errorf(registry.TooLarge, "body has more than %d lines", wire.MaxBatch)
 		}
 		if len(items)%resultStep == 0 {
-			if err := results.resize((len(items) + resultStep) * resultBytes); err != nil {
+			if err := results.Resize((len(items) + resultStep) * resultBytes); err != nil {
 				return nil, err
 			}
 		}
-		s.limits.charge(results.from, wire.BatchCost)
+		s.limits.charge(results.From, wire.BatchCost)
 		window <- struct{}{}
 		item := &batchItem{done: make(chan struct{})}
 		items = append(items, item)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -51,7 +52,7 @@ type sentBody struct {
 	left     time.Duration // what is left of patience
 	whole    time.Duration // the limit for the whole body
 	rest     time.Duration // what is left of whole
-	memory   *hold         // twice the bytes received (buffer and what is made from it); nil: not counted
+	memory   *limit.Hold   // twice the bytes received (buffer and what is made from it); nil: not counted
 }
 
 func newSentBody(c echo.Context, config *Config) *sentBody {
@@ -82,20 +83,20 @@ func (b *sentBody) Read(p []byte) (int, error) {
 		err = &httpError{problem: wire.BlankProblem(http.StatusRequestTimeout, detail)}
 	}
 	if b.memory != nil && n > 0 {
-		if full := b.memory.resize(int(b.memory.size) + 2*n); full != nil {
+		if full := b.memory.Resize(int(b.memory.Size()) + 2*n); full != nil {
 			return n, full
 		}
 	}
 	return n, err
 }
 
-// readBody reads a whole body of at most limit bytes. It refuses a longer one without reading the rest
+// readBody reads a whole body of up to most bytes. It refuses a longer one without reading the rest
 // (DESIGN 6: 413 comes first). memory counts what has arrived; it is nil if requestBytes covers the body. The
 // error's kind is TooLarge or Invalid, or that of the budget.
-func (s *Server) readBody(c echo.Context, limit int, memory *hold) ([]byte, error) {
+func (s *Server) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, error) {
 	r := c.Request()
-	if r.ContentLength > int64(limit) {
-		return nil, registry.Errorf(registry.TooLarge, "body has %d bytes: expected at most %d", r.ContentLength, limit)
+	if r.ContentLength > int64(most) {
+		return nil, registry.Errorf(registry.TooLarge, "body has %d bytes: expected at most %d", r.ContentLength, most)
 	}
 	var buf bytes.Buffer
 	if r.ContentLength > 0 {
@@ -103,15 +104,15 @@ func (s *Server) readBody(c echo.Context, limit int, memory *hold) ([]byte, erro
 	}
 	body := newSentBody(c, &s.config)
 	body.memory = memory
-	n, err := buf.ReadFrom(io.LimitReader(body, int64(limit)+1))
+	n, err := buf.ReadFrom(io.LimitReader(body, int64(most)+1))
 	switch {
-	case n > int64(limit):
-		return nil, registry.Errorf(registry.TooLarge, "body has more than %d bytes", limit)
+	case n > int64(most):
+		return nil, registry.Errorf(registry.TooLarge, "body has more than %d bytes", most)
 	case err != nil:
 		return nil, unread(err)
 	}
-	if h, ok := c.Get(announcedKey).(*hold); ok {
-		if err := h.resize(requestBytes); err != nil {
+	if h, ok := c.Get(announcedKey).(*limit.Hold); ok {
+		if err := h.Resize(requestBytes); err != nil {
 			return nil, err
 		}
 	}

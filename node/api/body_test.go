@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -72,7 +73,7 @@ func TestHalfBatchesCloseNothing(t *testing.T) {
 	f := newServer(t, setting{api: proxied})
 	for _, c := range []struct {
 		path, contentType, part, whole string
-		of                             *budget
+		of                             *limit.Budget
 		share                          int
 	}{
 		{wire.PathBatch, wire.TypeNDJSON, "1\n", "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
@@ -85,7 +86,7 @@ func TestHalfBatchesCloseNothing(t *testing.T) {
 				go func() { _, _ = io.WriteString(w, c.part) }()
 			}
 		}
-		eventually(t, "the beginnings", func() bool { return c.of.used.Load() == int64(addresses*c.share) })
+		eventually(t, "the beginnings", func() bool { return c.of.Used() == int64(addresses*c.share) })
 		f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 	}
 }
@@ -120,5 +121,5 @@ func TestSlowBodies(t *testing.T) {
 			a.conforms(t)
 		}
 	}
-	eventually(t, "the places", func() bool { return f.limits.batches.used.Load()+f.limits.resolves.used.Load() == 0 })
+	eventually(t, "the places", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
 }

@@ -12,55 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// TestBudgetLeavesRoom checks that a later client finds room, however many clients take all that they can
-// get. At the end, everything must have been given back.
-func TestBudgetLeavesRoom(t *testing.T) {
-	t.Parallel()
-	const total = 1000
-	fill := func(b *budget, from source) (got int64) {
-		for b.take(from, 1) == nil {
-			got++
-		}
-		return got
-	}
-	for what, addr := range map[string]string{"addresses": "192.0.2.%d", "a /48 each": "2001:db8:%x::1"} {
-		b := newBudget(newMetrics(prometheus.NewRegistry()), "x", "things", total, total)
-		taken := map[source]int64{}
-		for i := range 20 {
-			from := sourceOf(netip.MustParseAddr(fmt.Sprintf(addr, i+1)))
-			if taken[from] = fill(b, from); taken[from] == 0 {
-				t.Fatalf("%s: number %d gets nothing, with %d of %d in use", what, i+1, b.used.Load(), total)
-			}
-		}
-		for from, n := range taken {
-			b.give(from, n)
-		}
-		if b.used.Load() != 0 || len(b.held) != 0 {
-			t.Errorf("%s: %d are in use by %v after all were given back", what, b.used.Load(), b.held)
-		}
-	}
-
-	// One customer may have 65,536 networks of the size that counts as one address.
-	b := newBudget(newMetrics(prometheus.NewRegistry()), "x", "things", total, 10)
-	for i := range 200 {
-		fill(b, sourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))
-	}
-	if got := b.used.Load(); got != 10*wire.SiteShares {
-		t.Errorf("a /48 got %d, expected %d times the share of an address", got, wire.SiteShares)
-	}
-	if got := fill(b, source{exempt: true}); got != total-10*wire.SiteShares {
-		t.Errorf("an exempt client got %d, expected all that is left", got)
-	}
-	if err := b.take(source{exempt: true}, 1); registry.KindOf(err) != registry.Unavailable {
-		t.Errorf("nothing is left: %v", err)
-	}
-}
 
 // TestSharesOfAnAddress checks that an address can have only its share under way, and that other addresses
 // keep theirs. When a request ends, its place is free again.
@@ -68,7 +23,7 @@ func TestSharesOfAnAddress(t *testing.T) {
 	t.Parallel()
 	f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
 	const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
-	running := func(b *budget) int { return int(b.heldBy(one)) }
+	running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
 	refused := func(a answer) {
 		t.Helper()
 		if p := a.problem(t, registry.Quota); p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
@@ -88,7 +43,7 @@ func TestSharesOfAnAddress(t *testing.T) {
 
 	for _, c := range []struct {
 		path, contentType, body string
-		of                      *budget
+		of                      *limit.Budget
 		most                    int
 	}{
 		{wire.PathBatch, wire.TypeNDJSON, "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
@@ -128,10 +83,8 @@ func TestSharesOfAnAddress(t *testing.T) {
 }
 
 // heldBy returns how much of b an address holds.
-func (b *budget) heldBy(addr string) int64 {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.held[sourceOf(netip.MustParseAddr(addr)).address]
+func heldBy(b *limit.Budget, addr string) int64 {
+	return b.Held(limit.SourceOf(netip.MustParseAddr(addr)))
 }
 
 // TestBatchOutlastsItsBody checks a batch whose operations take longer than the time for its body. The passed
@@ -162,11 +115,11 @@ func TestAnnouncedBodies(t *testing.T) {
 	f := newServer(t, setting{})
 	p, _ := f.passport()
 	w, answered := f.begun(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
-	eventually(t, "the request", func() bool { return f.limits.memory.used.Load() == announcedBytes })
+	eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
 	free := taken(f.parsing)
 	_, _ = w.Write(p.sign(nil).Bytes())
 	w.Close()
-	eventually(t, "the body", func() bool { return f.limits.memory.used.Load() == requestBytes })
+	eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
 	free()
 	if a := <-answered; a.Response == nil || a.StatusCode != http.StatusCreated {
 		t.Errorf("the answer is %+v", a)
@@ -224,7 +177,8 @@ func TestBudgetsTable(t *testing.T) {
 			t.Errorf("%d turns on %d processors: expected %d", cap(turns), processors, most)
 		}
 	}
-	if r := f.limits.requests.address; r.burst != 2*r.rate {
-		t.Errorf("%v requests at once, %v a second: expected twice as many at once", r.burst, r.rate)
+	from, now := limit.SourceOf(netip.MustParseAddr("192.0.2.1")), time.Now()
+	if r := f.limits.requests; r.Take(from, 2*DefaultRequestsPerSecond, now) != 0 || r.Take(from, 1, now) == 0 {
+		t.Error("expected twice as many requests at once as in a second")
 	}
 }

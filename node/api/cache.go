@@ -13,6 +13,7 @@ import (
 	"github.com/labstack/echo/v4"
 	"github.com/maypok86/otter/v2"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -110,9 +111,9 @@ func (s *Server) send(c echo.Context, a *rendered, at asOf) error {
 // sendLong writes an answer of more than requestBytes, which counts separately in the memory budget. Only
 // openapi.yaml, and a record whose strands have many endpoints each, are so long.
 func (s *Server) sendLong(c echo.Context, a *rendered) error {
-	memory := hold{of: s.limits.memory, from: s.limits.source(c.Request())}
-	defer memory.release()
-	if err := memory.resize(len(a.body)); err != nil {
+	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+	defer memory.Release()
+	if err := memory.Resize(len(a.body)); err != nil {
 		return err
 	}
 	w := newStream(c, s.config.WriteTimeout)

@@ -9,6 +9,8 @@ import (
 	"github.com/klauspost/compress/gzhttp/writer/zstdkp"
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/dcann/dcann/internal/limit"
 )
 
 // Long answers are compressed for clients that ask for it (RFC 9110, section 12.5.3): batches, histories,
@@ -37,16 +39,16 @@ func newCompressor(coding string, to io.Writer) compressor {
 // compression.
 type packer struct {
 	server *Server
-	memory hold
+	memory limit.Hold
 	to     compressor
 	out    bytes.Buffer
 }
 
 // newPacker returns nil if the memory budget has no room for a compressor. The answer is then sent
 // uncompressed.
-func (s *Server) newPacker(coding string, from source) *packer {
-	p := &packer{server: s, memory: hold{of: s.limits.memory, from: from}}
-	if p.memory.resize(packerBytes) != nil {
+func (s *Server) newPacker(coding string, from limit.Source) *packer {
+	p := &packer{server: s, memory: limit.Hold{Of: s.limits.memory, From: from}}
+	if p.memory.Resize(packerBytes) != nil {
 		return nil
 	}
 	p.to = newCompressor(coding, &p.out)

@@ -92,7 +92,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 			}
 		}
 	}
-	eventually(t, "all memory given back", func() bool { return f.limits.memory.used.Load() == 0 })
+	eventually(t, "all memory given back", func() bool { return f.limits.memory.Used() == 0 })
 
 	// Go's client asks for gzip on its own.
 	c, err := client.New(f.url, client.Options{})

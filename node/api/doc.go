@@ -2,7 +2,7 @@
 // each family of routes. Package registry/wire defines the contract: bodies and statuses. Start at server.go,
 // which lists the routes. route.go has what they share: headers, limits and metrics.
 //
-// A read parses its options, waits until this node may answer (gate.go), takes the answer from the cache
+// A read parses its options, waits until this node may answer (barrier.go), takes the answer from the cache
 // (cache.go) or renders it from the state (render.go, document.go), and replies. A write checks the size and
 // the type of the body (body.go), parses the signed object and checks its signature, and submits it to the
 // cluster. Handlers return errors, and errors.go renders all of them.

@@ -52,18 +52,18 @@ func (s *Server) events(c echo.Context) error {
 		return err
 	}
 	want.stale = fresh.level == wire.Stale
-	at, err := s.gate(r.Context(), fresh)
+	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
 	if err := s.certain(r.Context(), func() error { return s.goOnAfter(&want) }); err != nil {
 		return err
 	}
-	from := s.limits.source(r)
-	if err := s.limits.streams.take(from, 1); err != nil {
+	from := s.limits.Source(r)
+	if err := s.limits.streams.Take(from, 1); err != nil {
 		return err
 	}
-	defer s.limits.streams.give(from, 1)
+	defer s.limits.streams.Give(from, 1)
 	w := s.openEvents(c, want, at)
 	defer w.close()
 	if err := untagged(r); err != nil {
@@ -316,5 +316,5 @@ const fanOut = 500 * time.Microsecond
 // they all told it at once, other requests would wait behind hundreds of them. So each stream waits for a
 // random time. A thousand streams tell an event within half a second.
 func (s *Server) turnOfAll() time.Duration {
-	return rand.N(time.Duration(s.limits.streams.used.Load())*fanOut + 1)
+	return rand.N(time.Duration(s.limits.streams.Used())*fanOut + 1)
 }

@@ -12,78 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-func TestClientAddress(t *testing.T) {
-	t.Parallel()
-	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8"), netip.MustParsePrefix("127.0.0.0/8")}
-	for name, c := range map[string]struct {
-		remote  string
-		header  []string
-		proxies []netip.Prefix
-		want    string
-		local   bool
-	}{
-		"direct":                   {"192.0.2.1:5", nil, nil, "192.0.2.1", false},
-		"loopback":                 {"127.0.0.1:5", nil, nil, "127.0.0.1", true},
-		"loopback of six":          {"[::1]:5", nil, nil, "::1", true},
-		"mapped":                   {"[::ffff:192.0.2.1]:5", nil, nil, "192.0.2.1", false},
-		"untrusted header":         {"192.0.2.1:5", []string{"198.51.100.7"}, proxies, "192.0.2.1", false},
-		"no proxies at all":        {"10.0.0.1:5", []string{"198.51.100.7"}, nil, "10.0.0.1", false},
-		"one proxy":                {"10.0.0.1:5", []string{"198.51.100.7"}, proxies, "198.51.100.7", false},
-		"forged on the left":       {"10.0.0.1:5", []string{"1.1.1.1, 198.51.100.7"}, proxies, "198.51.100.7", false},
-		"two proxies":              {"10.0.0.1:5", []string{"1.1.1.1, 198.51.100.7,10.2.3.4"}, proxies, "198.51.100.7", false},
-		"two headers":              {"10.0.0.1:5", []string{"198.51.100.7", "10.2.3.4"}, proxies, "198.51.100.7", false},
-		"with port":                {"10.0.0.1:5", []string{"198.51.100.7:80"}, proxies, "198.51.100.7", false},
-		"six with port":            {"[fd00::1]:5", []string{"[2001:db8::1]:80"}, proxies, "2001:db8::1", false},
-		"all trusted":              {"10.0.0.1:5", []string{"10.1.1.1"}, proxies, "10.1.1.1", false},
-		"trusted, says nothing":    {"10.0.0.1:5", nil, proxies, "10.0.0.1", false},
-		"a proxy here":             {"127.0.0.1:5", []string{"127.0.0.9"}, proxies, "127.0.0.9", false},
-		"nonsense from a proxy":    {"10.0.0.1:5", []string{"hello"}, proxies, "invalid IP", false},
-		"nonsense behind a client": {"10.0.0.1:5", []string{"hello, 198.51.100.7"}, proxies, "198.51.100.7", false},
-		"a unix socket":            {"@", nil, nil, "invalid IP", true},
-	} {
-		r := &http.Request{RemoteAddr: c.remote, Host: "127.0.0.1:7400", Header: http.Header{"X-Forwarded-For": c.header}}
-		got, local := (&limits{proxies: c.proxies}).clientAddress(r)
-		if got.String() != c.want || local != c.local {
-			t.Errorf("%s: %s %v, expected %s %v", name, got, local, c.want, c.local)
-		}
-	}
-	for addr, want := range map[string][2]string{
-		"192.0.2.1": {"192.0.2.1/32", "invalid Prefix"}, "2001:db8:1:2::3": {"2001:db8:1:2::/64", "2001:db8:1::/48"},
-	} {
-		if s := sourceOf(netip.MustParseAddr(addr)); s.address.String() != want[0] || s.site.String() != want[1] {
-			t.Errorf("%s counts as %s and %s, expected %v", addr, s.address, s.site, want)
-		}
-	}
-}
-
-// TestOnlyProgramsOfThisMachineAreExempt checks that the limits apply to a web page in a browser on this
-// machine, and to clients behind a proxy that trusted-proxies does not name.
-func TestOnlyProgramsOfThisMachineAreExempt(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		host, header string
-		exempt       bool
-	}{
-		{"127.0.0.1:7400", "", true}, {"localhost:7400", "", true}, {"[::1]:7400", "", true}, {"[::1]", "", true}, {"LOCALHOST", "", true},
-		{"127.0.0.1:7400", "Origin", false}, {"127.0.0.1:7400", "Sec-Fetch-Site", false},
-		{"127.0.0.1:7400", "X-Forwarded-For", false}, {"127.0.0.1:7400", "Forwarded", false},
-		{"page.example:7400", "", false}, {"127.0.0.1.page.example", "", false}, {"localhost.page.example", "", false}, {"", "", false},
-	} {
-		r := &http.Request{RemoteAddr: "127.0.0.1:5", Host: c.host, Header: http.Header{}}
-		if c.header != "" {
-			r.Header.Set(c.header, "x")
-		}
-		if exempt := new(limits).source(r).exempt; exempt != c.exempt {
-			t.Errorf("Host %q with header %q: exempt %v: expected %v", c.host, c.header, exempt, c.exempt)
-		}
-	}
-}
 
 // TestAProxyThatIsNotNamed checks that all clients of a proxy on this machine count as one address until
 // trusted-proxies names the proxy. The log says so once.
@@ -116,65 +50,6 @@ func TestAProxyThatIsNotNamed(t *testing.T) {
 	}
 }
 
-func TestBuckets(t *testing.T) {
-	t.Parallel()
-	now := time.Unix(1e9, 0)
-	b := newBuckets(10, 20)
-	a := netip.MustParseAddr("192.0.2.1")
-	for i := range 20 {
-		if wait := b.take(a, 1, now); wait != 0 {
-			t.Fatalf("take %d: wait %v", i, wait)
-		}
-	}
-	if wait := b.take(a, 1, now); wait != 100*time.Millisecond {
-		t.Errorf("over the burst: wait %v", wait)
-	}
-	if wait := b.take(netip.MustParseAddr("192.0.2.2"), 1, now); wait != 0 {
-		t.Errorf("another address: wait %v", wait)
-	}
-	if wait := b.take(a, 1, now.Add(100*time.Millisecond)); wait != 0 {
-		t.Errorf("after the wait: %v", wait)
-	}
-	b.give(a, 1, now.Add(100*time.Millisecond))
-	if wait := b.take(a, 1, now.Add(100*time.Millisecond)); wait != 0 {
-		t.Errorf("given back: wait %v", wait)
-	}
-	b.give(a, -1000, now.Add(100*time.Millisecond))
-	if wait := b.take(a, 1, now.Add(100*time.Millisecond)); wait != 2100*time.Millisecond {
-		t.Errorf("in debt: wait %v, expected no more than a burst of it", wait)
-	}
-	if wait := b.take(a, 1, now); wait == 0 {
-		t.Error("a clock that goes back gives tokens")
-	}
-}
-
-// TestBucketsForgetTheInnocent checks that the table stays small, however many addresses come, and that it
-// does not forget the one address over its limit.
-func TestBucketsForgetTheInnocent(t *testing.T) {
-	t.Parallel()
-	now := time.Unix(1e9, 0)
-	b := newBuckets(1, 2)
-	bad := netip.MustParseAddr("192.0.2.1")
-	for range 3 {
-		b.take(bad, 1, now)
-	}
-	addr := netip.MustParseAddr("10.0.0.0")
-	for range 3 * bucketShards * bucketsInShard {
-		addr = addr.Next()
-		b.take(addr, 1, now)
-	}
-	total := 0
-	for i := range b.shards {
-		total += len(b.shards[i].entries)
-	}
-	if total > bucketShards*bucketsInShard {
-		t.Errorf("%d addresses are remembered", total)
-	}
-	if wait := b.take(bad, 1, now); wait == 0 {
-		t.Error("an address over its limit was forgotten")
-	}
-}
-
 func TestRequestLimit(t *testing.T) {
 	t.Parallel()
 	f := newServer(t, setting{api: func(c *Config) {
@@ -201,31 +76,6 @@ func TestRequestLimit(t *testing.T) {
 	}
 }
 
-// TestLimitsOfANetwork checks that a customer with a /48 gets only a few times the limit of one address. A
-// /48 has 65,536 networks of the size that counts as one address.
-func TestLimitsOfANetwork(t *testing.T) {
-	t.Parallel()
-	r, now := newRates(1, 2), time.Unix(1e9, 0)
-	from := func(site, network int) source {
-		return sourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:%x:%x::1", site, network)))
-	}
-	for i := range 2 * wire.SiteShares {
-		if wait := r.take(from(1, i), 1, now); wait != 0 {
-			t.Fatalf("network %d: wait %v", i, wait)
-		}
-	}
-	fresh := from(1, 1000)
-	if wait := r.take(fresh, 1, now); wait == 0 {
-		t.Error("one more network of a /48 beyond its limit gets its own")
-	}
-	if got := r.address.take(fresh.address.Addr(), 2, now); got != 0 {
-		t.Error("what the /48 was refused was counted for the address")
-	}
-	if wait := r.take(from(2, 1), 1, now); wait != 0 {
-		t.Errorf("another /48: wait %v", wait)
-	}
-}
-
 // TestScrapesAreLimited checks the limit on reading the metrics. It does not depend on the other requests of
 // the address, so monitoring keeps working.
 func TestScrapesAreLimited(t *testing.T) {
@@ -236,7 +86,7 @@ func TestScrapesAreLimited(t *testing.T) {
 		f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
 	}
 	scrape("192.0.2.1").want(t, http.StatusOK)
-	f.limits.scrapes.give(sourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapesAtOnce, time.Now())
+	f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapesAtOnce, time.Now())
 	scrape("192.0.2.1").problem(t, registry.Quota)
 	scrape("192.0.2.2").want(t, http.StatusOK)
 }

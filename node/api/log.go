@@ -12,6 +12,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
@@ -33,7 +34,7 @@ func (s *Server) checkpoint(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.gate(c.Request().Context(), fresh); err != nil {
+	if _, err := s.readBarrier(c.Request().Context(), fresh); err != nil {
 		return err
 	}
 	p := s.state.Log().Published()
@@ -103,8 +104,8 @@ func (s *Server) recordBundle(c echo.Context) error {
 	}
 	want, err := bundleQuery(q)
 	if err == nil && c.Request().Method == http.MethodPost {
-		memory := hold{of: s.limits.memory, from: s.limits.source(c.Request())}
-		defer memory.release()
+		memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+		defer memory.Release()
 		want.Disclosures, err = s.readDisclosures(c, &memory)
 	}
 	if err != nil {
@@ -118,7 +119,7 @@ func (s *Server) recordBundle(c echo.Context) error {
 	})
 }
 
-func (s *Server) readDisclosures(c echo.Context, memory *hold) (all []registry.Disclosure, _ error) {
+func (s *Server) readDisclosures(c echo.Context, memory *limit.Hold) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
 		return nil, err
@@ -173,7 +174,7 @@ func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove pro
 	if err != nil {
 		return err
 	}
-	at, err := s.gate(c.Request().Context(), fresh)
+	at, err := s.readBarrier(c.Request().Context(), fresh)
 	if err != nil {
 		return err
 	}
@@ -192,7 +193,7 @@ func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove pro
 	}
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
 		read := 0
-		defer func() { s.limits.charge(p.memory.from, read/wire.ScanCost) }() // also if the client has gone
+		defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone
 		b, err := prove(ctx, func() error {
 			if read++; read%pageStep != 0 {
 				return nil

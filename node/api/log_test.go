@@ -102,7 +102,7 @@ func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
 	f.proved(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
 	var asked sync.WaitGroup
 	asked.Go(func() { f.proved(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
-	eventually(t, "the long bundle waits", func() bool { return f.limits.pages.used.Load() == 1 })
+	eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
 	<-f.paging
 	asked.Wait()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -66,13 +67,13 @@ var withBundle = map[string]state.CommandType{
 // takeWithBundle counts a bundle as one request for each KiB, which is about one signature to verify. Long
 // ones take turns.
 func (s *Server) takeWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
-	memory := hold{of: s.limits.memory, from: s.limits.source(c.Request())}
-	defer memory.release()
+	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
 	if err != nil {
 		return state.Result{}, err
 	}
-	if s.limits.charge(memory.from, len(body)>>10); len(body) > wire.MaxOperation {
+	if s.limits.charge(memory.From, len(body)>>10); len(body) > wire.MaxOperation {
 		select {
 		case s.proving <- struct{}{}:
 			defer func() { <-s.proving }()
@@ -84,7 +85,7 @@ func (s *Server) takeWithBundle(c echo.Context, how wire.Submission) (state.Resu
 }
 
 // readSigned reads the body of a signed object.
-func (s *Server) readSigned(c echo.Context, mediaType string, limit int, memory *hold) ([]byte, error) {
+func (s *Server) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Hold) ([]byte, error) {
 	if err := expectType(c.Request(), mediaType); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -23,7 +24,7 @@ const (
 // page is the text of a page, and its part of the memory budget.
 type page struct {
 	body   []byte
-	memory hold
+	memory limit.Hold
 	left   int // entries that may still come
 
 	strain *strain
@@ -33,10 +34,10 @@ type page struct {
 
 // page calls render to make a page, and sends it. Pages take long to render, so only a few are rendered at a
 // time.
-func (s *Server) page(c echo.Context, at asOf, limit int, render func(context.Context, *page) error) error {
+func (s *Server) page(c echo.Context, at asOf, most int, render func(context.Context, *page) error) error {
 	ctx := c.Request().Context()
-	p := &page{memory: hold{of: s.limits.memory, from: s.limits.source(c.Request())}, left: limit}
-	defer p.memory.release()
+	p := &page{memory: limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: most}
+	defer p.memory.Release()
 	if err := s.rendered(ctx, p, render); err != nil {
 		return at.failed(c, err)
 	}
@@ -46,10 +47,10 @@ func (s *Server) page(c echo.Context, at asOf, limit int, render func(context.Co
 // rendered waits for a turn and renders the page. Only a few pages of one address may wait, so that it cannot
 // keep others out.
 func (s *Server) rendered(ctx context.Context, p *page, render func(context.Context, *page) error) error {
-	if err := s.limits.pages.take(p.memory.from, 1); err != nil {
+	if err := s.limits.pages.Take(p.memory.From, 1); err != nil {
 		return err
 	}
-	defer s.limits.pages.give(p.memory.from, 1)
+	defer s.limits.pages.Give(p.memory.From, 1)
 	select {
 	case s.paging <- struct{}{}:
 	case <-time.After(wire.MaxWait):
@@ -88,16 +89,16 @@ func (p *page) stepped(ctx context.Context, n int) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if p.memory.size > 0 || len(p.body) <= requestBytes {
+	if p.memory.Size() > 0 || len(p.body) <= requestBytes {
 		return nil
 	}
-	return p.memory.resize(wire.MaxPageBytes) // at once: pages growing together would all be refused
+	return p.memory.Resize(wire.MaxPageBytes) // at once: pages growing together would all be refused
 }
 
 // send writes the page.
 func (p *page) send(c echo.Context, s *Server, at asOf) error {
-	if p.memory.size > 0 {
-		if err := p.memory.resize(cap(p.body)); err != nil {
+	if p.memory.Size() > 0 {
+		if err := p.memory.Resize(cap(p.body)); err != nil {
 			return err
 		}
 	}
@@ -134,7 +135,7 @@ func (s *Server) history(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	at, err := s.gate(r.Context(), fresh)
+	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
@@ -160,7 +161,7 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 func (s *Server) renderHistory(ctx context.Context, p *page, id registry.ID, after *uint64) error {
 	p.body = append(p.body, `{"operations":[`...)
 	more, first, all := true, true, p.left
-	defer func() { s.limits.charge(p.memory.from, (all-p.left)/wire.ScanCost) }() // also if the client has gone
+	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // also if the client has gone
 	for more && p.next() > 0 {
 		var entries []state.HistoryEntry
 		var err error
@@ -213,7 +214,7 @@ func (s *Server) organisations(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	at, err := s.gate(r.Context(), fresh)
+	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
@@ -225,7 +226,7 @@ func (s *Server) renderOrganisations(ctx context.Context, p *page, want state.Or
 	p.body = append(p.body, `{"organisations":[`...)
 	now := s.now()
 	looked, first := 0, true
-	defer func() { s.limits.charge(p.memory.from, looked/wire.ScanCost) }() // also if the client has gone
+	defer func() { s.limits.charge(p.memory.From, looked/wire.ScanCost) }() // also if the client has gone
 	for want.Limit = p.next(); want.Limit > 0 && looked < pageLook; want.Limit = p.next() {
 		views, next, err := s.state.Organisations(want)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -144,7 +145,7 @@ func TestOrganisationsInSteps(t *testing.T) {
 
 	gone, leave := context.WithCancel(t.Context())
 	leave()
-	p := &page{memory: hold{of: f.limits.memory, from: source{exempt: true}}, left: wire.MaxPage, strain: &f.strain}
+	p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, strain: &f.strain}
 	if err := f.renderOrganisations(gone, p, state.OrganisationQuery{}); !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
 		t.Errorf("without a client: %d entries and %v", wire.MaxPage-p.left, err)
 	}
@@ -207,7 +208,7 @@ func TestUnreadAnswers(t *testing.T) {
 		f.unread(path, "192.0.2.1")
 	}
 	eventually(t, "the share of an address to be used up", func() bool { return refusals() > 0 })
-	if held := b.heldBy("192.0.2.1"); held > memory/4 {
+	if held := heldBy(b, "192.0.2.1"); held > memory/4 {
 		t.Errorf("an address holds %d bytes of %d", held, memory)
 	}
 	ask := func(from string) (a answer) { // on a busy machine a page may wait for its turn for too long: 503
@@ -225,7 +226,7 @@ func TestUnreadAnswers(t *testing.T) {
 	}
 	ask("198.51.100.1").want(t, http.StatusOK)
 
-	eventually(t, "the answers to be given up", func() bool { return b.used.Load() == 0 })
+	eventually(t, "the answers to be given up", func() bool { return b.Used() == 0 })
 	_ = first.SetReadDeadline(time.Now().Add(patience))
 	if n, err := io.Copy(io.Discard, first); errors.Is(err, os.ErrDeadlineExceeded) || n >= wire.MaxPageBytes {
 		t.Errorf("an answer that was not read for long: %d bytes came, then %v", n, err)
@@ -270,7 +271,7 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 			refused++
 		}
 	}
-	if held := f.limits.memory.heldBy("192.0.2.1"); refused == 0 || held > memory/4 {
+	if held := heldBy(f.limits.memory, "192.0.2.1"); refused == 0 || held > memory/4 {
 		t.Errorf("%d of 40 were refused, and %d bytes of %d are held", refused, held, memory)
 	}
 }

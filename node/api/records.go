@@ -21,7 +21,7 @@ func (s *Server) record(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	at, err := s.records.gate(c.Request().Context(), fresh)
+	at, err := s.records.readBarrier(c.Request().Context(), fresh)
 	if err != nil {
 		return err
 	}

@@ -6,14 +6,15 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
 
 // records is where a Server finds what it renders: in the state of a node, or with a resolver.
 type records interface {
-	// gate is Server.gate. open is the same for a read without options, but returns false instead of waiting.
-	gate(context.Context, freshness) (asOf, error)
+	// readBarrier is Server.readBarrier. open is the same for a read without options, but returns false instead of waiting.
+	readBarrier(context.Context, freshness) (asOf, error)
 	open() (asOf, bool)
 	asOf() asOf
 
@@ -27,7 +28,7 @@ type records interface {
 	current(*rendered) bool
 
 	// lines writes the answer to a batch. An error means that it is incomplete.
-	lines(c echo.Context, ids []string, f freshness, w *stream, memory *hold) error
+	lines(c echo.Context, ids []string, f freshness, w *stream, memory *limit.Hold) error
 }
 
 // wanted is a record at one of its versions.
@@ -62,6 +63,6 @@ func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
 
 func (o ownRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
 
-func (o ownRecords) lines(c echo.Context, ids []string, _ freshness, w *stream, _ *hold) error {
+func (o ownRecords) lines(c echo.Context, ids []string, _ freshness, w *stream, _ *limit.Hold) error {
 	return o.resolveAll(c.Request().Context(), ids, w, requestID(c))
 }

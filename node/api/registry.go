@@ -152,7 +152,7 @@ func text(c echo.Context, body string) error {
 func (s *Server) serveMetrics() echo.HandlerFunc {
 	serve := echo.WrapHandler(promhttp.HandlerFor(s.config.Metrics, promhttp.HandlerOpts{}))
 	return func(c echo.Context) error {
-		if wait := s.limits.scrapes.take(s.limits.source(c.Request()), 1, time.Now()); wait > 0 {
+		if wait := s.limits.scrapes.Take(s.limits.Source(c.Request()), 1, time.Now()); wait > 0 {
 			s.metrics.limited.WithLabelValues("scrapes").Inc()
 			return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
 				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: the operator's listener has them without a limit", scrapesPerSecond)}

@@ -93,7 +93,7 @@ func (s *Server) resolve(c echo.Context, target string, body []byte) error {
 
 func (s *Server) answer(c echo.Context, req *resolution) (err error) {
 	defer recovered(&err)
-	at, err := s.records.gate(c.Request().Context(), req.fresh)
+	at, err := s.records.readBarrier(c.Request().Context(), req.fresh)
 	if err != nil {
 		return err
 	}

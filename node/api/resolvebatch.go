@@ -10,6 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -61,13 +62,13 @@ func (s *Server) resolveBatch(c echo.Context) error {
 	if err := untagged(r); err != nil {
 		return err
 	}
-	from := s.limits.source(r)
-	if err := s.limits.resolves.take(from, 1); err != nil { // before the body, which may come slowly
+	from := s.limits.Source(r)
+	if err := s.limits.resolves.Take(from, 1); err != nil { // before the body, which may come slowly
 		return err
 	}
-	defer s.limits.resolves.give(from, 1)
-	memory := hold{of: s.limits.memory, from: from}
-	defer memory.release()
+	defer s.limits.resolves.Give(from, 1)
+	memory := limit.Hold{Of: s.limits.memory, From: from}
+	defer memory.Release()
 	body, err := s.readBody(c, wire.MaxResolveBytes, &memory)
 	if err != nil {
 		return err
@@ -76,10 +77,10 @@ func (s *Server) resolveBatch(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := memory.resize(2*len(body) + min(len(ids)/chunkSize, batchWidth+chunkAhead)*chunkBytes); err != nil {
+	if err := memory.Resize(2*len(body) + min(len(ids)/chunkSize, batchWidth+chunkAhead)*chunkBytes); err != nil {
 		return err
 	}
-	at, err := s.records.gate(r.Context(), fresh)
+	at, err := s.records.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -51,7 +52,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	positive(&rc.Deadline, DefaultDeadline)
 	p := &provedRecords{server: s, ResolverConfig: rc}
 	if positive(&rc.MissesPerSecond, DefaultMissesPerSecond); rc.MissesPerSecond > 0 {
-		p.misses = newRates(float64(rc.MissesPerSecond), float64(missesAtOnce*rc.MissesPerSecond))
+		p.misses = limit.NewRates(float64(rc.MissesPerSecond), float64(missesAtOnce*rc.MissesPerSecond))
 	}
 	s.metrics.limited.WithLabelValues("misses")
 	s.records = p
@@ -72,7 +73,7 @@ const missesAtOnce = 120
 type provedRecords struct {
 	ResolverConfig
 	server *Server
-	misses *rates
+	misses *limit.Rates
 }
 
 func (p *provedRecords) ready(c echo.Context) error {
@@ -85,7 +86,7 @@ func (p *provedRecords) ready(c echo.Context) error {
 	return text(c, "ok\n")
 }
 
-func (p *provedRecords) gate(_ context.Context, f freshness) (asOf, error) {
+func (p *provedRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
 	if f.minIndex != (wire.Cursor{}) {
 		return asOf{}, invalid("min_index: a resolver has no index: ask with consistency=linearizable, which passes its cache")
 	}
@@ -125,7 +126,7 @@ func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
 
 // miss counts a question to a registry. The error's kind is Quota.
 func (p *provedRecords) miss(r *http.Request) error {
-	wait := p.misses.take(p.server.limits.source(r), 1, time.Now())
+	wait := p.misses.Take(p.server.limits.Source(r), 1, time.Now())
 	if wait == 0 {
 		return nil
 	}
@@ -184,8 +185,8 @@ type line struct {
 	done chan struct{}
 }
 
-func (p *provedRecords) lines(c echo.Context, ids []string, f freshness, w *stream, memory *hold) error {
-	if err := memory.resize(int(memory.size) + len(ids)*batchKeeps); err != nil {
+func (p *provedRecords) lines(c echo.Context, ids []string, f freshness, w *stream, memory *limit.Hold) error {
+	if err := memory.Resize(int(memory.Size()) + len(ids)*batchKeeps); err != nil {
 		return err
 	}
 	var running sync.WaitGroup

@@ -9,6 +9,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -64,9 +65,9 @@ func (s *Server) guarded(c echo.Context, rt *route) (err error) {
 	if rt.unlimited {
 		return rt.handle(c)
 	}
-	from := s.limits.source(c.Request())
-	if !from.exempt {
-		s.warnOfProxy(c.Request())
+	from := s.limits.Source(c.Request())
+	if !from.Exempt {
+		s.limits.WarnOfProxy(c.Request(), s.log)
 	}
 	if err := s.limits.request(from); err != nil {
 		s.metrics.limited.WithLabelValues("requests").Inc()
@@ -75,24 +76,24 @@ func (s *Server) guarded(c echo.Context, rt *route) (err error) {
 	if c.Request().ContentLength != 0 {
 		return s.withBody(c, rt, from)
 	}
-	if err := s.limits.memory.take(from, requestBytes); err != nil {
+	if err := s.limits.memory.Take(from, requestBytes); err != nil {
 		return err
 	}
-	defer s.limits.memory.give(from, requestBytes)
+	defer s.limits.memory.Give(from, requestBytes)
 	return rt.handle(c)
 }
 
-// announcedKey is the key in a request's context for the *hold that withBody makes.
+// announcedKey is the key in a request's context for the *limit.Hold that withBody makes.
 const announcedKey = "announced"
 
 // withBody handles a request with a body, which may never arrive. Until it has arrived, the request counts
 // only as announcedBytes. So clients that announce bodies but send none do not use up the memory budget.
-func (s *Server) withBody(c echo.Context, rt *route, from source) error {
-	h := &hold{of: s.limits.memory, from: from}
-	if err := h.resize(announcedBytes); err != nil {
+func (s *Server) withBody(c echo.Context, rt *route, from limit.Source) error {
+	h := &limit.Hold{Of: s.limits.memory, From: from}
+	if err := h.Resize(announcedBytes); err != nil {
 		return err
 	}
-	defer h.release()
+	defer h.Release()
 	c.Set(announcedKey, h)
 	return rt.handle(c)
 }

@@ -30,8 +30,6 @@ type Server struct {
 	index   atomic.Pointer[indexHeader]
 	sealed  atomic.Pointer[sealedHeader]
 
-	proxyWarning sync.Once // see warnOfProxy
-
 	lines chan struct{} // one token for each line under way in a batch of operations
 
 	// Tokens for work that keeps a processor busy for long. Work that waits for a token leaves the processors
@@ -90,7 +88,7 @@ func newBase(config Config, log *slog.Logger) (*Server, error) {
 	s.echo.HideBanner, s.echo.HidePort = true, true
 	s.echo.HTTPErrorHandler = s.fail
 	s.strain.closed = s.closed
-	s.strain.crowd = func() int64 { return s.limits.pages.used.Load() + s.limits.resolves.used.Load() + s.tellers.Load() }
+	s.strain.crowd = func() int64 { return s.limits.pages.Used() + s.limits.resolves.Used() + s.tellers.Load() }
 	go s.strain.watch()
 	return s, nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -79,8 +80,8 @@ func TestLongWorkRests(t *testing.T) {
 			t.Errorf("%s does not rest on a busy machine", c.work)
 		}
 	}
-	p := f.newPacker("gzip", source{})
-	defer p.memory.release()
+	p := f.newPacker("gzip", limit.Source{})
+	defer p.memory.Release()
 	before := asked.Load()
 	if _, err := p.pack(func(to compressor) error { return to.Close() }); err != nil || asked.Load() == before {
 		t.Errorf("compression does not rest on a busy machine: %v", err)

@@ -52,7 +52,7 @@ func (s *Server) newPackedStream(c echo.Context) *stream {
 		}
 		delete(h, "Content-Length") // also for HEAD: only GET finds out the compressed length
 		if r.Method != http.MethodHead {
-			w.packer = s.newPacker(coding, s.limits.source(r))
+			w.packer = s.newPacker(coding, s.limits.Source(r))
 		}
 		if w.packer != nil {
 			h["Content-Encoding"] = []string{coding}
@@ -128,7 +128,7 @@ func (s *stream) end() error {
 // close returns the stream's memory to the budget.
 func (s *stream) close() {
 	if s.packer != nil {
-		s.packer.memory.release()
+		s.packer.memory.Release()
 		s.packer = nil
 	}
 }

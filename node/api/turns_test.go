@@ -16,6 +16,7 @@ import (
 	"github.com/labstack/echo/v4"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -73,7 +74,7 @@ func TestWorkTakesTurns(t *testing.T) {
 			_, _ = io.Copy(io.Discard, res.Body)
 			answered <- res.StatusCode
 		}()
-		eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.used.Load() >= requestBytes })
+		eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
 		for range 10 { // long enough to be answered if it did not wait
 			f.get(wire.RecordPath(p.id)).want(t, http.StatusOK)
 		}
@@ -86,7 +87,7 @@ func TestWorkTakesTurns(t *testing.T) {
 		if status := <-answered; status != c.status {
 			t.Errorf("%s %s: status %d, expected %d", c.method, c.path, status, c.status)
 		}
-		eventually(t, "the end of the request", func() bool { return f.limits.memory.used.Load() == 0 })
+		eventually(t, "the end of the request", func() bool { return f.limits.memory.Used() == 0 })
 	}
 }
 
@@ -106,8 +107,8 @@ func TestWhoHangsUpLosesTheTurn(t *testing.T) {
 		go func() { ended <- s.rendered(ctx, new(page), nil) }()
 		synctest.Wait()
 		hangUp()
-		if err := <-ended; !errors.Is(err, context.Canceled) || s.limits.pages.used.Load() != 0 {
-			t.Errorf("%v, and %d pages wait: expected none", err, s.limits.pages.used.Load())
+		if err := <-ended; !errors.Is(err, context.Canceled) || s.limits.pages.Used() != 0 {
+			t.Errorf("%v, and %d pages wait: expected none", err, s.limits.pages.Used())
 		}
 	})
 }
@@ -148,7 +149,7 @@ func TestLinesOfOneBatch(t *testing.T) {
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
 		go func() {
-			items, err := s.takeIn(c, &hold{of: s.limits.memory, from: source{exempt: true}})
+			items, err := s.takeIn(c, &limit.Hold{Of: s.limits.memory, From: limit.Source{Exempt: true}})
 			if err != nil {
 				t.Error(err)
 			}
@@ -189,7 +190,7 @@ func TestPagesOfAnAddress(t *testing.T) {
 	for range wire.MaxPagesPerAddress {
 		go ask(one)
 	}
-	waiting := func(n int64) func() bool { return func() bool { return f.limits.pages.used.Load() == n } }
+	waiting := func(n int64) func() bool { return func() bool { return f.limits.pages.Used() == n } }
 	eventually(t, "the pages of one", waiting(wire.MaxPagesPerAddress))
 	f.get(wire.PathOrganisations, header, one).problem(t, registry.Quota)
 	go ask(other)

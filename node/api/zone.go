@@ -16,11 +16,11 @@ func (s *Server) zoneFile(c echo.Context) error {
 	if _, err := query(r); err != nil {
 		return err
 	}
-	from := s.limits.source(r)
-	if err := s.limits.pages.take(from, 1); err != nil { // each answer holds an open file
+	from := s.limits.Source(r)
+	if err := s.limits.pages.Take(from, 1); err != nil { // each answer holds an open file
 		return err
 	}
-	defer s.limits.pages.give(from, 1)
+	defer s.limits.pages.Give(from, 1)
 	f, err := s.config.ZoneFile(r.Context(), c.Param("file"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return registry.Errorf(registry.NotFound, "this node has no such file of the root zone, or follows none")

@@ -1,11 +1,11 @@
-// Package files writes files that are whole after a crash, and tells how much space a disk has.
+// Package files has the files of a node: those that are whole after a crash, and the free space of a disk.
 //
-// A power failure can undo a rename, or remove a new file or directory, as long as the directory above it was
-// not synced. To sync only the file is not enough. The functions here sync both, in the order that loses
-// nothing. Those with a vfs.FS also work on the file systems that tests use to lose what was not synced.
+// Package durable does the writing. The functions with a vfs.FS do the same on Pebble's file systems, among
+// them those that tests use to lose what was not synced.
 package files
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +15,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/registry/durable"
 )
 
 // TemporarySuffix ends the names of files that a crash may leave half written. RemoveTemporary removes them.
@@ -23,19 +25,7 @@ const TemporarySuffix = ".tmp"
 // Replace writes the file at path: after a crash it has either its old content or the new. Only one goroutine
 // at a time may replace the same file.
 func Replace(path string, content []byte, mode fs.FileMode) error {
-	tmp := path + TemporarySuffix
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp))
-	}
-	return Rename(tmp, path)
+	return durable.WriteVia(path+TemporarySuffix, path, bytes.NewReader(content), mode)
 }
 
 // ReplaceOn is Replace on a given file system, for example one of a test.
@@ -61,31 +51,11 @@ func ReplaceOn(on vfs.FS, path string, content []byte) error {
 // Create writes a file that must not exist yet. The error is fs.ErrExist if it does. After another error
 // there is no file.
 func Create(path string, content []byte, mode fs.FileMode) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err == nil {
-		err = f.Sync()
-	}
-	err = errors.Join(err, f.Close())
-	if err == nil {
-		err = syncParent(vfs.Default, path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(path))
-	}
-	return nil
+	return durable.Create(path, content, mode)
 }
 
 // Rename durably gives a file or directory another name. Its content must have been synced.
-func Rename(from, to string) error {
-	if err := os.Rename(from, to); err != nil {
-		return err
-	}
-	return syncParent(vfs.Default, to)
-}
+func Rename(from, to string) error { return durable.Rename(from, to) }
 
 // MakeDir durably makes dir, and the directories above it that are missing.
 func MakeDir(on vfs.FS, dir string) error {

@@ -2,15 +2,14 @@ package witness
 
 import (
 	"bytes"
-	"errors"
+	"crypto/rand"
 	"io"
 	"os"
 	"path/filepath"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -20,7 +19,7 @@ type Dir string
 // MakeDir durably makes the directory of a log below data, if it is missing.
 func MakeDir(data, origin string) (Dir, error) {
 	dir := filepath.Join(data, wire.OriginHash(origin))
-	return Dir(dir), files.MakeDir(vfs.Default, dir)
+	return Dir(dir), durable.MakeDir(dir, 0o700)
 }
 
 // File returns the path of a file in d.
@@ -40,14 +39,6 @@ func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error
 	if kept {
 		return path, nil
 	}
-	f, err := os.CreateTemp(string(d), "*"+files.TemporarySuffix)
-	if err != nil {
-		return "", err
-	}
-	defer os.Remove(f.Name())
-	_, err = io.Copy(f, io.MultiReader(bytes.NewReader(e.Line()), io.MultiReader(leaves...)))
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = files.Rename(f.Name(), path)
-	}
-	return path, err
+	content := io.MultiReader(bytes.NewReader(e.Line()), io.MultiReader(leaves...))
+	return path, durable.WriteVia(d.File(rand.Text()+files.TemporarySuffix), path, content, 0o600)
 }

@@ -1,43 +1,121 @@
-// Package durable writes files that are whole after a crash, with the standard library alone. It is for the
-// packages that third parties import. A node uses node/files, whose faults tests can inject.
+// Package durable writes files that are whole after a crash, with the standard library alone.
+//
+// A power failure can undo a rename, or remove a new file or directory, as long as the directory above it was
+// not synced. The functions here sync both, in the order that loses nothing. After an error from the sync of a
+// directory, readers may see the change, but a power failure may undo it.
+//
+// The umask does not apply to a mode, except in Create.
 package durable
 
 import (
-	"cmp"
+	"bytes"
+	"crypto/rand"
 	"errors"
+	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
+	"syscall"
 )
 
 // WriteFile replaces a file. Readers see the old content or the new. The caller must hold a lock on the
 // directory, because all its files are written under one temporary name.
 func WriteFile(path string, content []byte, mode fs.FileMode) error {
-	tmp := filepath.Join(filepath.Dir(path), ".new")
+	return WriteVia(filepath.Join(filepath.Dir(path), ".new"), path, bytes.NewReader(content), mode)
+}
+
+// Replace is WriteFile without the need for a lock. A crash may leave a file named .new-… beside path.
+func Replace(path string, content []byte, mode fs.FileMode) error {
+	return WriteVia(filepath.Join(filepath.Dir(path), ".new-"+rand.Text()), path, bytes.NewReader(content), mode)
+}
+
+// WriteVia replaces the file at path by way of the file tmp, which must be on the same file system, and which
+// nobody else may be writing. Readers see the old content or the new. Only a crash leaves tmp behind.
+func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(content)
-	if err = cmp.Or(err, f.Chmod(mode), f.Sync(), f.Close()); err == nil {
+	// The file has another mode under a strict umask, or if a crash has left it. Some file systems have no modes.
+	if err = f.Chmod(mode); errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
+		err = nil
+	}
+	if err == nil {
+		err = fill(f, content)
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
 		err = os.Rename(tmp, path)
 	}
-	syncParent(path)
-	return err
+	if err != nil {
+		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp))
+	}
+	return SyncDir(filepath.Dir(path))
 }
 
-// MakeDir makes a directory and those above it, if they are missing. The umask does not apply.
-func MakeDir(dir string, mode fs.FileMode) error {
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
+// Create writes a file that must not exist yet. The error is fs.ErrExist if it does. After another error
+// there is no file.
+func Create(path string, content []byte, mode fs.FileMode) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
 		return err
 	}
-	defer syncParent(dir)
-	return cmp.Or(MakeDir(filepath.Dir(dir), mode), os.MkdirAll(dir, mode), os.Chmod(dir, mode))
+	if err = errors.Join(fill(f, bytes.NewReader(content)), f.Close()); err == nil {
+		err = SyncDir(filepath.Dir(path))
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
 }
 
-// syncParent makes a name durable. It ignores errors, since not every system can sync a directory.
-func syncParent(path string) {
-	if dir, err := os.Open(filepath.Dir(path)); err == nil {
-		_, _ = dir.Sync(), dir.Close()
+func fill(f *os.File, content io.Reader) error {
+	if _, err := io.Copy(f, content); err != nil {
+		return err
 	}
+	return f.Sync()
+}
+
+// Rename gives a file or directory another name. Its content must have been synced.
+func Rename(from, to string) error {
+	if err := os.Rename(from, to); err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(to))
+}
+
+// MakeDir makes a directory and those above it, if they are missing.
+func MakeDir(dir string, mode fs.FileMode) error {
+	dir = filepath.Clean(dir)
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == parent {
+		return err
+	}
+	if err := MakeDir(parent, mode); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, mode); err != nil { // another process may have made it meanwhile
+		return err
+	}
+	if err := os.Chmod(dir, mode); err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return SyncDir(parent)
+}
+
+// SyncDir makes the names in dir durable. It does nothing where that is not possible: on Windows, on file
+// systems that do not support it, and in a directory that this process may not read.
+func SyncDir(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	d, err := os.Open(dir)
+	if err == nil {
+		err = errors.Join(d.Sync(), d.Close())
+	}
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EINVAL) {
+		return nil
+	}
+	return err
 }

@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -280,12 +282,5 @@ func announce(n *node.Node, path string) error {
 	if err != nil {
 		return err
 	}
-	tmp := unannounced(path)
-	if err := os.WriteFile(tmp, append(text, '\n'), 0o644); err != nil {
-		return err
-	}
-	if err := os.Chmod(tmp, 0o644); err != nil { // whatever the umask: other users may wait for it
-		return err
-	}
-	return os.Rename(tmp, path)
+	return durable.WriteVia(unannounced(path), path, bytes.NewReader(append(text, '\n')), 0o644) // other users may wait for it
 }

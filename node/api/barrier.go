@@ -39,11 +39,11 @@ func takeFreshness(q url.Values) (freshness, error) {
 	return f, nil
 }
 
-// gate waits until this node may answer, and returns how current the answer is. Each thing that it waits for
-// may take wire.MaxWait. Call gate before you look anything up, so that the answer shows at least what had
+// readBarrier waits until this node may answer, and returns how current the answer is. Each thing that it waits for
+// may take wire.MaxWait. Call it before you look anything up, so that the answer shows at least what had
 // happened by then. The error's kind is Unavailable, or Conflict if the registry has lost the entry at
 // min_index.
-func (s *Server) gate(ctx context.Context, f freshness) (asOf, error) {
+func (s *Server) readBarrier(ctx context.Context, f freshness) (asOf, error) {
 	if f.minIndex.Number() > 0 {
 		if err := s.waitIndex(ctx, f); err != nil {
 			return asOf{}, err
@@ -84,7 +84,7 @@ func (s *Server) justStarted() bool {
 	return !heard
 }
 
-// waitIndex waits for min_index. gate checks the consistency level only afterwards, because a check made
+// waitIndex waits for min_index. readBarrier checks the consistency level only afterwards, because a check made
 // before the wait could be out of date after it. waitIndex checks the level only to refuse a read at once
 // that would be refused anyway.
 func (s *Server) waitIndex(ctx context.Context, f freshness) error {

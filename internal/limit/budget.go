@@ -1,0 +1,138 @@
+package limit
+
+import (
+	"math"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// NoTotal is the total of a budget that is limited only by the shares of addresses.
+const NoTotal = math.MaxInt64 / 2
+
+// Budget limits how much of one resource the requests under way may hold (Budgets in node/DESIGN.md).
+//
+// An address may hold its share, but never more than a quarter of what is free. An IPv6 /48 may hold
+// wire.SiteShares times the share, but never more than half of what is free. So a few clients cannot take
+// everything. Each further client gets less, and a client that holds nothing yet still finds room.
+//
+// Set the exported fields before the first use. A Budget is safe for concurrent use.
+type Budget struct {
+	Total, Share int64
+
+	// Short is the most that a short request holds. A Hold that is larger must leave a quarter of the total free.
+	Short int
+
+	// Refuse returns the error for a refusal of this kind. It may be called under a lock, so it must not block.
+	Refuse func(registry.Kind) error
+
+	used atomic.Int64
+	mu   sync.Mutex
+	held map[netip.Prefix]int64 // by /32, /64 and /48; only clients that hold something
+}
+
+// Take takes n for a client. The caller returns it with Give. The error's kind is Unavailable if the server has
+// too little left, or if the client holds nothing yet. Otherwise it is Quota.
+func (b *Budget) Take(from Source, n int64) error {
+	return b.takeOf(b.Total, from, n)
+}
+
+// takeOf is like Take, but uses total instead of the budget's own total.
+func (b *Budget) takeOf(total int64, from Source, n int64) error {
+	free := total - b.used.Add(n) + n
+	if free < n {
+		return b.refuse(n, registry.Unavailable)
+	}
+	if from.Exempt {
+		return nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	address, site := b.held[from.Address]+n, b.held[from.Site]+n
+	if address <= min(b.Share, free/4) && (!from.Site.IsValid() || site <= min(b.Share*wire.SiteShares, free/2)) {
+		b.add(from, n)
+		return nil
+	}
+	if address == n { // the client holds nothing whose end it could wait for
+		return b.refuse(n, registry.Unavailable)
+	}
+	return b.refuse(n, registry.Quota)
+}
+
+func (b *Budget) refuse(n int64, kind registry.Kind) error {
+	b.used.Add(-n)
+	return b.Refuse(kind)
+}
+
+// Give returns n of what Take took.
+func (b *Budget) Give(from Source, n int64) {
+	b.used.Add(-n)
+	if !from.Exempt {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.add(from, -n)
+	}
+}
+
+// Used returns how much is taken.
+func (b *Budget) Used() int64 { return b.used.Load() }
+
+// Held returns how much the address of a client holds.
+func (b *Budget) Held(from Source) int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.held[from.Address]
+}
+
+// add adds n to what a client holds. The caller holds b.mu.
+func (b *Budget) add(from Source, n int64) {
+	if b.held == nil {
+		b.held = map[netip.Prefix]int64{}
+	}
+	b.held[from.Address] += n
+	if b.held[from.Address] == 0 {
+		delete(b.held, from.Address)
+	}
+	if from.Site.IsValid() {
+		b.held[from.Site] += n
+		if b.held[from.Site] == 0 {
+			delete(b.held, from.Site)
+		}
+	}
+}
+
+// Hold is one request's part of a budget. Its size changes while the request is answered. A Hold is not safe
+// for concurrent use.
+type Hold struct {
+	Of   *Budget
+	From Source
+	size int64
+}
+
+// Resize changes the hold to size. If it grows, the errors are those of Take. It can always shrink.
+func (h *Hold) Resize(size int) error {
+	more := int64(size) - h.size
+	if more <= 0 {
+		h.Of.Give(h.From, -more)
+		h.size += more
+		return nil
+	}
+	total := h.Of.Total
+	if size > h.Of.Short {
+		total = total / 4 * 3
+	}
+	if err := h.Of.takeOf(total, h.From, more); err != nil {
+		return err
+	}
+	h.size += more
+	return nil
+}
+
+// Size returns how much is held.
+func (h *Hold) Size() int64 { return h.size }
+
+// Release returns all that is held. Call it once.
+func (h *Hold) Release() { h.Of.Give(h.From, h.size) }

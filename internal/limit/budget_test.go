@@ -1,0 +1,54 @@
+package limit
+
+import (
+	"fmt"
+	"net/netip"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// TestBudgetLeavesRoom checks that a later client finds room, however many clients take all that they can
+// get. At the end, everything must have been given back.
+func TestBudgetLeavesRoom(t *testing.T) {
+	t.Parallel()
+	const total = 1000
+	fill := func(b *Budget, from Source) (got int64) {
+		for b.Take(from, 1) == nil {
+			got++
+		}
+		return got
+	}
+	for what, addr := range map[string]string{"addresses": "192.0.2.%d", "a /48 each": "2001:db8:%x::1"} {
+		b := &Budget{Total: total, Share: total, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
+		taken := map[Source]int64{}
+		for i := range 20 {
+			from := SourceOf(netip.MustParseAddr(fmt.Sprintf(addr, i+1)))
+			if taken[from] = fill(b, from); taken[from] == 0 {
+				t.Fatalf("%s: number %d gets nothing, with %d of %d in use", what, i+1, b.Used(), total)
+			}
+		}
+		for from, n := range taken {
+			b.Give(from, n)
+		}
+		if b.Used() != 0 || len(b.held) != 0 {
+			t.Errorf("%s: %d are in use by %v after all were given back", what, b.Used(), b.held)
+		}
+	}
+
+	// One customer may have 65,536 networks of the size that counts as one address.
+	b := &Budget{Total: total, Share: 10, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
+	for i := range 200 {
+		fill(b, SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))
+	}
+	if got := b.Used(); got != 10*wire.SiteShares {
+		t.Errorf("a /48 got %d, expected %d times the share of an address", got, wire.SiteShares)
+	}
+	if got := fill(b, Source{Exempt: true}); got != total-10*wire.SiteShares {
+		t.Errorf("an exempt client got %d, expected all that is left", got)
+	}
+	if err := b.Take(Source{Exempt: true}, 1); registry.KindOf(err) != registry.Unavailable {
+		t.Errorf("nothing is left: %v", err)
+	}
+}

@@ -1,0 +1,141 @@
+package limit
+
+import (
+	"hash/maphash"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Rates limit how often an address may do something. An IPv6 /48 may do it wire.SiteShares times as often. A
+// nil *Rates has no limit.
+type Rates struct{ address, site *Buckets[netip.Addr] }
+
+// NewRates allows an address rate a second in the long run, and burst at once.
+func NewRates(rate, burst float64) *Rates {
+	return &Rates{NewBuckets[netip.Addr](rate, burst), NewBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
+}
+
+// Take counts n, or returns how long it will be until n are allowed.
+func (r *Rates) Take(from Source, n float64, now time.Time) (wait time.Duration) {
+	if r == nil || from.Exempt {
+		return 0
+	}
+	if wait = r.address.Take(from.Address.Addr(), n, now); wait > 0 || !from.Site.IsValid() {
+		return wait
+	}
+	if wait = r.site.Take(from.Site.Addr(), n, now); wait > 0 {
+		r.address.Give(from.Address.Addr(), n, now)
+	}
+	return wait
+}
+
+// Give undoes a count of n. If n is negative, it counts -n more, and never refuses.
+func (r *Rates) Give(from Source, n float64, now time.Time) {
+	if r == nil || from.Exempt {
+		return
+	}
+	r.address.Give(from.Address.Addr(), n, now)
+	if from.Site.IsValid() {
+		r.site.Give(from.Site.Addr(), n, now)
+	}
+}
+
+// Buckets are token buckets by key, such as an address or an identifier. Each gains rate tokens a second, up to burst. Unlike x/time/rate, the
+// table has a bounded size, and tokens can be returned.
+type Buckets[K comparable] struct {
+	rate, burst float64
+	seed        maphash.Seed
+	shards      [bucketShards]bucketShard[K]
+}
+
+const (
+	bucketShards   = 64
+	bucketsInShard = 2048 // in all about 130,000 addresses, 10 MB
+)
+
+type bucketShard[K comparable] struct {
+	mu      sync.Mutex
+	entries map[K]bucket
+}
+
+type bucket struct {
+	tokens float64
+	at     time.Time
+}
+
+// NewBuckets returns full buckets.
+func NewBuckets[K comparable](rate, burst float64) *Buckets[K] {
+	b := &Buckets[K]{rate: rate, burst: burst, seed: maphash.MakeSeed()}
+	for i := range b.shards {
+		b.shards[i].entries = make(map[K]bucket)
+	}
+	return b
+}
+
+// Take takes n tokens, or returns how long it will be until there are n.
+func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
+	s := b.shard(a)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := b.fill(s, a, now)
+	if e.tokens >= n {
+		e.tokens -= n
+	} else {
+		wait = time.Duration((n - e.tokens) / b.rate * float64(time.Second))
+	}
+	s.entries[a] = e
+	return wait
+}
+
+// Give returns n tokens. If n is negative, it takes -n tokens, down to a debt of burst.
+func (b *Buckets[K]) Give(a K, n float64, now time.Time) {
+	s := b.shard(a)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e := b.fill(s, a, now)
+	e.tokens = max(min(e.tokens+n, b.burst), -b.burst)
+	s.entries[a] = e
+}
+
+func (b *Buckets[K]) shard(a K) *bucketShard[K] {
+	return &b.shards[maphash.Comparable(b.seed, a)%bucketShards]
+}
+
+// fill returns the bucket of a as it is now. The caller holds s.mu.
+func (b *Buckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
+	e, ok := s.entries[a]
+	if !ok {
+		if len(s.entries) >= bucketsInShard {
+			b.forget(s, now)
+		}
+		return bucket{tokens: b.burst, at: now}
+	}
+	return b.refill(e, now)
+}
+
+func (b *Buckets[K]) refill(e bucket, now time.Time) bucket {
+	if passed := now.Sub(e.at); passed > 0 {
+		e.tokens, e.at = min(e.tokens+passed.Seconds()*b.rate, b.burst), now
+	}
+	return e
+}
+
+// forget deletes one entry to make room. Of up to 16 entries, in the order in which the map gives them, it
+// deletes the fullest. So an address over its limit is the last to be forgotten, however many other addresses
+// appear.
+func (b *Buckets[K]) forget(s *bucketShard[K], now time.Time) {
+	var victim K
+	most, looked := -b.burst-1, 0
+	for a, e := range s.entries {
+		if t := b.refill(e, now).tokens; t > most {
+			victim, most = a, t
+		}
+		if looked++; looked == 16 || most >= b.burst {
+			break
+		}
+	}
+	delete(s.entries, victim)
+}

@@ -1,0 +1,79 @@
+package durable
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/iotest"
+)
+
+// wantOnly expects that path is the only file in its directory, and has this content.
+func wantOnly(t *testing.T, path, content string) {
+	t.Helper()
+	files, _ := os.ReadDir(filepath.Dir(path))
+	if got, err := os.ReadFile(path); err != nil || string(got) != content || len(files) != 1 {
+		t.Errorf("%.40q, %v, among %v: expected %.40q alone", got, err, files, content)
+	}
+}
+
+func TestAFailedWriteLeavesTheOldFile(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "f")
+	if err := Create(path, []byte("old"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := Create(path, []byte("new"), 0o600); !errors.Is(err, fs.ErrExist) {
+		t.Errorf("a second Create: %v", err)
+	}
+	half := io.MultiReader(strings.NewReader("ne"), iotest.ErrReader(io.ErrUnexpectedEOF))
+	if err := WriteVia(path+".tmp", path, half, 0o600); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("content that breaks off: %v", err)
+	}
+	wantOnly(t, path, "old")
+}
+
+func TestWhatACrashLeftIsNotInherited(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "a", "b")
+	path := filepath.Join(dir, "f")
+	err := errors.Join(MakeDir(dir, 0o700), os.WriteFile(filepath.Join(dir, ".new"), []byte("a longer text"), 0o644))
+	if err = errors.Join(err, WriteFile(path, []byte("new"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	wantOnly(t, path, "new")
+	if info, _ := os.Stat(path); runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
+		t.Errorf("mode %v: expected 0600", info.Mode())
+	}
+}
+
+func TestReplaceNeedsNoLock(t *testing.T) {
+	t.Parallel()
+	path, content := filepath.Join(t.TempDir(), "f"), strings.Repeat("x", 1<<16)
+	var writers sync.WaitGroup
+	for range 8 {
+		writers.Go(func() {
+			if err := Replace(path, []byte(content), 0o600); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	writers.Wait()
+	wantOnly(t, path, content)
+}
+
+// Former bug: every error from the sync of a directory was ignored.
+func TestADirectoryThatCannotBeSyncedIsAnError(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not sync directories")
+	}
+	if err := SyncDir(filepath.Join(t.TempDir(), "gone")); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("%v: expected that the directory does not exist", err)
+	}
+}
