@@ -100,7 +100,9 @@ func (a *app) explain(err error) {
 	}{Kind: kind, Detail: err.Error()}
 	if u, ok := errors.AsType[unanswered](err); ok {
 		problem.Detail, problem.ID, problem.Op = u.cause.Error(), u.letter.ID, u.letter.Op
-		problem.Again, problem.Outbox = u.letter.Command, u.path
+		if u.outbox != nil {
+			problem.Again, problem.Outbox = u.letter.Command, u.outbox.Path()
+		}
 	}
 	if errors.As(err, &typed) {
 		problem.Head = typed.Head

@@ -23,54 +23,59 @@ func (a *app) openOutbox(ctx context.Context, e errand) error {
 		about = a.same
 	}
 	sum := sha256.Sum256([]byte(string(e.key.Public().Multikey()) + "\n" + about))
-	path, err := a.outboxPath(e.key, fmt.Sprintf("%x.outbox", sum[:6]))
-	var b *wallet.Outbox
-	if err == nil {
-		b, err = wallet.OpenOutbox(ctx, path, func() { a.Say("waiting for another dcann, which is using %s", path) })
-	}
-	if ctx.Err() != nil {
+	b, err := a.findOutbox(ctx, e.key, fmt.Sprintf("%x.outbox", sum[:6]))
+	switch {
+	case err != nil && ctx.Err() != nil:
 		return ctx.Err()
-	}
-	if err != nil {
-		return cli.Usage(fmt.Errorf("keep what is signed until it is answered: %w: name a directory for it with --outbox", err))
+	case err != nil && a.outboxDir != "":
+		return cli.Usagef("keep what is signed until it is answered: %w: name another directory with --outbox", err)
+	case err != nil:
+		a.Say("WARNING: what is signed cannot be kept until it is answered (%v). If no answer comes, look at the record "+
+			"before you type this again. Next time, name a directory with --outbox", err)
+		return nil
 	}
 	if l, full := b.Letter(); full && l.Same != a.same {
-		return errors.Join(cli.Usagef("an earlier command about %s is not finished.\n%s", l.ID, outcome(l, path)), b.Close())
+		return errors.Join(cli.Usagef("an earlier command about %s is not finished.\n%s", l.ID, outcome(l, b.Path())), b.Close())
 	}
 	a.outbox = b
 	return nil
 }
 
-// outboxPath returns the path of an outbox. It is in the directory of --outbox if that is given. Otherwise it
-// is in the wallet directory if the key is kept there, or else beside the key's file.
-func (a *app) outboxPath(key cli.Signer, name string) (string, error) {
-	switch {
-	case a.outboxDir != "":
-		return filepath.Join(a.outboxDir, name), nil
-	case key.Kept:
-		dir, err := a.Wallet.Outbox()
-		return filepath.Join(dir, name), err
+// findOutbox opens the outbox with this name. It is in the directory of --outbox if that is given. Otherwise it
+// is beside the key's file, or in the wallet directory if the key is kept there or its directory is read-only.
+func (a *app) findOutbox(ctx context.Context, key cli.Signer, name string) (*wallet.Outbox, error) {
+	open := func(path string) (*wallet.Outbox, error) {
+		return wallet.OpenOutbox(ctx, path, func() { a.Say("waiting for another dcann, which is using %s", path) })
 	}
-	return key.File + "." + name, nil
-}
-
-// keep puts l into the outbox, with the command that finishes it.
-func (a *app) keep(l wallet.Letter) error {
-	l.Command, l.Same = commandLine(a.args), a.same
-	return a.outbox.Put(l)
+	if a.outboxDir != "" {
+		return open(filepath.Join(a.outboxDir, name))
+	}
+	if !key.Kept {
+		if b, err := open(key.File + "." + name); err == nil || ctx.Err() != nil || a.Wallet == "" {
+			return b, err
+		}
+	}
+	dir, err := a.Wallet.Outbox()
+	if err != nil {
+		return nil, err
+	}
+	return open(filepath.Join(dir, name))
 }
 
 // unanswered is the error of a write whose outcome is unknown: the registry may have taken it.
 type unanswered struct {
 	cause  error
-	path   string // of the outbox
+	outbox *wallet.Outbox // nil if the object is kept nowhere
 	letter wallet.Letter
 }
 
 func (u unanswered) Unwrap() error { return u.cause }
 
 func (u unanswered) Error() string {
-	return fmt.Sprintf("%v\n%s", u.cause, outcome(u.letter, u.path))
+	if u.outbox == nil {
+		return fmt.Sprintf("%v\nIt may have taken effect, as %s of %s: look before you type it again.", u.cause, u.letter.Op, u.letter.ID)
+	}
+	return fmt.Sprintf("%v\n%s", u.cause, outcome(u.letter, u.outbox.Path()))
 }
 
 // outcome says how to find out what became of l, which the outbox at path holds.
@@ -97,4 +102,5 @@ func (a *app) closeOutbox(done bool) {
 	if err := a.outbox.Close(); err != nil {
 		a.Say("%v: delete the file, or the same command will find what this one sent", err)
 	}
+	a.outbox = nil
 }

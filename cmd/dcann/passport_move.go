@@ -12,13 +12,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
-	"github.com/dcann/dcann/registry/merkle"
-	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// mover is one run of dcann passport move. It keeps no state: the two registries say which step is next.
+// mover is one run of dcann passport move.
 type mover struct {
 	*app
 	id                  registry.ID
@@ -28,7 +26,6 @@ type mover struct {
 	discreet            bool
 
 	signer           cli.Signer
-	granted          []registry.Disclosure
 	donor, recipient *client.Client
 }
 
@@ -102,28 +99,12 @@ func (m *mover) run(ctx context.Context) error {
 		return err
 	}
 	defer m.recipient.Close()
-	if m.granted, err = m.Wallet.Strands(m.id); err != nil {
-		return err
-	}
-	m.Say("this wallet keeps %s of the passport; any other granted strand stays behind",
-		counted(len(m.granted), "granted strand", "granted strands"))
-	if err := m.leave(ctx); err != nil {
-		return err
-	}
-	arrival, err := m.arrive(ctx, from.Country)
+	result, err := m.wallet().Move(ctx, wallet.Move{
+		ID: m.id, To: m.to, Key: m.signer.PrivateKey, Donor: m.donor, Recipient: m.recipient, Transfer: m.transfer,
+		Wait: m.wait, Overdue: m.Timeout, Discreet: m.discreet,
+	})
 	if err != nil {
 		return err
-	}
-	there, err := m.recipient.SubjectBundle(ctx, merkle.RecordKey(string(m.id)), true)
-	if err != nil {
-		return err
-	}
-	if err := m.keepArrival(ctx); err != nil {
-		m.Say("WARNING: it has arrived, but no proof of that is kept: %v", err)
-	}
-	result, err := m.donor.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
-	if err != nil {
-		return fmt.Errorf("it has arrived, but country %s does not know that yet: %w", from.Country, err)
 	}
 	m.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country,
 		m.recipient.Base())
@@ -170,97 +151,11 @@ func (a *app) registryOf(ctx context.Context, c *client.Client, country registry
 	return nil, err
 }
 
-// leave returns nil once the donor has closed the passport.
-func (m *mover) leave(ctx context.Context) error {
-	for signed, waiting := false, false; ; {
-		history, err := m.replay(ctx, m.donor, m.id)
-		if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Misdirected && e.Country == m.to {
-			m.Say("2/4: the passport is closed in its old country")
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		l := history.Lineage()
-		final := l.Updated.Add(history.Window())
-		left := final.Time().Sub(m.Now())
-		switch {
-		case !l.Leaving() && (signed || waiting):
-			return registry.Errorf(registry.Conflict, "the transfer was undone: see dcann passport history %s", m.id)
-		case !l.Leaving():
-			signed, err = true, m.transfer(ctx)
-		case l.LastMove().To != m.to:
-			return registry.Errorf(registry.Conflict,
-				"%s is moving to %s already: go on with --to %[2]s, or see dcann passport recover --help",
-				m.id, l.LastMove().To)
-		case left > m.wait || -left > m.Timeout:
-			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s",
-				wire.Time(final))
-		case !waiting:
-			waiting = true
-			m.Say("1/4: the transfer is signed; waiting until it is final, at %s", wire.Time(final))
-		default:
-			select {
-			case <-time.After(max(left, 200*time.Millisecond)):
-			case <-ctx.Done():
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-}
-
 func (m *mover) transfer(ctx context.Context) error {
 	_, _, err := m.operate(ctx, string(m.id), m.keyFile,
 		func(_ context.Context, _ desk, history *registry.Replay) (*wallet.Draft, error) {
 			return wallet.Transfer(history, m.to), expect(history, registry.Passport)
 		})
 	m.closeOutbox(err == nil)
-	m.outbox = nil
 	return err
-}
-
-// arrive brings the passport to the recipient, unless it is there. It returns the statement of the arrival.
-func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
-	closing, err := wallet.FetchClosing(m.granted, func(q proof.Query) (*proof.Bundle, []byte, error) {
-		return m.donor.Bundle(ctx, m.id, q, true)
-	})
-	if err == nil && m.discreet {
-		err = closing.LeaveBehind(m.granted)
-	}
-	if err != nil {
-		return "", err
-	}
-	arrival, err := closing.Arrival(m.signer.PrivateKey, from, m.Now())
-	if err != nil {
-		return "", err
-	}
-	// Another run may have brought it. The recipient's proof in step 4 decides.
-	_, err = m.recipient.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
-	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {
-		if _, away := m.recipient.Home(ctx, m.id); away == nil {
-			err = nil
-		}
-	}
-	if err == nil {
-		m.Say("3/4: it has arrived in country %s", m.to)
-	}
-	return arrival, err
-}
-
-// keepArrival keeps the recipient's proof. A wallet that has taken the donor's word for its key now takes the
-// recipient's too.
-func (m *mover) keepArrival(ctx context.Context) error {
-	if m.Wallet == "" {
-		return nil
-	}
-	t, err := m.proveToday(ctx, m.recipient, m.id, m.donor, m.recipient)
-	if err != nil {
-		return err
-	}
-	if m.sayNews(m.id, t.news) {
-		return changedElsewhere(m.id)
-	}
-	return m.Wallet.KeepProof(m.id, t.kept, t.pages, t.trust.text)
 }

@@ -51,7 +51,7 @@ func (a *app) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 		func(l proof.Log) bool { return len(l.URLs) > 0 }) {
 		nodes = nil
 	}
-	trust, err := resolver.Pinned(file.text, nodes...)
+	trust, err := resolver.Pinned(file.Text, nodes...)
 	if err != nil {
 		return nil, cli.Usage(err)
 	}

@@ -152,29 +152,6 @@ func (a *app) placeStrands(ctx context.Context, arg, keyFile string,
 	})
 }
 
-// keepStrands keeps the disclosures of l's granted strands in the wallet directory, because no registry gives
-// them back. write calls it before it sends l: if the answer gets lost, the registry may have the strands all
-// the same.
-func (a *app) keepStrands(l wallet.Letter) error {
-	if l.IsStatement() {
-		return nil
-	}
-	op, err := registry.ParseOperation([]byte(l.Object))
-	if err != nil {
-		return err
-	}
-	for _, d := range op.Disclosures {
-		if d.Strand.Visibility == registry.Public {
-			continue
-		}
-		if err := a.Wallet.KeepStrand(op.ID, d); err != nil {
-			return cli.Usage(fmt.Errorf("nothing is sent, because strand %s cannot be kept, and no registry gives it back: %w: "+
-				"name a wallet directory with --wallet", d.Strand.ID, err))
-		}
-	}
-	return nil
-}
-
 func newStrandRemoveCommand(a *app) *cobra.Command {
 	var keyFile string
 	var which whichStrand

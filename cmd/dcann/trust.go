@@ -1,14 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,9 +13,9 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -82,23 +79,16 @@ func (a *app) logKey(ctx context.Context, keyArg, origin string) (string, error)
 	return key, err
 }
 
-// trusted is a trust file.
-type trusted struct {
-	*proof.Trust
-	text []byte
-	from string // where it is from, for people
-}
-
 var errNoTrust = cli.Usagef("there is no trust file: name one with --trust; dcann trust > trust.txt makes one")
 
 // trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
 // with the proof of id. id can be empty. The error is errNoTrust if there is none of them.
-func (a *app) trust(id registry.ID) (trusted, error) {
+func (a *app) trust(id registry.ID) (wallet.Trusted, error) {
 	if a.trustFile != "" {
 		return readTrust(a.trustFile)
 	}
 	if a.Wallet == "" {
-		return trusted{}, errNoTrust
+		return wallet.Trusted{}, errNoTrust
 	}
 	t, err := readTrust(a.Wallet.TrustFile())
 	if errors.Is(err, fs.ErrNotExist) && id != "" {
@@ -122,61 +112,41 @@ func (a *app) trustText() (text []byte, path string, err error) {
 	return text, path, err
 }
 
-func readTrust(path string) (t trusted, err error) {
-	t.from = path
-	if t.text, err = cli.ReadAtMost(path, proof.MaxTrust); err != nil {
-		return t, err
-	}
-	if t.Trust, err = proof.ParseTrust(t.text); err != nil {
-		return t, cli.Usagef("%s: %w", path, err)
+func readTrust(path string) (wallet.Trusted, error) {
+	t, err := wallet.ReadTrust(path)
+	if err != nil {
+		return t, cli.Usage(err)
 	}
 	return t, nil
 }
 
-// trustFor returns what the wallet checks a bundle from c against: --trust, or else the root zone, or else
-// what trust finds. Without any of these, it takes c's word for its key. To a file that has begun that way,
-// it adds the keys of the believed registries, unless it has a log of their country.
-func (a *app) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, believed []*client.Client) (trusted, error) {
+// demandedTrust returns what the user wants a bundle to be checked against: --trust, or else the root zone, or
+// else what trust finds for all records.
+func (a *app) demandedTrust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
 	if a.trustFile == "" {
 		if t, err := a.zoneTrust(ctx, b); !errors.Is(err, cli.ErrNoZone) {
 			return t, err
 		}
 	}
-	t, err := a.trust(b.Record.ID)
-	switch _, pinned := a.Wallet.ProofFiles(b.Record.ID); {
-	case errors.Is(err, errNoTrust):
-		t, believed = trusted{new(proof.Trust), []byte("quorum none\n"), "the key that the registry states"}, append(believed, c)
-	case err != nil || t.from != pinned:
-		return t, err
+	t, err := a.trust("")
+	if errors.Is(err, errNoTrust) {
+		err = wallet.ErrNoTrust
 	}
-	for _, node := range believed {
-		key, err := node.CheckpointKey(ctx)
-		if _, wrong := proof.TrustOnly(key); cmp.Or(err, wrong) != nil {
-			return t, cmp.Or(err, wrong)
-		}
-		origin, _, _ := strings.Cut(key, "+")
-		if country, _ := proof.SplitOrigin(origin); !slices.ContainsFunc(t.Logs(),
-			func(l proof.Log) bool { return l.Country == country }) {
-			t.text = append([]byte("log "+key+"\n"), t.text...)
-		}
-		if t.Trust, err = proof.ParseTrust(t.text); err != nil {
-			return t, err
-		}
-	}
-	return t, nil
+	return t, err
 }
 
 // zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the
 // passport has left, so that the bundle can be verified later without the zone.
-func (a *app) zoneTrust(ctx context.Context, b *proof.Bundle) (trusted, error) {
+func (a *app) zoneTrust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
 	z, signers, err := a.inZone(ctx, b.Country())
 	if err != nil {
-		return trusted{}, err
+		return wallet.Trusted{}, err
 	}
-	t, named := trusted{signers, z.TrustFile(z.Find(b.Country())), "the root zone"}, map[registry.Country]bool{b.Country(): true}
+	t := wallet.Trusted{Trust: signers, Text: z.TrustFile(z.Find(b.Country())), From: "the root zone"}
+	named := map[registry.Country]bool{b.Country(): true}
 	for _, closing := range b.Record.Closings {
 		if donor := z.Find((&proof.Bundle{Log: closing.Log}).Country()); donor != nil && !named[donor.Code] {
-			named[donor.Code], t.text = true, append(t.text, donor.EverLines()...)
+			named[donor.Code], t.Text = true, append(t.Text, donor.EverLines()...)
 		}
 	}
 	return t, nil

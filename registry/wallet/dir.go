@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -30,10 +31,14 @@ import (
 // Methods make the directories that they write to. Several processes may use a Dir at the same time.
 type Dir string
 
-// DefaultDir returns the wallet directory of a user: dcann/wallet in XDG_DATA_HOME, or in ~/.local/share. env
-// looks up a variable of the environment. The result is empty if the user has no home.
+// DefaultDir returns the wallet directory of a user: dcann/wallet in XDG_DATA_HOME, or in ~/.local/share
+// (LOCALAPPDATA on Windows). env looks up a variable of the environment.
+// The result is empty if the user has no home.
 func DefaultDir(env func(name string) string) Dir {
 	data := env("XDG_DATA_HOME")
+	if !filepath.IsAbs(data) && runtime.GOOS == "windows" {
+		data = env("LOCALAPPDATA")
+	}
 	if !filepath.IsAbs(data) { // as the XDG specification demands
 		home := env("HOME")
 		if !filepath.IsAbs(home) {

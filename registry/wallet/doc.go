@@ -1,6 +1,5 @@
 // Package wallet does what the program of a person or an organisation needs to own a record: it keeps keys,
-// edits the record, signs the change, and undoes what a thief did. It does not speak to a registry; package
-// registry/client does.
+// edits the record, signs the change, sends it, keeps its proof, and undoes what a thief did.
 //
 // A record changes in three steps:
 //
@@ -11,6 +10,9 @@
 // A Draft (draft.go) starts from Create, Update, Recover (recover.go), Deactivate or Erase. Its methods add
 // and remove strands among decoys (decoys.go), which hide how many strands there are. AddKey, RetireKey and
 // RemoveKey edit the listed keys (listedkeys.go).
+//
+// A Wallet (wallet.go) does these steps safely: it sends again what got no answer (send.go), compares each
+// proof with the one before (prove.go), and moves a passport to another country (mover.go).
 //
 // An Outbox (outbox.go) keeps a signed object until the registry has confirmed it, so that it can be sent
 // again after a crash or a lost answer. A Dir (dir.go) is a directory that keeps what nobody can give back:

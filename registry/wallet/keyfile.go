@@ -38,7 +38,7 @@ func ReadSecret(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("key file: %w", err)
 	}
-	if mode := info.Mode(); mode.IsRegular() && mode.Perm()&0o077 != 0 {
+	if mode := info.Mode(); hasModes && mode.IsRegular() && mode.Perm()&0o077 != 0 {
 		return nil, fmt.Errorf("key file %s has mode %04o: others can read it; expected 0600 (chmod 600 %s)", path, mode.Perm(), path)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxSecret))

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -72,14 +71,14 @@ func (b *Outbox) open(ctx context.Context, waits func()) error {
 		if err != nil {
 			return err
 		}
-		switch err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
-		case err == nil && isAt(f, b.path):
+		switch locked, err := tryLock(f); {
+		case locked && isAt(f, b.path):
 			b.file = f
 			return nil
-		case err == nil: // the process that held the lock has deleted this file
+		case locked: // the process that held the lock has deleted this file
 			f.Close()
 			continue
-		case !errors.Is(err, syscall.EWOULDBLOCK):
+		case err != nil:
 			f.Close()
 			return fmt.Errorf("lock %s: %w", b.path, err)
 		}
@@ -139,9 +138,8 @@ func (b *Outbox) Empty() { b.letter = Letter{} }
 
 // Close releases the outbox. It deletes the file unless it holds a letter.
 func (b *Outbox) Close() error {
-	var err error
 	if _, full := b.Letter(); !full {
-		err = os.Remove(b.path)
+		return removeLocked(b.file)
 	}
-	return errors.Join(err, b.file.Close())
+	return b.file.Close()
 }

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// homeless runs a command without a wallet directory, and expects it to succeed.
+func (p *person) homeless(args ...string) (stdout, stderr string) {
+	p.t.Helper()
+	var out, log bytes.Buffer
+	if code := run(p.t.Context(), args, strings.NewReader(""), &out, &log, []string{"DCANN_REGISTRY=" + p.line.URL}); code != 0 {
+		p.t.Fatalf("dcann %v: exit code %d: %s", args, code, &log)
+	}
+	return strings.TrimSpace(out.String()), log.String()
+}
+
+// readOnlyKey returns a name of a key file beside which no file can be made.
+func (p *person) readOnlyKey() string {
+	p.t.Helper()
+	dir := p.t.TempDir()
+	key := filepath.Join(dir, "key.pem")
+	p.must("key", "new", "--out", key)
+	if os.Geteuid() == 0 { // no mode keeps root from writing, but /dev/fd takes no files
+		f, err := os.Open(key)
+		if err != nil {
+			p.t.Fatal(err)
+		}
+		p.t.Cleanup(func() { f.Close() })
+		return fmt.Sprintf("/dev/fd/%d", f.Fd())
+	}
+	if err := os.Chmod(dir, 0o500); err != nil {
+		p.t.Fatal(err)
+	}
+	p.t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
+	return key
+}
+
+func TestAWriteWithItsKeyInAReadOnlyDirectory(t *testing.T) {
+	t.Parallel()
+	address, _ := devNode(t)
+	p := newPerson(t, address)
+	create := []string{"passport", "create", "--rotation", p.readOnlyKey()}
+
+	p.writes(answerLost)
+	code, _, stderr := p.types(t.Context(), create...)
+	if code != cli.ExitUnavailable || !strings.Contains(stderr, p.file("wallet/outbox")) {
+		t.Fatalf("exit code %d, %s: expected the object to be kept in the wallet directory", code, stderr)
+	}
+	p.writes(nil)
+	if id := p.must(create...); !strings.Contains(stderr, id) {
+		t.Errorf("the second command made %s, and the first another: %s", id, stderr)
+	}
+
+	id, stderr := p.homeless(create...)
+	if !strings.Contains(stderr, "WARNING: what is signed cannot be kept") {
+		t.Errorf("without a wallet directory: %s: expected a warning", stderr)
+	}
+	p.must("passport", "show", id)
+	if code, _, stderr := p.types(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
+		t.Errorf("exit code %d, %s: expected an outbox that was asked for to be needed", code, stderr)
+	}
+}
+
+func TestAGrantedStrandWithoutHome(t *testing.T) {
+	t.Parallel()
+	address, _ := devNode(t)
+	p := newPerson(t, address, "alice", "vault")
+	vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+		"--endpoint", "https://vault.example/")
+	alice := p.must("passport", "create", "--rotation", p.file("alice"))
+	add := []string{"strand", "add", "--key", p.file("alice"), "--id", "health", "--provider", vault, "--path", "s/1", alice}
+
+	code, _, stderr := p.types(t.Context(), append(add, "--wallet", p.file("alice"))...)
+	if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
+		t.Errorf("exit code %d, %s: expected a wallet directory that was asked for to be needed", code, stderr)
+	}
+	digest, stderr := p.homeless(add...)
+	if !strings.Contains(stderr, "WARNING: strand health is not kept") || !strings.Contains(stderr, "Note its digest, "+digest) {
+		t.Errorf("%s: expected a warning with the digest", stderr)
+	}
+	p.homeless("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)
+}
+
+func TestAnUpdateThatChangesNothing(t *testing.T) {
+	t.Parallel()
+	address, _ := devNode(t)
+	p := newPerson(t, address, "alice", "phone", "vault")
+	vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+		"--endpoint", "https://vault.example/")
+	alice := p.must("passport", "create", "--rotation", p.file("alice"), "--grant-key", p.file("phone"))
+	for _, args := range [][]string{
+		{"passport", "update", "--key", p.file("alice"), "--grant-key", p.file("phone"), alice},
+		{"passport", "rotate", "--key", p.file("alice"), "--rotation", p.file("alice"), alice},
+		{"org", "update", "--key", p.file("vault"), "--domain", "", "--lei", "", "--role", "provider", vault},
+	} {
+		code, op, stderr := p.types(t.Context(), args...)
+		if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {
+			t.Fatalf("dcann %v: exit code %d, %s: expected a success with a warning", args, code, stderr)
+		}
+		if last := lastLine(p.must("passport", "history", args[len(args)-1])); op == "" || !strings.Contains(last, op) {
+			t.Errorf("dcann %v printed %q, and the history ends with %s", args, op, last)
+		}
+	}
+}

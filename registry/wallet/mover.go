@@ -1,0 +1,153 @@
+package wallet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Move describes the move of a passport to another country (DESIGN 14).
+type Move struct {
+	ID               registry.ID
+	To               registry.Country
+	Key              jws.Signer     // a rotation key
+	Donor, Recipient *client.Client // both read with wire.Linearizable
+
+	// Transfer signs and sends the draft of the function Transfer. It is called unless that is done already.
+	Transfer func(context.Context) error
+
+	Wait     time.Duration // wait for the end of the recovery window if it is at most so far away
+	Overdue  time.Duration // how long after that end the donor may take to close the passport
+	Discreet bool          // see Closing.LeaveBehind
+}
+
+type mover struct {
+	*Wallet
+	Move
+	granted []registry.Disclosure
+}
+
+// Move takes a move as far as it can go now, and returns the donor's answer to the last step. It keeps no
+// state: the two registries say which step is next. The error's kind is Unavailable while the transfer can
+// still be undone; call Move again then. Make sure before that the recipient takes passports.
+func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err error) {
+	m := mover{Wallet: w, Move: move}
+	from, err := m.Donor.Registry(ctx)
+	if err != nil {
+		return none, err
+	}
+	if m.granted, err = w.Dir.Strands(m.ID); err != nil {
+		return none, err
+	}
+	plural := "s"
+	if len(m.granted) == 1 {
+		plural = ""
+	}
+	w.say("this wallet keeps %d granted strand%s of the passport; any other granted strand stays behind", len(m.granted), plural)
+	if err := m.leave(ctx); err != nil {
+		return none, err
+	}
+	arrival, err := m.arrive(ctx, from.Country)
+	if err != nil {
+		return none, err
+	}
+	there, err := m.Recipient.SubjectBundle(ctx, merkle.RecordKey(string(m.ID)), true)
+	if err != nil {
+		return none, err
+	}
+	if err := m.keepArrival(ctx); err != nil {
+		w.say("WARNING: it has arrived, but no proof of that is kept: %v", err)
+	}
+	result, err := m.Donor.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
+	if err != nil {
+		return none, fmt.Errorf("it has arrived, but country %s does not know that yet: %w", from.Country, err)
+	}
+	return result, nil
+}
+
+// leave returns nil once the donor has closed the passport.
+func (m *mover) leave(ctx context.Context) error {
+	for signed, waiting := false, false; ; {
+		history, err := m.History(ctx, m.Donor, m.ID)
+		if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Misdirected && e.Country == m.To {
+			m.say("2/4: the passport is closed in its old country")
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		l := history.Lineage()
+		final := l.Updated.Add(history.Window())
+		left := final.Time().Sub(m.now())
+		switch {
+		case !l.Leaving() && (signed || waiting):
+			return registry.Errorf(registry.Conflict, "the transfer was undone: see dcann passport history %s", m.ID)
+		case !l.Leaving():
+			signed, err = true, m.Transfer(ctx)
+		case l.LastMove().To != m.To:
+			return registry.Errorf(registry.Conflict,
+				"%s is moving to %s already: go on with --to %[2]s, or see dcann passport recover --help",
+				m.ID, l.LastMove().To)
+		case left > m.Wait || -left > m.Overdue:
+			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s",
+				wire.Time(final))
+		case !waiting:
+			waiting = true
+			m.say("1/4: the transfer is signed; waiting until it is final, at %s", wire.Time(final))
+		default:
+			pause(ctx, max(left, 200*time.Millisecond))
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// arrive brings the passport to the recipient, unless it is there. It returns the statement of the arrival.
+func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
+	closing, err := FetchClosing(m.granted, func(q proof.Query) (*proof.Bundle, []byte, error) {
+		return m.Donor.Bundle(ctx, m.ID, q, true)
+	})
+	if err == nil && m.Discreet {
+		err = closing.LeaveBehind(m.granted)
+	}
+	if err != nil {
+		return "", err
+	}
+	arrival, err := closing.Arrival(m.Key, from, m.now())
+	if err != nil {
+		return "", err
+	}
+	// Another run may have brought it. The recipient's proof in step 4 decides.
+	_, err = m.Recipient.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
+	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {
+		if _, away := m.Recipient.Home(ctx, m.ID); away == nil {
+			err = nil
+		}
+	}
+	if err == nil {
+		m.say("3/4: it has arrived in country %s", m.To)
+	}
+	return arrival, err
+}
+
+// keepArrival keeps the recipient's proof. A wallet that has taken the donor's word for its key now takes the
+// recipient's too.
+func (m *mover) keepArrival(ctx context.Context) error {
+	if m.Dir == "" {
+		return nil
+	}
+	t, err := m.prove(ctx, m.Recipient, m.ID, m.Donor, m.Recipient)
+	if err != nil {
+		return err
+	}
+	return m.KeepKnown(t)
+}

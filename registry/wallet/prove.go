@@ -1,0 +1,181 @@
+package wallet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Proved is a verified proof of a record that extends the kept one.
+type Proved struct {
+	Bundle *proof.Bundle
+	Answer *proof.Answer
+	Kept   Kept // what the wallet knew before
+	News   News
+
+	pages []byte
+	trust Trusted
+}
+
+// Accept keeps a proof in the place of the earlier one. Its news count as known from then on.
+func (w *Wallet) Accept(t Proved) error {
+	w.sayNews(t)
+	return w.keep(t)
+}
+
+// KeepKnown keeps a proof unless it has news. Then the old proof stays, so that each check tells of them again,
+// and the error's kind is Conflict, or Gone for an erasure.
+func (w *Wallet) KeepKnown(t Proved) error {
+	switch w.sayNews(t); {
+	case t.News.Erasure:
+		return registry.Errorf(registry.Gone,
+			"the record was erased without this wallet. With --accept, the wallet gives up its proof of the earlier operations")
+	case len(t.News.Operations) > 0:
+		return registry.Errorf(registry.Conflict, "the record was changed without this wallet. If that was not you, undo it with a "+
+			"stronger key: see dcann passport recover --help. If it was, type: dcann passport check --accept %s", t.Bundle.Record.ID)
+	}
+	return w.keep(t)
+}
+
+func (w *Wallet) keep(t Proved) error {
+	if w.Dir == "" {
+		return nil
+	}
+	return w.Dir.KeepProof(t.Bundle.Record.ID, t.Kept, t.pages, t.trust.Text)
+}
+
+func (w *Wallet) sayNews(t Proved) {
+	id := t.Bundle.Record.ID
+	for _, o := range t.News.Operations {
+		op := o.Operation
+		w.say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", id, op.Seq, op.Act, op.Name, wire.Time(o.Time), op.Signer)
+	}
+	if t.News.Erasure {
+		w.say("%s: new to this wallet: its erasure, which cannot be undone", id)
+	}
+}
+
+// Prove fetches and verifies the proof of a record, and compares it with the one that the wallet keeps.
+// It keeps nothing but notes of the news: call Accept or KeepKnown. The error's kind is Unverifiable if the
+// registry has lost or rewritten anything, and Misdirected if the record lives in another country.
+func (w *Wallet) Prove(ctx context.Context, c *client.Client, id registry.ID) (Proved, error) {
+	return w.prove(ctx, c, id)
+}
+
+// prove is Prove. For believed, see trustFor.
+func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (t Proved, err error) {
+	if w.Dir != "" {
+		if t.Kept, err = w.Dir.Kept(id); err != nil {
+			return t, err
+		}
+	}
+	if t.Bundle, t.pages, err = c.Bundle(ctx, id, proof.Query{}, true); err != nil {
+		return t, err
+	}
+	if t.trust, err = w.trustFor(ctx, c, t.Bundle, believed); err != nil {
+		return t, err
+	}
+	if t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, w.now()); err != nil {
+		return t, fmt.Errorf("%w (checked against %s; if the operator has announced a restore or a new key, name the new trust file with --trust)", err, t.trust.From)
+	}
+	if to := t.Bundle.Record.To; to != "" {
+		return t, registry.Errorf(registry.Misdirected,
+			"%s has moved to country %s: ask its registry, or go on with dcann passport move", id, to)
+	}
+	if t.News, err = t.Kept.Review(t.Bundle, t.Answer.Record(id)); err == nil && t.Kept.Proof != nil {
+		err = t.checkGrowth(ctx, c)
+	}
+	for _, o := range t.News.Operations {
+		_ = w.Dir.NoteSeen(o.Operation) // a full disk must not keep the news from the user
+	}
+	return t, w.withEvidence(id, err)
+}
+
+// withEvidence adds to an error of kind Unverifiable where the kept proof is, and how to go on.
+func (w *Wallet) withEvidence(id registry.ID, err error) error {
+	if !errors.Is(err, registry.Unverifiable) {
+		return err
+	}
+	file, _ := w.Dir.ProofFiles(id)
+	return fmt.Errorf("%w. Keep %s and the output of dcann prove %s as evidence. To go on with what the registry has now, move that file away", err, file, id)
+}
+
+// History fetches and verifies the history of a record, on which an operation is to be signed. The history
+// must have what the wallet has seen proved: the error's kind is Unverifiable if it does not.
+func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
+	var kept Kept
+	if w.Dir != "" {
+		kept, _ = w.Dir.Kept(id) // a damaged proof must not stand in the way of a recovery; keepProof reports it
+	}
+	history, _, err := c.Replay(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return history, w.withEvidence(id, kept.CheckHistory(history))
+}
+
+// checkGrowth checks that the log has only grown since the kept proof. After a restore there is another log,
+// which cannot be compared.
+func (t Proved) checkGrowth(ctx context.Context, c *client.Client) error {
+	older, err := t.Kept.Proof.Checkpoint()
+	if err != nil || older.Origin != t.Answer.Origin {
+		return err
+	}
+	return c.CheckGrowth(ctx, older, t.Answer.Checkpoint)
+}
+
+// keepProof waits until an accepted operation is published, and keeps its proof in the wallet directory. The
+// operation holds whatever happens here. So a failure is only reported.
+func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
+	if w.Dir == "" || l.IsStatement() {
+		return
+	}
+	op, err := registry.ParseOperation([]byte(l.Object))
+	if err == nil {
+		err = w.Dir.NoteMade(op)
+	}
+	if err == nil && w.ProofWait == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, w.ProofWait)
+	defer cancel()
+	if err == nil {
+		err = w.proveWrite(ctx, c, op)
+	}
+	switch file, _ := w.Dir.ProofFiles(l.ID); {
+	case err == nil:
+		w.say("%s: the registry has published it; the proof is in %s", l.ID, file)
+	case errors.Is(err, registry.Unverifiable) || errors.Is(err, registry.Conflict):
+		w.say("WARNING: %s: accepted, but %v", l.ID, err)
+	case ctx.Err() != nil && w.ProofWait > 0:
+		w.say("%s: accepted, but no proof came in time: dcann passport check %[1]s fetches it later", l.ID)
+	default:
+		w.say("%s: accepted, but no proof is kept: %v", l.ID, err)
+	}
+}
+
+func (w *Wallet) proveWrite(ctx context.Context, c *client.Client, op *registry.Operation) error {
+	if who, err := c.Registry(ctx); err != nil || who.CheckpointKey == "" { // then it is no use to wait
+		return cmp.Or(err, client.ErrNoLog)
+	}
+	t, err := w.Prove(ctx, c, op.ID)
+	if err != nil {
+		return err
+	}
+	s := t.Answer.Record(op.ID)
+	shown := op.Act == registry.Erase && s.Status() == registry.Erased
+	if s.History() != nil {
+		shown = slices.ContainsFunc(s.History().Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name })
+	}
+	if !shown {
+		return registry.Errorf(registry.Unverifiable, "the published log lacks operation %s", op.Name)
+	}
+	return w.KeepKnown(t)
+}

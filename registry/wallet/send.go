@@ -1,0 +1,201 @@
+package wallet
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+)
+
+// Submission is one signed object for Send.
+type Submission struct {
+	// Sign signs the object with this time. It is called again if the object has become too old.
+	Sign func(ctx context.Context, iat time.Time) (Letter, error)
+
+	// Submit sends the object. Default: client.Client.Submit.
+	Submit func(*client.Client, context.Context, []byte) (client.Result, error)
+
+	// Outbox keeps the object while it is not answered. If it is nil, nothing is kept.
+	Outbox *Outbox
+}
+
+// Unanswered is the error of a submission whose outcome is unknown: the registry may have taken it. Send with
+// the same outbox finds out.
+type Unanswered struct {
+	Cause  error
+	Letter Letter
+}
+
+func (u Unanswered) Error() string { return u.Cause.Error() }
+func (u Unanswered) Unwrap() error { return u.Cause }
+
+// Send signs an object, keeps its granted strands, puts it into the outbox, and submits it. After an
+// operation it waits for the proof, and keeps it. c should read with wire.Linearizable.
+//
+// If the outbox holds an object already, Send submits that one. This is safe, because a registry takes an
+// object only once. If the registry refuses the old object for good, it has never taken it. The usual reason
+// is that the object is too old. Send then signs a new one. It also does so for a statement that the registry
+// has taken, and that a newer one may have replaced.
+//
+// After a success the object is still in the outbox: empty it once the result is safe. The error is Unanswered
+// if the outcome is unknown.
+func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Letter, client.Result, error) {
+	if s.Submit == nil {
+		s.Submit = (*client.Client).Submit
+	}
+	if s.Outbox == nil {
+		s.Outbox = new(Outbox)
+	}
+	for iat := w.now().Unix(); ; iat = w.later(ctx, iat) {
+		l, again, err := w.prepare(ctx, s, iat)
+		if err != nil {
+			return l, client.Result{}, err
+		}
+		result, err := s.Submit(c, ctx, []byte(l.Object))
+		if err == nil && result.Op != l.Op {
+			err = registry.Errorf(registry.Unverifiable, "sent %s: the registry answered about %.80q", l.Op, result.Op)
+		}
+		known := err == nil && result.Known
+		if known {
+			err = w.stillHolds(ctx, c, l, result)
+		}
+		switch {
+		case err == nil:
+			w.keepProof(ctx, c, l)
+			return l, result, nil
+		case ctx.Err() != nil:
+			return l, result, Unanswered{registry.Errorf(registry.Unavailable, "interrupted before the registry answered"), l}
+		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again, result.Tries):
+			return l, result, Unanswered{err, l}
+		case known && l.IsStatement():
+			w.say("%s: %v: signing anew", l.ID, err)
+		case known || !again && w.now().Unix()-iat < int64(registry.DefaultClockSkew.Seconds()):
+			s.Outbox.Empty()
+			if registry.KindOf(err) == registry.Conflict && !l.IsStatement() {
+				err = fmt.Errorf("%w (somebody changed the record meanwhile: run the command again to build on the new head)", err)
+			}
+			return l, result, err
+		default:
+			w.say("%s: the registry has not taken %s, and will not (%v): signing anew", l.ID, l.Op, err)
+		}
+		s.Outbox.Empty()
+	}
+}
+
+// prepare returns the object to send, once all that must outlive a crash is on disk. again is true if the
+// outbox held it before.
+func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter, again bool, err error) {
+	if l, again = s.Outbox.Letter(); again {
+		if err := w.keepStrands(l); err != nil {
+			return l, true, Unanswered{err, l}
+		}
+		w.say("%s: sending again what the same command signed before, which is kept in %s until it is answered", l.ID, s.Outbox.path)
+		return l, true, nil
+	}
+	if l, err = s.Sign(ctx, time.Unix(iat, 0)); err != nil {
+		return l, false, err
+	}
+	if err := w.keepStrands(l); err != nil {
+		return l, false, err
+	}
+	if s.Outbox.file == nil {
+		w.say("%s: sending %s", l.ID, l.Op)
+		return l, false, nil
+	}
+	if err := s.Outbox.Put(l); err != nil {
+		return l, false, err
+	}
+	w.say("%s: sending what was signed, which is kept in %s until it is answered", l.ID, s.Outbox.path)
+	return s.Outbox.letter, false, nil
+}
+
+// keepStrands keeps the disclosures of l's granted strands. That comes before l is sent: if the answer gets
+// lost, the registry may have the strands all the same.
+func (w *Wallet) keepStrands(l Letter) error {
+	if l.IsStatement() {
+		return nil
+	}
+	op, err := registry.ParseOperation([]byte(l.Object))
+	if err != nil {
+		return err
+	}
+	for _, d := range op.Disclosures {
+		if d.Strand.Visibility == registry.Public {
+			continue
+		}
+		err := w.Dir.KeepStrand(op.ID, d)
+		if err != nil && w.Unkept != nil {
+			err = w.Unkept(d, err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// later returns a later second than iat. If the clock has not reached it, later waits for at most a second.
+// An object that is signed twice in the same second could be identical. A statement that is dated ahead of
+// the clock would make the registry refuse the next one as older.
+func (w *Wallet) later(ctx context.Context, iat int64) int64 {
+	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
+		pause(ctx, min(ahead, time.Second))
+	}
+	return max(w.now().Unix(), iat+1)
+}
+
+// stillHolds checks an object that the registry took before, perhaps days ago. The error's kind is Conflict
+// if the object is an operation that was undone since, or a statement that a newer one may have replaced.
+func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, taken client.Result) error {
+	outdated := func(why string) error {
+		return registry.Errorf(registry.Conflict, "the registry took %s before, and %s", l.Op, why)
+	}
+	if l.IsStatement() {
+		// A record does not show whether the provider of a granted strand accepts it. So the record's
+		// position never matches, and the statement is always signed again.
+		record, err := c.Record(ctx, l.ID)
+		if err == nil && record.Position != taken.Position {
+			err = outdated("may have newer word since")
+		}
+		return err
+	}
+	if taken.Seq == 0 { // a create cannot be undone
+		return nil
+	}
+	before := taken.Seq - 1
+	page, err := c.History(ctx, l.ID, &before, 2)
+	switch {
+	case registry.KindOf(err) == registry.Gone: // an erased record has no history to check
+		return nil
+	case err != nil:
+		return err
+	case len(page.Operations) > 0 && page.Operations[0].Undone:
+		return outdated("it was undone since")
+	case len(page.Operations) > 1:
+		w.say("%s: the registry took %s before, and other operations since: see the history", l.ID, l.Op)
+	}
+	return nil
+}
+
+// isFinal reports whether err proves that the registry has not taken an object. Two kinds of error prove this
+// only if the object was not sent before.
+//
+// Misdirected comes from the registry of another country. The right registry may have taken the object at an
+// earlier try.
+//
+// Quota may come from a limit on this client's address. The registry then has not looked whether it took the
+// object at an earlier try.
+func isFinal(err error, sentBefore bool, tries int) bool {
+	switch registry.KindOf(err) {
+	case registry.Invalid, registry.TooLarge, registry.Unauthorised, registry.Forbidden, registry.BadSignature,
+		registry.NotFound, registry.Conflict, registry.Gone:
+		return true
+	case registry.Misdirected:
+		return !sentBefore
+	case registry.Quota:
+		return !sentBefore && tries == 1
+	}
+	return false
+}

@@ -1,0 +1,105 @@
+package wallet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Trusted is a trust file: it says whose signatures a proof needs.
+type Trusted struct {
+	*proof.Trust
+	Text []byte
+	From string // where it is from, for people
+}
+
+// ErrNoTrust is what Wallet.Trust returns if it has no demand.
+var ErrNoTrust = errors.New("there is no trust file")
+
+// ReadTrust reads a trust file. The error is fs.ErrNotExist if there is none.
+func ReadTrust(path string) (Trusted, error) {
+	t := Trusted{From: path}
+	f, err := os.Open(path)
+	if err != nil {
+		return t, err
+	}
+	defer f.Close()
+	if t.Text, err = io.ReadAll(io.LimitReader(f, proof.MaxTrust+1)); err != nil {
+		return t, err
+	}
+	if len(t.Text) > proof.MaxTrust {
+		return t, fmt.Errorf("%s is too long: expected at most %d bytes", path, proof.MaxTrust)
+	}
+	if t.Trust, err = proof.ParseTrust(t.Text); err != nil {
+		return t, fmt.Errorf("%s: %w", path, err)
+	}
+	return t, nil
+}
+
+// trustFor returns what a bundle from c is checked against, as Wallet.Trust describes. To a file that has begun
+// with a registry's word, it adds the keys of the believed registries, unless it has a log of their country.
+func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, believed []*client.Client) (Trusted, error) {
+	if t, err := w.demanded(ctx, b); !errors.Is(err, ErrNoTrust) {
+		return t, err
+	}
+	t, err := w.Dir.pinned(b.Record.ID)
+	if errors.Is(err, fs.ErrNotExist) {
+		t, believed = Trusted{new(proof.Trust), []byte("quorum none\n"), "the key that the registry states"}, append(believed, c)
+	} else if err != nil {
+		return t, err
+	}
+	for _, node := range believed {
+		key, err := node.CheckpointKey(ctx)
+		if _, wrong := proof.TrustOnly(key); cmp.Or(err, wrong) != nil {
+			return t, cmp.Or(err, wrong)
+		}
+		origin, _, _ := strings.Cut(key, "+")
+		if country, _ := proof.SplitOrigin(origin); !t.hasLogOf(country) {
+			t.Text = append([]byte("log "+key+"\n"), t.Text...)
+		}
+		if t.Trust, err = proof.ParseTrust(t.Text); err != nil {
+			return t, err
+		}
+	}
+	return t, nil
+}
+
+func (t Trusted) hasLogOf(country registry.Country) bool {
+	return slices.ContainsFunc(t.Logs(), func(l proof.Log) bool { return l.Country == country })
+}
+
+// demanded returns what the owner has demanded for all records, or ErrNoTrust.
+func (w *Wallet) demanded(ctx context.Context, b *proof.Bundle) (Trusted, error) {
+	if w.Trust != nil {
+		if t, err := w.Trust(ctx, b); !errors.Is(err, ErrNoTrust) {
+			return t, err
+		}
+	}
+	if w.Dir == "" {
+		return Trusted{}, ErrNoTrust
+	}
+	t, err := ReadTrust(w.Dir.TrustFile())
+	if errors.Is(err, fs.ErrNotExist) {
+		err = ErrNoTrust
+	}
+	return t, err
+}
+
+// pinned returns the trust file that is kept with the proof of a record.
+func (d Dir) pinned(id registry.ID) (Trusted, error) {
+	if d == "" {
+		return Trusted{}, fs.ErrNotExist
+	}
+	_, path := d.ProofFiles(id)
+	return ReadTrust(path)
+}

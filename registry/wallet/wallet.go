@@ -1,0 +1,55 @@
+package wallet
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Wallet does the work that needs a registry: it sends what was signed (Send), verifies and keeps proofs
+// (Prove), and moves a passport (Move). The zero Wallet works, and keeps nothing.
+type Wallet struct {
+	// Dir keeps granted strands and proofs. It may be empty.
+	Dir Dir
+
+	// ProofWait is how long Send waits for the proof of an operation. With 0, it keeps none.
+	ProofWait time.Duration
+
+	// Trust says whose signatures a bundle needs. If it is nil or returns ErrNoTrust, the trust file of Dir
+	// decides. Without one, the wallet takes a registry's word for its key at the first proof of a record, and
+	// demands that key from then on.
+	Trust func(context.Context, *proof.Bundle) (Trusted, error)
+
+	// Unkept is called if Dir cannot keep a granted strand that is about to be sent. The strand is sent if
+	// Unkept returns nil. By default it is not.
+	Unkept func(strand registry.Disclosure, cause error) error
+
+	// Say tells a person of progress and warnings. Its texts name commands of dcann. It may be nil.
+	Say func(format string, args ...any)
+
+	// Now is the clock. Default: time.Now.
+	Now func() time.Time
+}
+
+func (w *Wallet) say(format string, args ...any) {
+	if w.Say != nil {
+		w.Say(format, args...)
+	}
+}
+
+func (w *Wallet) now() time.Time {
+	if w.Now == nil {
+		return time.Now()
+	}
+	return w.Now()
+}
+
+// pause returns after d, or when ctx is done.
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
