@@ -1,0 +1,228 @@
+package released_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// The restart flushes the first half of the entries into the state. The second half is only in the Raft log
+// when the node is killed.
+func TestDataDirectoryOpensAfterKill(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		url := s.oneNode()
+		r := s.fill(func() { s.restart(url, syscall.SIGTERM) })
+		answers, events := s.answers(url, r), s.jsonValues(s.run("watch --until-now -o json"))
+		if !s.early {
+			s.save("trust.txt", s.run("trust"))
+			s.save("alice.json", s.run("prove %s", r.alice))
+		}
+
+		s.dcann = s.today
+		s.restart(url, syscall.SIGKILL)
+		s.keeps("after the start:", answers, s.answers(url, r))
+		s.keeps("event", events, s.jsonValues(s.run("watch --until-now -o json")))
+		s.raiseLevel()
+		s.restart(url, syscall.SIGKILL)
+		s.keeps("at the newest level:", answers, s.answers(url, r))
+		s.goesOn(r)
+		if !s.early {
+			s.run("verify --trust trust.txt alice.json")
+			s.prints("proved", "resolve --trust trust.txt %s", r.alice)
+		}
+	})
+}
+
+func TestBackupRestores(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		url := s.oneNode()
+		r := s.fill(func() {})
+		answers := s.answers(url, r)
+		s.run("backup --admin unix:xa/n1/data/admin.sock --to xa.backup")
+		s.end("xa/n1", syscall.SIGKILL)
+		s.must(os.RemoveAll(s.path("xa/n1/data")))
+
+		s.dcann = s.today
+		s.run("restore --config xa/n1/node.yaml xa.backup")
+		s.serve("xa/n1")
+		s.keeps("after the restore:", answers, s.answers(url, r))
+		s.goesOn(r)
+	})
+}
+
+func TestReleasedProgramIsAClient(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		s.dcann = s.today
+		url := s.oneNode()
+		s.dcann = s.old
+		r := s.fill(func() {})
+		s.prints("recover", "watch --until-now %s", r.alice)
+		s.prints("DataVault", "resolve --document %s", r.alice)
+		s.prints("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
+		s.prints("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
+		if !s.early {
+			s.save("trust.txt", s.run("trust"))
+			s.prints("proved", "resolve --trust trust.txt %s", r.alice)
+			s.run("audit --trust trust.txt --data auditor --once %s", url)
+		}
+		s.goesOn(r)
+	})
+}
+
+func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		urls, nodes := s.found("xa", 3), []string{"xa/n1", "xa/n2", "xa/n3"}
+		s.env = append(s.env, "DCANN_REGISTRY="+urls[0])
+		for _, node := range nodes {
+			s.serve(node)
+		}
+		s.awaitHealthy(urls)
+		r := s.fill(func() {})
+		answers := s.answers(urls[0], r)
+		w := s.startWriter(urls)
+		w.more()
+
+		s.dcann = s.today
+		for i, node := range nodes {
+			s.end(node, syscall.SIGTERM)
+			s.serve(node)
+			s.awaitHealthy(urls)
+			w.more()
+			if i == 0 { // today's release leads released nodes, whichever led before
+				s.await(func() error { return s.lead("n1") })
+				w.more()
+			}
+			s.run("cluster check --admin unix:xa/n1/data/admin.sock")
+		}
+		s.raiseLevel()
+		w.more()
+		ids := w.stop()
+		for _, url := range urls {
+			s.keeps(url, answers, s.answers(url, r))
+			s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
+		}
+		s.goesOn(r)
+	})
+}
+
+func (s *site) overview() (o wire.Overview, err error) {
+	out, err := s.try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
+	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))
+}
+
+func (s *site) awaitHealthy(urls []string) {
+	s.t.Helper()
+	for _, url := range urls {
+		s.awaitText(url+"/readyz", "")
+	}
+	s.await(func() error {
+		o, err := s.overview()
+		if len(o.Nodes) != len(urls) || slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Healthy || !n.Voter }) {
+			return fmt.Errorf("%+v, %v: expected %d healthy voters", o, err, len(urls))
+		}
+		return err
+	})
+}
+
+// lead returns nil if the node leads. Otherwise it asks for that.
+func (s *site) lead(name string) error {
+	if o, err := s.overview(); err != nil || o.Leader == name {
+		return err
+	}
+	_, err := s.try("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", name)
+	return errors.Join(fmt.Errorf("%s does not lead", name), err)
+}
+
+// raiseLevel repeats the command until the leader has heard which level each member knows.
+func (s *site) raiseLevel() {
+	s.t.Helper()
+	s.await(func() error {
+		out, refusal := s.try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
+		if o, err := s.overview(); err != nil || o.Level != state.MaxLevel {
+			return fmt.Errorf("level %d, %v: expected %d; upgrade said: %s %v", o.Level, err, state.MaxLevel, out, refusal)
+		}
+		return refusal
+	})
+}
+
+// A writer creates passports without a pause, at each node in turn.
+type writer struct {
+	s            *site
+	acknowledged atomic.Int64
+	stop         func() []string // ends the writer, and returns the identifiers
+}
+
+func (s *site) startWriter(urls []string) *writer {
+	var clients []*client.Client
+	for i := range urls {
+		c, err := client.New(strings.Join(slices.Concat(urls[i:], urls[:i]), ","), client.Options{Retry: patience})
+		s.must(err)
+		s.t.Cleanup(c.Close)
+		clients = append(clients, c)
+	}
+	w, stop := &writer{s: s}, make(chan struct{})
+	var ids []string
+	var done sync.WaitGroup
+	done.Go(func() {
+		for {
+			id, err := create(s.t.Context(), clients[len(ids)%len(clients)])
+			if err != nil {
+				if s.t.Context().Err() == nil {
+					s.t.Errorf("a write failed although it was tried again: %v", err)
+				}
+				return
+			}
+			ids = append(ids, string(id))
+			w.acknowledged.Add(1)
+			select {
+			case <-time.After(20 * time.Millisecond): // leaves processor time to the nodes
+			case <-stop:
+				return
+			}
+		}
+	})
+	w.stop = sync.OnceValue(func() []string { close(stop); done.Wait(); return ids })
+	s.t.Cleanup(func() { w.stop() })
+	return w
+}
+
+// more waits until each node was given further writes, and these are acknowledged.
+func (w *writer) more() {
+	w.s.t.Helper()
+	want := w.acknowledged.Load() + 10
+	w.s.await(func() error {
+		if w.acknowledged.Load() < want {
+			return errors.New("no more writes are acknowledged")
+		}
+		return nil
+	})
+}
+
+func create(ctx context.Context, c *client.Client) (registry.ID, error) {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return "", err
+	}
+	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+	op, err := registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(key)
+	if err != nil {
+		return "", err
+	}
+	_, err = c.Submit(ctx, op.Bytes())
+	return op.ID, err
+}

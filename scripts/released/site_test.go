@@ -1,0 +1,260 @@
+package released_test
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/scripts/released"
+)
+
+var enabled = flag.Bool("released", false, "build the released programs, and try what they store with today's")
+
+// patience limits each step. It is long, since the machine may be busy.
+const patience = 2 * time.Minute
+
+var (
+	buildDir   string
+	buildToday = sync.OnceValues(func() (string, error) {
+		path := filepath.Join(buildDir, "dcann")
+		if out, err := exec.Command("go", "build", "-o", path, "../../cmd/dcann").CombinedOutput(); err != nil {
+			return "", fmt.Errorf("build dcann: %w\n%s", err, out)
+		}
+		return path, nil
+	})
+)
+
+func TestMain(m *testing.M) {
+	var err error
+	if buildDir, err = os.MkdirTemp("", "dcann-today-"); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	defer os.RemoveAll(buildDir)
+	m.Run()
+}
+
+// A site is a directory in which a user types commands, first with a released program and then with today's.
+type site struct {
+	t          *testing.T
+	dir        string // a short path: it holds sockets
+	old, today string // the two programs
+	dcann      string // the one in use; old at first
+	env        []string
+	running    map[string]*process
+
+	// early marks the first release, which had no signed log, wallet directory or federation.
+	early bool
+}
+
+// forEachRelease runs test once for each release, at a site of its own.
+func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
+	if !*enabled {
+		t.Skip("SKIPPED: the released programs were NOT tried. go test ./scripts/released -released builds and tries them")
+	}
+	t.Parallel()
+	for i, r := range released.All() {
+		t.Run(r.String(), func(t *testing.T) {
+			t.Parallel()
+			s := &site{t: t, early: i == 0, running: map[string]*process{}}
+			var err error
+			s.old, err = r.Binary(t.Context())
+			s.must(err)
+			s.today, err = buildToday()
+			s.must(err)
+			s.dir, err = os.MkdirTemp("", "site-")
+			s.must(err)
+			t.Cleanup(func() { s.must(os.RemoveAll(s.dir)) })
+			s.dcann = s.old
+			s.env = []string{"HOME=" + s.dir, "DCANN_RETRY=" + patience.String(), "DCANN_PROOF_WAIT=0"}
+			test(t, s)
+		})
+	}
+}
+
+func (s *site) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *site) path(name string) string { return filepath.Join(s.dir, name) }
+
+func (s *site) save(name, text string) {
+	s.t.Helper()
+	s.must(os.WriteFile(s.path(name), []byte(text+"\n"), 0o600))
+}
+
+// command splits line at spaces. The command sees none of the user's own settings.
+func (s *site) command(ctx context.Context, line string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, s.dcann, strings.Fields(line)...)
+	cmd.Dir, cmd.Env = s.dir, slices.Clone(s.env)
+	return cmd
+}
+
+// try runs dcann to its end, and returns its standard output. The error has all that it printed.
+func (s *site) try(format string, args ...any) (string, error) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), 2*patience)
+	defer cancel()
+	var stderr bytes.Buffer
+	cmd := s.command(ctx, fmt.Sprintf(format, args...))
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("%s: %w\n%s%s", cmd, err, out, &stderr)
+	}
+	return strings.TrimSpace(string(out)), err
+}
+
+// run is try for a command that must succeed.
+func (s *site) run(format string, args ...any) string {
+	s.t.Helper()
+	out, err := s.try(format, args...)
+	s.must(err)
+	return out
+}
+
+// prints runs a command that must succeed and print want.
+func (s *site) prints(want, format string, args ...any) {
+	s.t.Helper()
+	if out := s.run(format, args...); !strings.Contains(out, want) {
+		s.t.Errorf("dcann %s printed\n%s\nexpected %q", fmt.Sprintf(format, args...), out, want)
+	}
+}
+
+// refuses runs a command that must fail and give this reason.
+func (s *site) refuses(reason, format string, args ...any) {
+	s.t.Helper()
+	if out, err := s.try(format, args...); err == nil || !strings.Contains(err.Error(), reason) {
+		s.t.Errorf("dcann %s: %v\n%s\nexpected it to fail with %q", fmt.Sprintf(format, args...), err, out, reason)
+	}
+}
+
+// A process is a server that the site has started.
+type process struct {
+	line  string
+	cmd   *exec.Cmd
+	log   bytes.Buffer // may be read once ended is closed
+	ended chan struct{}
+}
+
+// probes matches what a node logs while await asks it whether it is ready.
+var probes = regexp.MustCompile(`.*route=/readyz.*\n`)
+
+// start runs a server under a name. If the test fails, it shows the server's log.
+func (s *site) start(name, format string, args ...any) {
+	s.t.Helper()
+	p := &process{line: fmt.Sprintf(format, args...), ended: make(chan struct{})}
+	p.cmd = s.command(s.t.Context(), p.line)
+	p.cmd.Stderr = &p.log
+	s.must(p.cmd.Start())
+	go func() { defer close(p.ended); _ = p.cmd.Wait() }()
+	s.running[name] = p
+	s.t.Cleanup(func() {
+		if <-p.ended; s.t.Failed() {
+			s.t.Logf("%s\n%s", p.cmd, probes.ReplaceAll(p.log.Bytes(), nil))
+		}
+	})
+}
+
+// end sends a signal to a server and waits until it has ended. It returns the line that starts it again.
+func (s *site) end(name string, signal syscall.Signal) (line string) {
+	s.t.Helper()
+	p := s.running[name]
+	delete(s.running, name)
+	s.must(p.cmd.Process.Signal(signal))
+	select {
+	case <-p.ended:
+	case <-time.After(patience):
+		s.t.Fatalf("%s does not end", name)
+	}
+	if signal == syscall.SIGTERM && !p.cmd.ProcessState.Success() {
+		s.t.Fatalf("%s ended with %s: expected exit code 0", name, p.cmd.ProcessState)
+	}
+	return p.line
+}
+
+// await asks until check returns nil. It gives up at once if a server ends by itself.
+func (s *site) await(check func() error) {
+	s.t.Helper()
+	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+		err := check()
+		if err == nil {
+			return
+		}
+		for name, p := range s.running {
+			select {
+			case <-p.ended:
+				s.t.Fatalf("%s has ended: %s", name, p.cmd.ProcessState)
+			default:
+			}
+		}
+		if time.Now().After(deadline) {
+			s.t.Fatalf("after %s: %v", patience, err)
+		}
+	}
+}
+
+// awaitText asks url until it answers 200 with want in the body, and returns the body.
+func (s *site) awaitText(url, want string) (body string) {
+	s.t.Helper()
+	s.await(func() (err error) {
+		var status int
+		if status, body, err = get(url); err == nil && (status != http.StatusOK || !strings.Contains(body, want)) {
+			err = fmt.Errorf("%s: %d %s: expected 200 and %q", url, status, body, want)
+		}
+		return err
+	})
+	return body
+}
+
+func get(url string) (status int, body string, err error) {
+	res, err := (&http.Client{Timeout: patience}).Get(url)
+	if err != nil {
+		return 0, "", err
+	}
+	defer res.Body.Close()
+	text, err := io.ReadAll(res.Body)
+	return res.StatusCode, string(text), err
+}
+
+var addresses sync.Map
+
+// address returns a free address on loopback that a restarted server finds free again: the port is below those
+// of outgoing connections, and on Linux the host is random, too.
+func (s *site) address() string {
+	s.t.Helper()
+	for range 1000 {
+		host := "127.0.0.1"
+		if runtime.GOOS == "linux" {
+			host = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
+		}
+		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(20000))
+		if _, taken := addresses.LoadOrStore(address, true); taken {
+			continue
+		}
+		if l, err := net.Listen("tcp", address); err == nil {
+			l.Close()
+			return address
+		}
+	}
+	s.t.Fatal("no free port")
+	return ""
+}

@@ -1,0 +1,95 @@
+package released_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+)
+
+const noWalletYet = "this release had only key files, which the tests of the node use"
+
+func TestWalletOpens(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		if s.early {
+			t.Skip(noWalletYet)
+		}
+		s.oneNode()
+		vault := s.newVault()
+		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
+		s.run("key new --name safe")
+		s.run("key new --alg ES256 --name phone")
+		alice := s.run("passport create --rotation safe,phone")
+		s.run("strand add --key phone --provider %s --id health --path s/2 %s", vault, alice)
+		keys := s.jsonValues(s.run("key list -o json"))
+
+		s.dcann = s.today
+		s.keeps("keys", keys, s.jsonValues(s.run("key list -o json")))
+		s.run("passport check %s", alice)
+		s.run("strand remove --key phone --id health %s", alice) // only the wallet knows a granted strand by its id
+		s.run("passport check %s", alice)
+	})
+}
+
+// A wallet's proofs and its resolver's counts are there to notice a registry that takes something back.
+func TestWalletStillNoticesARollback(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		if s.early {
+			t.Skip(noWalletYet)
+		}
+		node := s.oneNode()
+		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
+		s.newKeys("first", "second")
+		s.save("trust.txt", s.run("trust"))
+		alice := s.run("passport create --rotation first.pem")
+		s.end("xa/n1", syscall.SIGTERM)
+		s.must(os.CopyFS(s.path("earlier"), os.DirFS(s.path("xa/n1/data"))))
+		s.serve("xa/n1")
+		s.run("passport rotate --key first.pem --rotation second.pem %s", alice)
+		s.run("resolve --trust trust.txt %s", alice)
+		s.end("xa/n1", syscall.SIGTERM)
+
+		s.dcann = s.today
+		s.start("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB --data earlier")
+		s.awaitText(node+"/readyz", "")
+		s.run("resolve --wallet new-wallet --trust trust.txt %s", alice)
+		s.refuses("2 were proved before", "passport check --retry 0 %s", alice)
+		s.refuses("unverifiable", "resolve --retry 0 --trust trust.txt %s", alice)
+	})
+}
+
+// The registry takes a create, and its answer is lost. Today's program must send the same bytes again.
+func TestUnansweredWriteIsFinished(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		if s.early {
+			t.Skip("this release had no outbox")
+		}
+		node, err := url.Parse(s.oneNode())
+		s.must(err)
+		var answering atomic.Bool
+		forward := httputil.NewSingleHostReverseProxy(node)
+		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPost && !answering.Load() {
+				forward.ServeHTTP(httptest.NewRecorder(), r)
+				panic(http.ErrAbortHandler)
+			}
+			forward.ServeHTTP(w, r)
+		}))
+		defer proxy.Close()
+		s.newKeys("alice")
+		s.refuses("outbox", "passport create --registry %s --retry 0 --rotation alice.pem", proxy.URL)
+
+		s.dcann = s.today
+		answering.Store(true)
+		alice := s.run("passport create --registry %s --rotation alice.pem", proxy.URL)
+		s.run("resolve %s", alice)
+		if events := s.run("watch --until-now"); strings.Count(events, " create ") != 1 {
+			t.Errorf("expected one create:\n%s", events)
+		}
+	})
+}
