@@ -157,10 +157,8 @@ func (s Strand) check() error {
 	if len(segments) > 4 {
 		return invalid("strand.path has %d segments: expected 1 to 4", len(segments))
 	}
-	for _, seg := range segments {
-		if !segmentPattern.MatchString(seg) || seg == "." || seg == ".." {
-			return invalid("strand.path %.80q: expected segments of [A-Za-z0-9._~-]{1,64}, never . or ..", s.Path)
-		}
+	if !ValidPath(s.Path) {
+		return invalid("strand.path %.80q: expected segments of [A-Za-z0-9._~-]{1,64}, never . or ..", s.Path)
 	}
 	special, err := checkClasses(s.Class)
 	if err != nil {

@@ -1,0 +1,71 @@
+package grant
+
+import (
+	"crypto/rand"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Assertion is how a company or a holder proves to a gate who it is (RFC 7523). Its signature may still be
+// wrong: see Verify.
+type Assertion struct {
+	Client registry.ID
+	Jti    string    // a gate accepts it once for each client
+	Issued time.Time // the earliest time at which it can have been made, by the client's clock
+	Until  time.Time // from then on ParseAssertion refuses it
+	jwt    jwt
+}
+
+// Assert returns an assertion for the gate with this issuer URL. It is good for one minute.
+func Assert(by Signer, issuer string, now time.Time) (string, error) {
+	m, err := by.sign("JWT", struct {
+		Iss registry.ID `json:"iss"`
+		Sub registry.ID `json:"sub"`
+		Aud string      `json:"aud"`
+		Jti string      `json:"jti"`
+		Iat int64       `json:"iat"`
+		Exp int64       `json:"exp"`
+	}{by.ID, by.ID, issuer, rand.Text(), now.Unix(), now.Unix() + 60})
+	return m.Compact(), err
+}
+
+// ParseAssertion checks the size, form, audience and time of an assertion. The error's kind is TooLarge or
+// Invalid. An error about the time says what now is.
+func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
+	var claims struct {
+		Sub registry.ID `json:"sub"`
+		Jti string      `json:"jti"`
+	}
+	t, err := parseJWT(text, &claims)
+	switch typ := t.header.Typ; {
+	case strings.HasPrefix(typ, "dcann") || typ == TypRequest:
+		return nil, invalid("header.typ %.40q: such a text is never an assertion", typ)
+	case err != nil:
+		return nil, err
+	case claims.Sub != t.Iss:
+		return nil, invalid("sub %.80q: expected the same as iss", claims.Sub)
+	case string(t.Aud) != issuer:
+		return nil, invalid("aud %.120q: expected the issuer %s, and not the token URL", t.Aud, issuer)
+	}
+	if err := checkNonce("jti", claims.Jti); err != nil {
+		return nil, err
+	}
+	if err := t.checkTime(now.Unix(), int64(MaxAssertionLife/time.Second)); err != nil {
+		return nil, err
+	}
+	exp := time.Unix(int64(t.Exp), 0)
+	a := &Assertion{Client: t.Iss, Jti: claims.Jti, Issued: exp.Add(-MaxAssertionLife), Until: exp.Add(ClockSkew), jwt: t}
+	if t.Iat != 0 {
+		a.Issued = time.Unix(int64(t.Iat), 0)
+	}
+	return a, nil
+}
+
+// Verify checks the signature with a key that the client's proved record lists for this use and has not
+// retired. It returns that key. The error is KeyGone, or of kind BadSignature.
+func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multikey, error) {
+	return a.jwt.verify(client, use)
+}

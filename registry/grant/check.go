@@ -1,0 +1,224 @@
+package grant
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// AccessLength is how long one access to a strand lasts. All reads in that time share one receipt.
+const AccessLength = time.Hour
+
+// Party is what was proved of a passport or an organisation.
+type Party struct {
+	Unproved *Error           // there is no usable proof: CountryUnreachable, CountrySuspended or Unverifiable
+	Moving   bool             // the passport is between two countries
+	Record   *registry.Record // nil unless the record is active
+
+	// Only for organisations.
+	Standing registry.OrgStatus
+	Epoch    uint64
+	Uses     []registry.Purpose // the accredited ones
+}
+
+func (p *Party) active(role registry.Role) bool {
+	return p.Record != nil && p.Standing == registry.OrgActive && p.Record.HasRole(role)
+}
+
+// ActiveProvider reports whether the party is proved to be an active, accredited provider.
+func (p *Party) ActiveProvider() bool { return p.Unproved == nil && p.active(registry.RoleProvider) }
+
+// Lists reports whether the party lists a key for a use, and has not retired it.
+func (p *Party) Lists(key jws.Multikey, use registry.Use) bool {
+	k, ok := p.key(key, use)
+	return ok && k.Retired == nil
+}
+
+// key finds a key by its value. An id proves nothing: a thief can list another key under it.
+func (p *Party) key(key jws.Multikey, use registry.Use) (registry.Key, bool) {
+	if p.Record != nil {
+		for _, k := range p.Record.Keys {
+			if k.Key == key && k.Has(use) {
+				return k, true
+			}
+		}
+	}
+	return registry.Key{}, false
+}
+
+// Strand is what Check needs of a disclosure that the holder has shown to the gate.
+type Strand struct {
+	Digest registry.Digest
+	Public bool
+	Class  []string
+}
+
+// In reports whether a passport's record has the strand. record may be nil.
+func (s Strand) In(record *registry.Record) bool {
+	return record != nil && slices.Contains(record.Strands, s.Digest)
+}
+
+// Deposit is what a gate has stored about a grant. Times are seconds since 1970.
+type Deposit struct {
+	Time int64
+	Key  jws.Multikey // that signed the grant
+
+	Stopped   Reason      // Revoked, Replaced, Expired or Paused; empty for a live grant
+	Provider  registry.ID // Replaced
+	Successor Name        // Replaced
+}
+
+// Accesses are the accesses under one grant to one strand. Times are seconds since 1970.
+type Accesses struct {
+	Read   int64   // when the last access for reading began
+	Recent []int64 // when the last accesses of both kinds began, oldest first; as many as the frequency counts
+}
+
+// Reading reports whether a read now belongs to an access that has begun.
+func (a Accesses) Reading(now time.Time) bool {
+	since := now.Unix() - a.Read
+	return since >= -skew && since < int64(AccessLength/time.Second)
+}
+
+// Add returns the accesses after one more has begun.
+func (a Accesses) Add(action Action, limit registry.Frequency, now time.Time) Accesses {
+	if action == Read {
+		a.Read = now.Unix()
+	}
+	a.Recent = append(slices.Clip(a.Recent), now.Unix())
+	a.Recent = a.Recent[max(0, len(a.Recent)-limit.N):]
+	return a
+}
+
+// Facts are all that Check needs beside the grant.
+type Facts struct {
+	Now     time.Time
+	Deposit Deposit
+
+	Path     string       // of the strand
+	Action   Action       // empty for a deposit or a token, which are no accesses
+	TokenKey jws.Multikey // the grantee's key that got the token; empty for a deposit and for an open grant
+	Strands  []Strand     // all disclosures of the place at Path; none if the place is gone
+	Accesses Accesses
+
+	Provider, Grantee, Holder Party // an open grant needs no Grantee
+}
+
+// Check decides whether a grant allows something with one of its strands (DESIGN 7). The error is an *Error
+// with the first Reason that applies.
+func Check(g *Content, f *Facts) error {
+	if err := CheckScope(g, f); err != nil {
+		return err
+	}
+	if err := checkParties(g, f); err != nil {
+		return err
+	}
+	if err := checkKeys(g, f); err != nil {
+		return err
+	}
+	if err := checkStrand(g, f); err != nil {
+		return err
+	}
+	return checkFrequency(g, f)
+}
+
+// CheckScope is the beginning of Check. It needs only Now, Deposit, Path and Action, so a gate can refuse an
+// ended grant without asking any registry.
+func CheckScope(g *Content, f *Facts) error {
+	switch d := f.Deposit; {
+	case d.Stopped == Revoked:
+		return Errorf(Revoked, "the grant was revoked; only a new one from the holder helps")
+	case d.Stopped == Replaced:
+		e := Errorf(Replaced, "the grant was replaced: go on with %s at %s", d.Successor, d.Provider)
+		e.Provider, e.Successor = d.Provider, d.Successor
+		return e
+	case d.Stopped == Expired || f.Now.Unix() >= g.Exp:
+		return Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(g.Exp))
+	case d.Stopped != "":
+		return Errorf(Paused, "the vault was restored from a backup; the grant is paused until its holder confirms it")
+	case !slices.Contains(g.Paths, f.Path):
+		return Errorf(OutsideGrant, "the grant does not have this path: use the locations that came with the token")
+	case f.Action != "" && !g.Allows(f.Action):
+		return Errorf(OutsideGrant, "the grant allows %v, and nothing else", g.Actions)
+	}
+	return nil
+}
+
+func checkParties(g *Content, f *Facts) error {
+	for _, reason := range []Reason{CountryUnreachable, CountrySuspended, Unverifiable} {
+		for _, e := range []*Error{f.Provider.Unproved, f.Grantee.Unproved, f.Holder.Unproved} {
+			if e != nil && e.Reason == reason {
+				return e
+			}
+		}
+	}
+	if !f.Provider.active(registry.RoleProvider) {
+		return Errorf(ProviderInactive, "the vault's provider %s is not active", g.Aud)
+	}
+	switch {
+	case g.Open():
+	case !f.Grantee.active(registry.RoleRecipient):
+		return Errorf(GranteeInactive, "%s is not an active, accredited recipient", g.Grantee.ID)
+	case f.Grantee.Epoch != g.Grantee.Epoch:
+		return Errorf(EpochChanged, "the grant is for epoch %d of %s, which is in epoch %d now: after a sale or a merger, ask again",
+			g.Grantee.Epoch, g.Grantee.ID, f.Grantee.Epoch)
+	case !g.within(f.Grantee.Uses, g.Exp-g.Iat):
+		return g.notAccredited(g.Grantee.ID, f.Grantee.Uses, g.Exp-g.Iat)
+	}
+	switch {
+	case f.Holder.Moving:
+		return Errorf(PassportMoving, "the passport is between two countries; try again later")
+	case f.Holder.Record == nil:
+		return Errorf(PassportInactive, "the passport was deactivated or erased")
+	}
+	return nil
+}
+
+func checkKeys(g *Content, f *Facts) error {
+	key, ok := f.Holder.key(f.Deposit.Key, registry.UseGrant)
+	switch {
+	case !ok:
+		return Errorf(KeyGone, "the passport no longer lists the key that signed the grant")
+	case key.Retired != nil && *key.Retired < f.Deposit.Time:
+		return Errorf(KeyGone, "the key that signed the grant was retired before the grant was deposited")
+	case f.TokenKey != "" && !f.Grantee.Lists(f.TokenKey, registry.UseSign):
+		return Errorf(KeyGone, "%s has retired or removed the key that got this token: get one with another key", g.Grantee.ID)
+	}
+	return nil
+}
+
+func checkStrand(g *Content, f *Facts) error {
+	ready, covered := false, true
+	for _, s := range f.Strands {
+		if !s.In(f.Holder.Record) {
+			continue
+		}
+		if g.Open() && !s.Public {
+			return Errorf(StrandGone, "the strand at %s is not public, as an open grant demands", f.Path)
+		}
+		ready, covered = true, covered && g.Covers(s.Class)
+	}
+	switch {
+	case !ready:
+		return Errorf(StrandGone, "the passport has no strand at %s now", f.Path)
+	case !covered:
+		return Errorf(ClassChanged, "the strand at %s has no class, or one that the grant lacks", f.Path)
+	}
+	return nil
+}
+
+func checkFrequency(g *Content, f *Facts) error {
+	limit, recent := g.Frequency, f.Accesses.Recent
+	if limit.IsZero() || f.Action == "" || f.Action == Read && f.Accesses.Reading(f.Now) || len(recent) < limit.N {
+		return nil
+	}
+	free := recent[len(recent)-limit.N] + seconds(limit.Per)
+	if f.Now.Unix() >= free {
+		return nil
+	}
+	e := Errorf(TooFrequent, "the grant allows %s, and that is used up until %s", often(limit), date(free))
+	e.RetryAfter = time.Duration(free-f.Now.Unix()) * time.Second
+	return e
+}

@@ -1,0 +1,74 @@
+package grant
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// Reason says why a grant does not allow something. It is an error itself, for errors.Is(err, grant.Revoked).
+// It is also the member "reason" of a gate's refusal.
+type Reason string
+
+// The reasons, in the order in which Check looks for them. Only the first three are final.
+const (
+	Revoked  Reason = "revoked"
+	Replaced Reason = "replaced" // by Error.Successor at Error.Provider
+	Expired  Reason = "expired"
+	Paused   Reason = "paused" // the gate was restored from a backup, and the holder has not confirmed the grant
+
+	OutsideGrant Reason = "outside-grant" // path or action
+
+	CountryUnreachable Reason = "country-unreachable"
+	CountrySuspended   Reason = "country-suspended"
+	Unverifiable       Reason = "unverifiable"
+
+	ProviderInactive Reason = "provider-inactive"
+	GranteeInactive  Reason = "grantee-inactive"
+	EpochChanged     Reason = "epoch-changed" // the company was sold or merged
+	UseNotAccredited Reason = "use-not-accredited"
+	PassportInactive Reason = "passport-inactive"
+	PassportMoving   Reason = "passport-moving"
+	KeyGone          Reason = "key-gone"
+	StrandGone       Reason = "strand-gone"
+	ClassChanged     Reason = "class-changed"
+	TooFrequent      Reason = "frequency" // see Error.RetryAfter
+
+	NotYours Reason = "not-yours" // the grant or the place is another passport's, or another provider's
+)
+
+func (r Reason) Error() string { return string(r) }
+
+// Error is a refusal with its reason. Detail says what was wrong and what to do.
+type Error struct {
+	Reason     Reason
+	Detail     string
+	RetryAfter time.Duration // when to try again; 0 if unknown
+	Provider   registry.ID   // Replaced: where the successor is
+	Successor  Name          // Replaced
+}
+
+func (e *Error) Error() string { return e.Detail }
+
+// Unwrap returns the reason, for errors.Is.
+func (e *Error) Unwrap() error { return e.Reason }
+
+// Errorf returns an *Error with this reason.
+func Errorf(r Reason, format string, args ...any) *Error {
+	return &Error{Reason: r, Detail: fmt.Sprintf(format, args...)}
+}
+
+// ReasonOf returns the reason of err, or "" if it has none.
+func ReasonOf(err error) Reason {
+	r, _ := errors.AsType[Reason](err)
+	return r
+}
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}
+
+// date is a time in messages.
+func date(unix int64) string { return time.Unix(unix, 0).UTC().Format(time.RFC3339) }

@@ -1,0 +1,160 @@
+package grant
+
+import (
+	"crypto/rand"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Anyone is the grantee of an open grant.
+const Anyone registry.ID = "anyone"
+
+// Grantee is the company that gets a grant. A sale raises its epoch, so no permission passes to the buyer.
+type Grantee struct {
+	ID    registry.ID `json:"id"`
+	Epoch uint64      `json:"epoch,omitzero"` // 0 for Anyone
+}
+
+// Content is the payload of a grant. Times are seconds since 1970.
+type Content struct {
+	V        int         `json:"v"`
+	Iss      registry.ID `json:"iss"` // the passport
+	Aud      registry.ID `json:"aud"` // the provider
+	Grantee  Grantee     `json:"grantee"`
+	Nonce    string      `json:"nonce,omitzero"` // of the request; an open grant has none
+	Jti      string      `json:"jti"`            // 128 random bits, so that nobody can guess the grant's name
+	Iat      int64       `json:"iat"`
+	Exp      int64       `json:"exp"`
+	Replaces Name        `json:"replaces,omitzero"`
+	Paths    []string    `json:"paths"` // of strands at the provider
+	Permission
+}
+
+// Grant is a grant of the right form. Its signature may still be wrong: see Verify. Do not modify it.
+type Grant struct {
+	Content
+	Name    Name
+	KeyID   string // of the passport's key that is said to have signed
+	message jws.Message
+}
+
+// Open reports whether anyone may read under the grant.
+func (c *Content) Open() bool { return c.Grantee.ID == Anyone }
+
+// Sign returns the grant. It sets V and Iss, and Jti if that is empty. by is a grant key of the passport. The
+// errors are those of Parse.
+func (c Content) Sign(by Signer) (*Grant, error) {
+	c.V, c.Iss = 1, by.ID
+	if c.Jti == "" {
+		var random [16]byte
+		rand.Read(random[:])
+		c.Jti = jws.EncodeBase64(random[:])
+	}
+	m, err := by.sign(TypGrant, c)
+	if err != nil {
+		return nil, err
+	}
+	return Parse(m.Compact())
+}
+
+// Parse checks the size and form of a grant. The error's kind is TooLarge or Invalid.
+func Parse(text string) (*Grant, error) {
+	g := new(Grant)
+	var err error
+	if g.message, err = parseStrict(text, TypGrant, &g.Content); err != nil {
+		return nil, err
+	}
+	if g.KeyID, err = keyIDIn(g.message.Header().Kid, g.Iss); err != nil {
+		return nil, err
+	}
+	if err := g.Content.check(); err != nil {
+		return nil, err
+	}
+	g.Name = Name(g.message.Name())
+	return g, nil
+}
+
+// Text returns the grant as it was signed.
+func (g *Grant) Text() string { return g.message.Compact() }
+
+// Verify checks the signature with the grant key that the passport's proved record lists under KeyID, and
+// returns that key. The key may be retired: whether the grant was deposited in time is for Check. The error
+// is KeyGone, or of kind BadSignature.
+func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
+	key, public, err := listed(g.Iss, passport, g.KeyID, registry.UseGrant)
+	if err == nil {
+		err = g.message.Verify(public)
+	}
+	return key, err
+}
+
+// Successor returns the content of a grant that replaces g from now on, with the same life. For a change of
+// vault, set Aud and Paths in it.
+func (g *Grant) Successor(now time.Time) Content {
+	c := g.Content
+	c.Replaces, c.Jti, c.Paths = g.Name, "", slices.Clone(g.Paths)
+	c.Iat, c.Exp = now.Unix(), now.Unix()+g.Exp-g.Iat
+	return c
+}
+
+// Succeeds checks that c is a successor of the grant with this name and content. The error's kind is Invalid.
+func (c *Content) Succeeds(name Name, old *Content) error {
+	switch {
+	case c.Replaces != name:
+		return invalid("the successor does not say that it replaces %s", name)
+	case c.Iss != old.Iss:
+		return invalid("the successor is a grant of %s: expected one of %s", c.Iss, old.Iss)
+	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
+		return invalid("the successor has another grantee, epoch or nonce than %s", name)
+	}
+	return nil
+}
+
+func (c *Content) check() error {
+	if c.V != 1 {
+		return invalid("v is %d: expected 1", c.V)
+	}
+	if _, err := registry.ParseID(string(c.Aud)); err != nil {
+		return invalid("aud: %v", err)
+	}
+	if err := c.checkGrantee(); err != nil {
+		return err
+	}
+	if random, err := jws.DecodeBase64(c.Jti); err != nil || len(random) != 16 {
+		return invalid("jti: expected 128 random bits in base64url, 22 characters")
+	}
+	if c.Iat <= 0 || c.Exp <= c.Iat || c.Exp-c.Iat > seconds(MaxLife) {
+		return invalid("iat is %d and exp %d: expected seconds since 1970, and a life of at most %d days", c.Iat, c.Exp, MaxLife)
+	}
+	if _, err := ParseName(string(c.Replaces)); err != nil && c.Replaces != "" {
+		return invalid("replaces: %v", err)
+	}
+	if n := len(c.Paths); n == 0 || n > registry.MaxStrands {
+		return invalid("paths has %d entries: expected 1 to %d", n, registry.MaxStrands)
+	}
+	for i, path := range c.Paths {
+		if !registry.ValidPath(path) || slices.Contains(c.Paths[:i], path) {
+			return invalid("paths[%d] %.80q: expected the path of a strand, once", i, path)
+		}
+	}
+	return c.Permission.check(c.Open())
+}
+
+func (c *Content) checkGrantee() error {
+	if c.Open() {
+		if c.Grantee.Epoch != 0 || c.Nonce != "" {
+			return invalid("an open grant has no epoch and no nonce")
+		}
+		return nil
+	}
+	if _, err := registry.ParseID(string(c.Grantee.ID)); err != nil {
+		return invalid("grantee.id: %v", err)
+	}
+	if c.Grantee.Epoch == 0 {
+		return invalid("grantee.epoch: expected the company's epoch, 1 or more")
+	}
+	return checkNonce("nonce", c.Nonce)
+}

@@ -1,0 +1,146 @@
+package grant
+
+import (
+	"crypto/elliptic"
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// jwt is a request or an assertion. Other people's libraries make these, so they are read more leniently than
+// DESIGN 4 demands. That is safe because neither is stored or known by its name.
+type jwt struct {
+	header struct {
+		Alg  string         `json:"alg"`
+		Kid  string         `json:"kid"`
+		Typ  string         `json:"typ"`
+		Crit jsontext.Value `json:"crit"`
+	}
+	registered
+	text      string
+	keyID     string
+	signature []byte
+}
+
+// registered has the claims of RFC 7519. Times may have fractions.
+type registered struct {
+	Iss registry.ID `json:"iss"`
+	Aud audience    `json:"aud"`
+	Iat float64     `json:"iat"`
+	Nbf float64     `json:"nbf"`
+	Exp float64     `json:"exp"`
+}
+
+// audience is a text, alone or in an array of one. A text for several audiences could be replayed by each.
+type audience string
+
+func (a *audience) UnmarshalJSON(data []byte) error {
+	var one [1]string
+	if json.Unmarshal(data, &one) != nil && json.Unmarshal(data, &one[0]) != nil {
+		return invalid("expected a text, alone or in an array of one")
+	}
+	*a = audience(one[0])
+	return nil
+}
+
+const lastTime = 1 << 36 // seconds; a larger time is in milliseconds by mistake
+
+// parseJWT decodes a text. It decodes the payload into claims, too. Unknown members are ignored.
+func parseJWT(text string, claims any) (t jwt, _ error) {
+	if len(text) > MaxText {
+		return t, registry.Errorf(registry.TooLarge, "the text has %d bytes: expected at most %d", len(text), MaxText)
+	}
+	parts := strings.Split(text, ".")
+	if len(parts) != 3 {
+		return t, invalid("the text has %d parts: expected a JWS, header.payload.signature", len(parts))
+	}
+	var decoded [3][]byte
+	for i, part := range []string{"header", "payload", "signature"} {
+		var err error
+		if decoded[i], err = jws.DecodeBase64(parts[i]); err != nil {
+			return t, invalid("%s: %v", part, err)
+		}
+	}
+	if err := json.Unmarshal(decoded[0], &t.header); err != nil {
+		return t, invalid("header: %v", err)
+	}
+	for _, into := range []any{&t.registered, claims} {
+		if err := json.Unmarshal(decoded[1], into); err != nil {
+			return t, invalid("payload: %.200q", err.Error())
+		}
+	}
+	t.text, t.signature = text, decoded[2]
+	return t, t.check()
+}
+
+func (t *jwt) check() (err error) {
+	h := &t.header
+	if h.Typ = strings.TrimPrefix(strings.ToLower(h.Typ), "application/"); h.Alg == "EdDSA" {
+		h.Alg = string(jws.Ed25519)
+	}
+	switch {
+	case h.Alg != string(jws.Ed25519) && h.Alg != string(jws.ES256):
+		return invalid("header.alg %.16q: expected Ed25519, EdDSA or ES256", h.Alg)
+	case h.Crit != nil:
+		return invalid("header.crit: expected none, as no extension is understood")
+	case len(t.signature) != jws.SignatureLen:
+		return invalid("the signature has %d bytes: expected %d", len(t.signature), jws.SignatureLen)
+	case t.Exp <= 0 || min(t.Iat, t.Nbf) < 0 || max(t.Exp, t.Iat, t.Nbf) > lastTime:
+		return invalid("exp, iat and nbf: expected seconds since 1970; exp is required")
+	}
+	kid := h.Kid
+	if !strings.Contains(kid, "#") {
+		kid = string(t.Iss) + "#" + kid
+	}
+	t.keyID, err = keyIDIn(kid, t.Iss)
+	return err
+}
+
+// checkTime checks that the text is valid now, and lives at most so many seconds.
+func (t *jwt) checkTime(now, life int64) error {
+	iat, nbf, exp := int64(t.Iat), int64(t.Nbf), int64(t.Exp)
+	switch {
+	case now >= exp+skew:
+		return invalid("it expired at %s, and the time here is %s", date(exp), date(now))
+	case max(iat, nbf) > now+skew:
+		return invalid("it is not valid before %s, and the time here is %s", date(max(iat, nbf)), date(now))
+	case iat != 0 && exp-iat > life, exp > now+skew+life:
+		return invalid("it is valid until %s, and the time here is %s: expected a life of at most %d s", date(exp), date(now), life)
+	}
+	return nil
+}
+
+// verify checks the signature with a key of the record that is listed for a use and is not retired.
+func (t *jwt) verify(record *registry.Record, use registry.Use) (jws.Multikey, error) {
+	key, public, err := listed(t.Iss, record, t.keyID, use)
+	switch {
+	case err != nil:
+		return "", err
+	case key.Retired != nil:
+		return "", Errorf(KeyGone, "%s has retired its key %s", t.Iss, t.keyID)
+	case t.header.Alg != string(public.Algorithm()):
+		return "", registry.Errorf(registry.BadSignature, "header.alg is %s, but the key %s is for %s", t.header.Alg, t.keyID,
+			public.Algorithm())
+	}
+	signature := t.signature
+	if public.Algorithm() == jws.ES256 {
+		signature = lowS(signature)
+	}
+	return key.Key, public.Verify([]byte(t.text[:strings.LastIndexByte(t.text, '.')]), signature)
+}
+
+// lowS returns the one of the two equivalent ES256 signatures that package jws accepts.
+func lowS(signature []byte) []byte {
+	s := new(big.Int).SetBytes(signature[32:])
+	other := new(big.Int).Sub(elliptic.P256().Params().N, s)
+	if other.Sign() <= 0 || other.Cmp(s) > 0 {
+		return signature
+	}
+	return slices.Concat(signature[:32], other.FillBytes(make([]byte, 32)))
+}

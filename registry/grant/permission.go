@@ -1,0 +1,210 @@
+package grant
+
+import (
+	"net/url"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+)
+
+// Action is what a grantee may do with a strand.
+type Action string
+
+// The actions.
+const (
+	Read   Action = "read"   // GET and HEAD
+	Append Action = "append" // POST of a new file, whose name the gate chooses
+)
+
+// The values of Permission.Onward.
+const (
+	OnwardNone       = "none"
+	OnwardProcessors = "processors"
+)
+
+// Permission is what a request asks for and a grant gives. The gate enforces Actions, Class and Frequency.
+// The rest is the company's signed promise.
+type Permission struct {
+	Actions       []Action           `json:"actions"`
+	Class         []string           `json:"class"`            // DPV personal data
+	Purpose       string             `json:"purpose,omitzero"` // a DPV purpose; none in an open grant
+	Frequency     registry.Frequency `json:"frequency,omitzero"`
+	Retention     registry.Days      `json:"retention,omitzero"`
+	Onward        string             `json:"onward,omitzero"`
+	Terms         *Terms             `json:"terms,omitzero"`
+	Consideration *Consideration     `json:"consideration,omitzero"`
+}
+
+// Terms names a document: the company's terms, or the licence of an open grant.
+type Terms struct {
+	URI  string          `json:"uri"`
+	S256 registry.Digest `json:"s256,omitzero"` // SHA-256 of the document; a licence needs none
+}
+
+// Consideration is what the holder gets: money or a discount. Numbers are decimal texts.
+type Consideration struct {
+	Kind     string `json:"kind"`              // "money" or "discount"
+	Amount   string `json:"amount,omitzero"`   // money: "2.50"
+	Currency string `json:"currency,omitzero"` // money: ISO 4217
+	Per      string `json:"per,omitzero"`      // money: "once", "access" or a number of days, "P30D"
+	Percent  int    `json:"percent,omitzero"`  // discount: 1 to 100
+}
+
+var (
+	amountPattern   = regexp.MustCompile(`^(0|[1-9][0-9]{0,8})(\.[0-9]{1,4})?$`)
+	currencyPattern = regexp.MustCompile(`^[A-Z]{3}$`)
+)
+
+// Allows reports whether the permission has the action.
+func (p Permission) Allows(a Action) bool { return slices.Contains(p.Actions, a) }
+
+// Equal reports whether two permissions say the same. The order of actions and classes does not count.
+func (p Permission) Equal(o Permission) bool {
+	for _, x := range []*Permission{&p, &o} {
+		x.Actions, x.Class = slices.Sorted(slices.Values(x.Actions)), slices.Sorted(slices.Values(x.Class))
+	}
+	return reflect.DeepEqual(p, o)
+}
+
+// Covers reports whether a strand with these classes may be granted: it has at least one, and the permission
+// has all of them.
+func (p Permission) Covers(class []string) bool { return len(class) > 0 && subset(class, p.Class) }
+
+// within reports whether one of the uses allows the permission for so many seconds.
+func (p Permission) within(uses []registry.Purpose, life int64) bool {
+	return slices.ContainsFunc(uses, func(u registry.Purpose) bool {
+		return slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) && p.beyond(u.Max, life) == ""
+	})
+}
+
+// beyond names the first bound that the permission exceeds, or returns "".
+func (p Permission) beyond(b *registry.Bounds, life int64) string {
+	switch {
+	case b == nil:
+		return ""
+	case b.Life != 0 && life > seconds(b.Life):
+		return "a life of at most " + b.Life.String()
+	case b.Retention != 0 && (p.Retention == 0 || p.Retention > b.Retention):
+		return "a retention of at most " + b.Retention.String()
+	case !b.Frequency.IsZero() && (p.Frequency.IsZero() || mostIn(p.Frequency, b.Frequency.Per) > b.Frequency.N):
+		return "a frequency of at most " + b.Frequency.String()
+	}
+	return ""
+}
+
+// mostIn returns how many accesses a frequency allows in a window. An average would not do: 48/P360D allows
+// 48 accesses on one day, and 4/P30D does not.
+func mostIn(f registry.Frequency, window registry.Days) int { return f.N * int((window+f.Per-1)/f.Per) }
+
+// notAccredited explains why within is false.
+func (p Permission) notAccredited(company registry.ID, uses []registry.Purpose, life int64) error {
+	for _, u := range uses {
+		if slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) {
+			return Errorf(UseNotAccredited, "%s is accredited for this use only with %s", company, p.beyond(u.Max, life))
+		}
+	}
+	return Errorf(UseNotAccredited, "%s has no accredited use with the purpose %s and all of the classes %s", company, p.Purpose,
+		strings.Join(p.Class, ", "))
+}
+
+func seconds(d registry.Days) int64 { return int64(d) * 24 * 60 * 60 }
+
+func subset(some, all []string) bool {
+	return !slices.ContainsFunc(some, func(s string) bool { return !slices.Contains(all, s) })
+}
+
+// check makes the checks of form.
+func (p Permission) check(open bool) error {
+	if len(p.Actions) == 0 {
+		return invalid("actions is empty: expected read, append or both")
+	}
+	for i, a := range p.Actions {
+		if a != Read && a != Append || slices.Contains(p.Actions[:i], a) {
+			return invalid("actions[%d] %.16q: expected read or append, once", i, a)
+		}
+	}
+	if n := len(p.Class); n == 0 || n > registry.MaxClasses {
+		return invalid("class has %d terms: expected 1 to %d", n, registry.MaxClasses)
+	}
+	for i, c := range p.Class {
+		if _, ok := dpv.PersonalData(c); !ok || slices.Contains(p.Class[:i], c) {
+			return invalid("class[%d] %.80q: expected a class of the bundled vocabulary, once", i, c)
+		}
+	}
+	if p.Terms != nil {
+		if err := p.Terms.check(open); err != nil {
+			return err
+		}
+	}
+	if open {
+		if p.Terms == nil || !p.Equal(Permission{Actions: []Action{Read}, Class: p.Class, Terms: p.Terms}) {
+			return invalid("an open grant has the action read, classes, and a licence in terms, and promises nothing else")
+		}
+		return nil
+	}
+	if _, ok := dpv.Purpose(p.Purpose); !ok {
+		return invalid("purpose %.80q: expected a purpose of the bundled vocabulary", p.Purpose)
+	}
+	if p.Onward != "" && p.Onward != OnwardNone && p.Onward != OnwardProcessors {
+		return invalid("onward %.16q: expected none or processors", p.Onward)
+	}
+	if p.Consideration != nil {
+		return p.Consideration.check()
+	}
+	return nil
+}
+
+func (t *Terms) check(licence bool) error {
+	if _, err := webURL(t.URI); err != nil {
+		return invalid("terms.uri %.80q: %v", t.URI, err)
+	}
+	if t.S256 == "" && licence {
+		return nil
+	}
+	if _, err := registry.ParseDigest(string(t.S256)); err != nil {
+		return invalid("terms.s256: expected the SHA-256 of the document in base64url: %v", err)
+	}
+	return nil
+}
+
+func (c *Consideration) check() error {
+	switch c.Kind {
+	case "discount":
+		if c.Percent < 1 || c.Percent > 100 || *c != (Consideration{Kind: c.Kind, Percent: c.Percent}) {
+			return invalid("consideration: a discount has only percent, from 1 to 100")
+		}
+	case "money":
+		if !amountPattern.MatchString(c.Amount) || !currencyPattern.MatchString(c.Currency) || c.Percent != 0 {
+			return invalid(`consideration: money has an amount such as "2.50", a currency such as "EUR", and per`)
+		}
+		if _, err := registry.ParseDays(c.Per); err != nil && c.Per != "once" && c.Per != "access" {
+			return invalid("consideration.per %.16q: expected once, access, or days such as P30D", c.Per)
+		}
+	default:
+		return invalid("consideration.kind %.16q: expected money or discount", c.Kind)
+	}
+	return nil
+}
+
+// webURL parses an address that a person may be sent to. It refuses what browsers and Go read differently,
+// and what would end a link in a header or a page.
+func webURL(s string) (*url.URL, error) {
+	u, err := url.Parse(s)
+	switch {
+	case len(s) > MaxURL:
+		return nil, invalid("longer than %d bytes", MaxURL)
+	case err != nil || !printable(s) || strings.ContainsAny(s, ` \<>"`):
+		return nil, invalid("expected a URL in ASCII, without spaces, quotes, angle brackets or backslashes")
+	case u.Hostname() == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost"):
+		return nil, invalid("expected https://host/…, without a user name")
+	}
+	return u, nil
+}
+
+func printable(s string) bool {
+	return !strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c > '~' })
+}

@@ -1,0 +1,156 @@
+package grant
+
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Event is what a receipt says has happened.
+type Event string
+
+// The events. A chain begins with EventGranted, and ends with EventRevoked or EventReplaced.
+const (
+	EventGranted  Event = "granted"
+	EventRead     Event = "read"
+	EventAppended Event = "appended"
+	EventRevoked  Event = "revoked"
+	EventReplaced Event = "replaced"
+)
+
+// Ends reports whether nothing may follow the event.
+func (e Event) Ends() bool { return e == EventRevoked || e == EventReplaced }
+
+// ReceiptContent is the payload of a receipt.
+type ReceiptContent struct {
+	V     int         `json:"v"`
+	Iss   registry.ID `json:"iss"` // the provider
+	Grant Name        `json:"grant"`
+	Seq   uint64      `json:"seq"`           // from 0, for each grant
+	Prev  Name        `json:"prev,omitzero"` // the receipt before
+	Event Event       `json:"event"`
+
+	Path      string          `json:"path,omitzero"`      // read, appended: the strand
+	File      string          `json:"file,omitzero"`      // appended: the new file's name
+	S256      registry.Digest `json:"s256,omitzero"`      // appended: SHA-256 of its content
+	Provider  registry.ID     `json:"provider,omitzero"`  // replaced: where the successor is
+	Successor Name            `json:"successor,omitzero"` // replaced
+
+	Iat int64 `json:"iat"`
+}
+
+// Receipt is a receipt of the right form. Its signature may still be wrong: see Verify. Do not modify it.
+type Receipt struct {
+	ReceiptContent
+	Name    Name
+	KeyID   string // of the provider's key that is said to have signed
+	message jws.Message
+}
+
+// Sign returns the receipt. It sets V and Iss. by is a sign key of the provider. The error's kind is Invalid.
+func (c ReceiptContent) Sign(by Signer) (*Receipt, error) {
+	c.V, c.Iss = 1, by.ID
+	if err := c.check(); err != nil {
+		return nil, err
+	}
+	m, err := by.sign(TypReceipt, c)
+	if err != nil {
+		return nil, err
+	}
+	return &Receipt{c, Name(m.Name()), by.KeyID, m}, nil
+}
+
+// ParseReceipt checks the size and form of a receipt. The error's kind is TooLarge or Invalid.
+func ParseReceipt(text string) (*Receipt, error) {
+	r := new(Receipt)
+	var err error
+	if r.message, err = parseStrict(text, TypReceipt, &r.ReceiptContent); err != nil {
+		return nil, err
+	}
+	if r.KeyID, err = keyIDIn(r.message.Header().Kid, r.Iss); err != nil {
+		return nil, err
+	}
+	if err := r.check(); err != nil {
+		return nil, err
+	}
+	r.Name = Name(r.message.Name())
+	return r, nil
+}
+
+// Text returns the receipt as it was signed.
+func (r *Receipt) Text() string { return r.message.Compact() }
+
+// Verify checks the signature with a sign key of the provider's proved record. A retired key counts for the
+// time until it was retired. The error is KeyGone, or of kind BadSignature.
+func (r *Receipt) Verify(provider *registry.Record) error {
+	key, public, err := listed(r.Iss, provider, r.KeyID, registry.UseSign)
+	if err != nil {
+		return err
+	}
+	if key.Retired != nil && r.Iat > *key.Retired {
+		return Errorf(KeyGone, "the receipt is of %s, and %s retired its key %s before that", date(r.Iat), r.Iss, r.KeyID)
+	}
+	return r.message.Verify(public)
+}
+
+func (c *ReceiptContent) check() error {
+	isName := func(n Name) bool { _, err := ParseName(string(n)); return err == nil }
+	switch {
+	case c.V != 1:
+		return invalid("v is %d: expected 1", c.V)
+	case !isName(c.Grant):
+		return invalid("grant %.64q: expected the name of a grant", c.Grant)
+	case c.Iat <= 0:
+		return invalid("iat: expected seconds since 1970")
+	case (c.Seq == 0) != (c.Event == EventGranted), c.Seq == 0 && c.Prev != "", c.Seq > 0 && !isName(c.Prev):
+		return invalid("seq is %d: expected 0 and no prev for the event granted, and the name of a receipt in prev for any other", c.Seq)
+	}
+	rest, ok := *c, true
+	switch c.Event {
+	case EventGranted, EventRevoked:
+	case EventRead:
+		ok, rest.Path = registry.ValidPath(c.Path), ""
+	case EventAppended:
+		_, err := registry.ParseDigest(string(c.S256))
+		ok = err == nil && registry.ValidPath(c.Path) && registry.ValidPath(c.File)
+		rest.Path, rest.File, rest.S256 = "", "", ""
+	case EventReplaced:
+		_, err := registry.ParseID(string(c.Provider))
+		ok, rest.Provider, rest.Successor = err == nil && isName(c.Successor), "", ""
+	default:
+		return invalid("event %.16q: expected granted, read, appended, revoked or replaced", c.Event)
+	}
+	if !ok || rest.Path+rest.File+string(rest.S256)+string(rest.Provider)+string(rest.Successor) != "" {
+		return invalid("event %s: expected path with read; path, file and s256 with appended; provider and successor with replaced", c.Event)
+	}
+	return nil
+}
+
+// Chains has the last receipt of each grant, to check that receipts follow each other.
+type Chains map[Name]*Receipt
+
+// Add checks that r is the next receipt of its grant. Verify it first. The chain goes on from r even after an
+// error, so each fault is reported once. The error's kind is Unverifiable.
+func (c Chains) Add(r *Receipt) error {
+	last := c[r.Grant]
+	if last != nil && last.Name == r.Name {
+		return nil
+	}
+	if last != nil && last.Event.Ends() {
+		return registry.Errorf(registry.Unverifiable,
+			"receipt %d of grant %s says %s, although receipt %d says %s: keep both, as signed evidence against %s",
+			r.Seq, r.Grant, r.Event, last.Seq, last.Event, r.Iss)
+	}
+	c[r.Grant] = r
+	switch {
+	case last == nil && r.Seq == 0:
+		return nil
+	case last == nil:
+		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts before number %d are missing", r.Grant, r.Seq)
+	case r.Seq > last.Seq+1:
+		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts between %d and %d are missing", r.Grant, last.Seq, r.Seq)
+	case r.Seq != last.Seq+1 || r.Prev != last.Name || r.Iss != last.Iss:
+		return registry.Errorf(registry.Unverifiable, "grant %s: receipt %d does not follow receipt %d, so %s has two histories of it",
+			r.Grant, r.Seq, last.Seq, r.Iss)
+	}
+	return nil
+}

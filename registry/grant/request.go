@@ -1,0 +1,228 @@
+package grant
+
+import (
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// The fixed values of a request.
+const (
+	WalletAudience = "urn:dcann:wallet"
+	DetailType     = "urn:dcann:strand" // the type of an authorization detail (RFC 9396)
+)
+
+// Ask is what a company asks for, and where it wants the answer.
+type Ask struct {
+	Permission
+	Life        registry.Days // of the grant; the holder may shorten it
+	RedirectURI string        // on the company's accredited domain
+	State       string        // comes back in the answer; ties it to the browser's session
+	Nonce       string        // comes back in the grant; ties it to this request
+}
+
+// Request is a request object (RFC 9101) of the right form. It may still be forged: see Check. Do not modify
+// it.
+type Request struct {
+	Ask
+	Company registry.ID
+	Expires time.Time
+	jwt     jwt
+}
+
+type detail struct {
+	Type string `json:"type"`
+	Permission
+	Life registry.Days `json:"life"`
+}
+
+type requestClaims struct {
+	ClientID     registry.ID      `json:"client_id"`
+	ResponseType string           `json:"response_type"`
+	RedirectURI  string           `json:"redirect_uri"`
+	State        string           `json:"state"`
+	Nonce        string           `json:"nonce"`
+	Details      []jsontext.Value `json:"authorization_details"`
+}
+
+// Sign returns the request, good from now for the time valid. by is a sign key of the company. The errors are
+// those of ParseRequest.
+func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, error) {
+	d, err := json.Marshal(detail{DetailType, a.Permission, a.Life})
+	if err != nil {
+		return nil, invalid("%v", err)
+	}
+	m, err := by.sign(TypRequest, struct {
+		Iss registry.ID `json:"iss"`
+		Aud string      `json:"aud"`
+		Iat int64       `json:"iat"`
+		Exp int64       `json:"exp"`
+		requestClaims
+	}{by.ID, WalletAudience, now.Unix(), now.Add(valid).Unix(),
+		requestClaims{by.ID, "none", a.RedirectURI, a.State, a.Nonce, []jsontext.Value{d}}})
+	if err != nil {
+		return nil, err
+	}
+	return ParseRequest(m.Compact())
+}
+
+// ParseLink returns the request in a link, or in a text that is only the request. It ignores the quotes,
+// brackets and line breaks that mail and terminals add. The errors are those of ParseRequest.
+func ParseLink(link string) (*Request, error) {
+	if len(link) > 2*MaxText {
+		return nil, registry.Errorf(registry.TooLarge, "the link has %d bytes: expected at most %d", len(link), 2*MaxText)
+	}
+	text := strings.Trim(strings.Join(strings.Fields(link), ""), "\ufeff\"'<>“”‘’().,")
+	if _, fragment, ok := strings.Cut(text, "#"); ok {
+		values, _ := url.ParseQuery(fragment)
+		text = values.Get("request")
+	}
+	if text == "" || strings.Contains(text, "/") {
+		return nil, invalid("the link has no request: copy all of it, with the part after #request=")
+	}
+	return ParseRequest(text)
+}
+
+// ParseRequest checks the size and form of a request. The error's kind is TooLarge or Invalid.
+func ParseRequest(text string) (*Request, error) {
+	var c requestClaims
+	t, err := parseJWT(text, &c)
+	switch typ := t.header.Typ; {
+	case typ != "" && typ != "jwt" && typ != TypRequest:
+		return nil, invalid("header.typ %.40q: expected %s", typ, TypRequest)
+	case err != nil:
+		return nil, err
+	case c.ClientID != t.Iss:
+		return nil, invalid("client_id %.80q: expected the same as iss", c.ClientID)
+	case t.Aud != WalletAudience:
+		return nil, invalid("aud %.80q: expected %s", t.Aud, WalletAudience)
+	case c.ResponseType != "none":
+		return nil, invalid("response_type %.16q: expected none", c.ResponseType)
+	case len(c.Details) != 1:
+		return nil, invalid("authorization_details has %d entries: expected one, of type %s", len(c.Details), DetailType)
+	}
+	var d detail // read strictly: a misspelt member must not drop a promise (RFC 9396, section 5)
+	if err := jws.DecodeJSON(c.Details[0], &d); err != nil {
+		return nil, invalid("authorization_details[0]: %v", err)
+	}
+	if d.Type != DetailType {
+		return nil, invalid("authorization_details[0].type %.40q: expected %s", d.Type, DetailType)
+	}
+	r := &Request{Ask{d.Permission, d.Life, c.RedirectURI, c.State, c.Nonce}, t.Iss, time.Unix(int64(t.Exp), 0), t}
+	if err := r.Ask.check(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+func (a Ask) check() error {
+	if a.Life < 1 || a.Life > MaxLife {
+		return invalid("life: expected P1D to %s", MaxLife)
+	}
+	if _, err := webURL(a.RedirectURI); err != nil {
+		return invalid("redirect_uri %.80q: %v", a.RedirectURI, err)
+	}
+	if strings.Contains(a.RedirectURI, "#") {
+		return invalid("redirect_uri %.80q: expected no fragment", a.RedirectURI)
+	}
+	if err := checkNonce("state", a.State); err != nil {
+		return err
+	}
+	if err := checkNonce("nonce", a.Nonce); err != nil {
+		return err
+	}
+	return a.Permission.check(false)
+}
+
+// Text returns the request as it was signed.
+func (r *Request) Text() string { return r.jwt.text }
+
+// Link returns the link that takes the request to the wallet at this URL. Its fragment reaches no server.
+func (r *Request) Link(wallet string) string {
+	wallet, _, _ = strings.Cut(wallet, "#")
+	return wallet + "#request=" + r.Text()
+}
+
+// Check is what a wallet does before it shows a request. company is the proved record of r.Company. Unless
+// Check returns nil, the wallet must not send the person to RedirectURI. The error is an *Error, or of kind
+// Invalid (time), BadSignature or Forbidden (redirect_uri).
+func (r *Request) Check(company Party, now time.Time) error {
+	if company.Unproved != nil {
+		return company.Unproved
+	}
+	if !company.active(registry.RoleRecipient) {
+		return Errorf(GranteeInactive, "%s is not an active, accredited recipient", r.Company)
+	}
+	if _, err := r.jwt.verify(company.Record, registry.UseSign); err != nil {
+		return err
+	}
+	if err := r.jwt.checkTime(now.Unix(), int64(MaxRequestLife/time.Second)); err != nil {
+		return invalid("the request is not valid now, so ask the company for a new link: %v", err)
+	}
+	if !r.within(company.Uses, seconds(r.Life)) {
+		return r.notAccredited(r.Company, company.Uses, seconds(r.Life))
+	}
+	if domain := company.Record.Domain; !onDomain(r.RedirectURI, domain) {
+		return registry.Errorf(registry.Forbidden, "redirect_uri %.80q is not on the accredited domain of %s, which is %q",
+			r.RedirectURI, r.Company, domain)
+	}
+	return nil
+}
+
+func onDomain(address, domain string) bool {
+	u, err := webURL(address)
+	switch {
+	case err != nil || domain == "":
+		return false
+	case strings.HasPrefix(domain, "localhost:"):
+		return u.Scheme == "http" && u.Host == domain
+	}
+	return u.Scheme == "https" && strings.HasSuffix("."+strings.ToLower(u.Hostname()), "."+domain)
+}
+
+// Approve returns the content of the grant that says yes, for strands at one provider. epoch is the
+// company's. A life of 0, or one above what was asked, means what was asked.
+func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, life registry.Days, now time.Time) Content {
+	if life <= 0 || life > r.Life {
+		life = r.Life
+	}
+	return Content{Aud: provider, Grantee: Grantee{r.Company, epoch}, Nonce: r.Nonce, Iat: now.Unix(),
+		Exp: now.Unix() + seconds(life), Paths: paths, Permission: r.Permission}
+}
+
+// Approved returns the URL that tells the company where its grant is.
+func (r *Request) Approved(g *Grant) string {
+	return r.back("&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name))
+}
+
+// Denied returns the URL that tells the company that the answer is no.
+func (r *Request) Denied() string { return r.back("&error=access_denied") }
+
+func (r *Request) back(answer string) string {
+	separator := "?"
+	if strings.Contains(r.RedirectURI, "?") {
+		separator = "&"
+	}
+	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
+}
+
+// AnsweredBy checks that a grant is the answer to what this company asked. The error's kind is Invalid.
+func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
+	switch {
+	case g.Grantee.ID != company:
+		return invalid("the grant is for %s: expected one for %s", g.Grantee.ID, company)
+	case g.Nonce != a.Nonce:
+		return invalid("the grant has the nonce of another request")
+	case !g.Permission.Equal(a.Permission):
+		return invalid("the grant has other actions, classes, purpose or terms than the request")
+	case g.Exp-g.Iat > seconds(a.Life):
+		return invalid("the grant lives longer than the %d days of the request", a.Life)
+	}
+	return nil
+}

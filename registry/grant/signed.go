@@ -1,0 +1,106 @@
+package grant
+
+import (
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// The types in the headers of signed texts.
+const (
+	TypGrant   = "dcann-grant+jwt"
+	TypReceipt = "dcann-receipt+jwt"
+	TypRequest = "oauth-authz-req+jwt" // RFC 9101
+)
+
+// The limits of signed texts.
+const (
+	MaxText  = 8 << 10 // bytes of a request, a grant, an assertion or a receipt
+	MaxURL   = 512     // bytes of terms.uri and redirect_uri
+	MaxNonce = 256     // bytes of nonce, state and jti
+
+	MaxLife          = registry.Days(397) // of a grant
+	MaxRequestLife   = 30 * 24 * time.Hour
+	MaxAssertionLife = 5 * time.Minute
+	ClockSkew        = time.Minute // how far the clock of a signer may be off
+)
+
+const skew = int64(ClockSkew / time.Second)
+
+// Name is the name of a grant or a receipt: that of any signed object (DESIGN 4).
+type Name string
+
+// ParseName checks the form of a name. The error's kind is Invalid.
+func ParseName(s string) (Name, error) {
+	if _, err := jws.ParseName(s); err != nil {
+		return "", err
+	}
+	return Name(s), nil
+}
+
+// Signer is a private key, with the record that lists it and its id there.
+type Signer struct {
+	ID    registry.ID
+	KeyID string
+	Key   jws.Signer
+}
+
+func (s Signer) sign(typ string, content any) (jws.Message, error) {
+	payload, err := json.Marshal(content)
+	if err != nil {
+		return jws.Message{}, invalid("%v", err)
+	}
+	return jws.Sign(s.Key, string(s.ID)+"#"+s.KeyID, typ, payload)
+}
+
+// parseStrict reads a text of type typ by the rules of DESIGN 4, and decodes its payload into content.
+func parseStrict(text, typ string, content any) (jws.Message, error) {
+	m, err := jws.Parse([]byte(text), MaxText)
+	if err != nil {
+		return m, err
+	}
+	if got := m.Header().Typ; got != typ {
+		return m, invalid("header.typ %.40q: expected %s", got, typ)
+	}
+	if err := jws.DecodeJSON(m.Payload(), content); err != nil {
+		return m, invalid("payload: %v", err)
+	}
+	return m, nil
+}
+
+// keyIDIn returns the key's id in a kid of the form <iss>#<key id>.
+func keyIDIn(kid string, iss registry.ID) (string, error) {
+	if _, err := registry.ParseID(string(iss)); err != nil {
+		return "", invalid("iss: %v", err)
+	}
+	id, ok := strings.CutPrefix(kid, string(iss)+"#")
+	if !ok || !registry.ValidLabel(id) {
+		return "", invalid("header.kid %.110q: expected %s#<key id>", kid, iss)
+	}
+	return id, nil
+}
+
+// listed returns the key that a record lists for a use under this id. record may be nil.
+func listed(iss registry.ID, record *registry.Record, id string, use registry.Use) (registry.Key, jws.PublicKey, error) {
+	var key registry.Key
+	if record != nil {
+		key, _ = record.Key(id)
+	}
+	if !key.Has(use) {
+		return key, jws.PublicKey{}, Errorf(KeyGone, "%s lists no %s key with the id %s", iss, use, id)
+	}
+	public, err := jws.ParseMultikey(string(key.Key))
+	return key, public, err
+}
+
+// checkNonce checks a text that only its maker gives a meaning.
+func checkNonce(member, s string) error {
+	if s == "" || len(s) > MaxNonce || !printable(s) {
+		return invalid("%s: expected 1 to %d printable ASCII characters", member, MaxNonce)
+	}
+	return nil
+}

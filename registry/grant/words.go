@@ -1,0 +1,104 @@
+package grant
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+)
+
+// Words is a request or a grant in English sentences for its holder. The company's name is not in them: show
+// the one that the registry has. Of the company's own text they have only the address of its terms.
+type Words struct {
+	Enforced []string `json:"enforced"`           // by the vault
+	Promised []string `json:"promised,omitempty"` // by the company; no vault can enforce it
+}
+
+// Words returns what the company asks for.
+func (a Ask) Words() Words { return a.words("They", "for "+days(a.Life)) }
+
+// Words returns what the grant gives.
+func (c *Content) Words() Words {
+	until := "until " + time.Unix(c.Exp, 0).UTC().Format("2 January 2006")
+	if !c.Open() {
+		return c.words("They", until)
+	}
+	w := c.words("Anyone", until)
+	return Words{Enforced: []string{w.Enforced[0], w.Enforced[1], "You do not see who reads, and copies that were made stay."},
+		Promised: []string{"Readers are told that the licence is " + c.Terms.URI}}
+}
+
+func (p Permission) words(who, howLong string) (w Words) {
+	what := "read"
+	if p.Allows(Append) && p.Allows(Read) {
+		what = "read and add to"
+	} else if p.Allows(Append) {
+		what = "add to, but not read,"
+	}
+	var kinds []string
+	for _, c := range p.Class {
+		term, _ := dpv.PersonalData(c)
+		if kinds = append(kinds, term.Label); term.Special {
+			kinds[len(kinds)-1] += " (sensitive)"
+		}
+	}
+	howOften := "as often as they like"
+	if !p.Frequency.IsZero() {
+		howOften = "at most " + often(p.Frequency)
+	}
+	w.Enforced = []string{
+		fmt.Sprintf("%s may %s your data of this kind: %s.", who, what, strings.Join(kinds, ", ")),
+		"That holds " + howLong + ", unless you revoke it earlier.",
+		"They may come " + howOften + ", and you get a receipt each time.",
+	}
+	w.Promised = p.promises()
+	return w
+}
+
+func (p Permission) promises() []string {
+	purpose, _ := dpv.Purpose(p.Purpose)
+	keep := "They do not say how long they keep it."
+	if p.Retention != 0 {
+		keep = "They keep it for at most " + days(p.Retention) + "."
+	}
+	all := []string{"They use it only for: " + purpose.Label + ".", keep, map[string]string{
+		"":               "They do not say whether they pass it on.",
+		OnwardNone:       "They pass it on to nobody.",
+		OnwardProcessors: "They pass it on only to firms that work on it for them.",
+	}[p.Onward]}
+	if p.Consideration != nil {
+		all = append(all, "You get "+p.Consideration.String()+".")
+	}
+	if p.Terms != nil {
+		all = append(all, "Their terms are at "+p.Terms.URI)
+	}
+	return all
+}
+
+// String returns the consideration in words, such as "2.50 EUR every 30 days".
+func (c *Consideration) String() string {
+	if c.Kind == "discount" {
+		return fmt.Sprintf("a discount of %d %%", c.Percent)
+	}
+	per := map[string]string{"once": "once", "access": "for each access"}[c.Per]
+	if d, err := registry.ParseDays(c.Per); err == nil {
+		per = "every " + strings.TrimPrefix(days(d), "1 ")
+	}
+	return c.Amount + " " + c.Currency + " " + per
+}
+
+func days(d registry.Days) string {
+	if d == 1 {
+		return "1 day"
+	}
+	return fmt.Sprintf("%d days", int(d))
+}
+
+func often(f registry.Frequency) string {
+	if f.N == 1 {
+		return "once in " + days(f.Per)
+	}
+	return fmt.Sprintf("%d times in %s", f.N, days(f.Per))
+}

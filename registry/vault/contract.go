@@ -1,0 +1,151 @@
+package vault
+
+import (
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// The routes of a gate, relative to its issuer: the provider's first endpoint.
+const (
+	PathReserved = "dcann/" // no place lies below it
+	PathToken    = "dcann/token"
+	PathPlaces   = "dcann/places/" // + the id of a strand
+	PathHolder   = "dcann/holder"
+	PathGrants   = "dcann/grants" // + "/" + a grant's name
+	PathReceipts = "dcann/receipts"
+	PathDeleted  = "dcann/deleted" // + "/" + the id of a Deleted
+)
+
+// WellKnown is where the metadata of RFC 8414 are: between the issuer's host and its path.
+const WellKnown = "/.well-known/oauth-authorization-server"
+
+// AssertionType is the client_assertion_type of RFC 7523.
+const AssertionType = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
+
+// Scope says what a token allows.
+type Scope string
+
+// The scopes that are not a grant's.
+const (
+	ScopeHolder  Scope = "holder"  // a passport's places, data, grants and receipts; for an auth key
+	ScopeGrantee Scope = "grantee" // an organisation's receipts, and giving a grant up; for a sign key
+)
+
+// ScopePrefix begins the scope of a grant. Its name follows.
+const ScopePrefix = "grant:"
+
+// ScopeOf returns the scope that allows what a grant says.
+func ScopeOf(name grant.Name) Scope { return Scope(ScopePrefix + name) }
+
+// Metadata is a gate's description of itself (RFC 8414).
+type Metadata struct {
+	Issuer        string      `json:"issuer"`
+	TokenEndpoint string      `json:"token_endpoint"`
+	GrantTypes    []string    `json:"grant_types_supported"`
+	ResponseTypes []string    `json:"response_types_supported"`
+	AuthMethods   []string    `json:"token_endpoint_auth_methods_supported"`
+	Algorithms    []string    `json:"token_endpoint_auth_signing_alg_values_supported"`
+	Scopes        []Scope     `json:"scopes_supported"`
+	DetailTypes   []string    `json:"authorization_details_types_supported"`
+	Provider      registry.ID `json:"dcann_provider"`
+}
+
+// Token is the answer of the token endpoint. Grant and Details belong to the scope of a grant.
+type Token struct {
+	AccessToken string   `json:"access_token"`
+	TokenType   string   `json:"token_type"`
+	ExpiresIn   int64    `json:"expires_in"` // seconds
+	Grant       string   `json:"grant,omitzero"`
+	Details     []Detail `json:"authorization_details,omitempty"`
+}
+
+// Detail says where a token can be used (RFC 9396).
+type Detail struct {
+	Type      string         `json:"type"`
+	Actions   []grant.Action `json:"actions"`
+	Locations []string       `json:"locations"` // URLs of strands; each ends in "/"
+}
+
+// PlaceRequest is the body of a PUT of a place. Without a disclosure it asks for the place.
+type PlaceRequest struct {
+	Invitation string `json:"invitation,omitzero"`
+	Disclosure string `json:"disclosure,omitzero"`
+}
+
+// The states of a place.
+const (
+	Waiting = "waiting"
+	Ready   = "ready"   // the passport's proved record has one of its disclosures
+	Unknown = "unknown" // the passport cannot be proved now
+)
+
+// Place is where a gate keeps one strand.
+type Place struct {
+	ID         string `json:"id"`
+	Path       string `json:"path"`
+	State      string `json:"state"`
+	Disclosure string `json:"disclosure,omitzero"` // in Holder: the one in the record, or else the newest
+}
+
+// Live is the status of a grant that has not ended and is not paused.
+const Live = "live"
+
+// Held is a grant at a gate. Nothing proves Status.
+type Held struct {
+	Name      grant.Name  `json:"name"`
+	Grant     string      `json:"grant"`
+	Status    string      `json:"status"`             // Live, or the reason revoked, replaced, expired or paused
+	Provider  registry.ID `json:"provider,omitzero"`  // replaced
+	Successor grant.Name  `json:"successor,omitzero"` // replaced
+}
+
+// Holder is all that a gate keeps for a passport. Next is the value of after= for more grants.
+type Holder struct {
+	Places []Place `json:"places"`
+	Grants []Held  `json:"grants"`
+	Next   string  `json:"next,omitzero"`
+}
+
+// Receipted is the answer to a deposit, a revocation and an append.
+type Receipted struct {
+	Name    string `json:"name,omitzero"` // of the grant, or of the appended file
+	Receipt string `json:"receipt"`
+}
+
+// ReceiptLine is a line of the list of receipts. Cursor is the value of after= for the lines that follow.
+type ReceiptLine struct {
+	Cursor  string `json:"cursor"`
+	Receipt string `json:"receipt"`
+}
+
+// Item is a file, or a folder if its name ends in "/".
+type Item struct {
+	Name     string    `json:"name"`
+	Size     int64     `json:"size"`
+	Modified time.Time `json:"modified,omitzero"`
+}
+
+// Listing is a page of a folder, in the order of names. Next is the value of after= for the next page.
+type Listing struct {
+	Items []Item `json:"items"`
+	Next  string `json:"next,omitzero"`
+}
+
+// Deleted is something that was deleted or overwritten, and can be brought back.
+type Deleted struct {
+	ID      string    `json:"id"`
+	Place   string    `json:"place"`         // its id
+	Path    string    `json:"path"`          // of the place
+	Name    string    `json:"name,omitzero"` // of a file; empty for the whole place
+	Size    int64     `json:"size"`
+	Deleted time.Time `json:"deleted"`
+	Until   time.Time `json:"until"`
+}
+
+// DeletedList is a page of what can be brought back, oldest first. Next is as in Listing.
+type DeletedList struct {
+	Items []Deleted `json:"items"`
+	Next  string    `json:"next,omitzero"`
+}

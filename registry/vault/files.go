@@ -1,0 +1,157 @@
+package vault
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Upload is the content of a file. Body is streamed, and not closed.
+type Upload struct {
+	Body io.Reader
+	Size int64  // -1 if unknown
+	Type string // default application/octet-stream
+	New  bool   // Put fails with Precondition if the file exists
+}
+
+func (u Upload) request() (http.Header, io.Reader) {
+	header := http.Header{"Content-Type": {cmp.Or(u.Type, "application/octet-stream")}}
+	if u.New {
+		header.Set("If-None-Match", "*")
+	}
+	if u.Size > 1<<20 { // a refusal then comes before the content is sent
+		header.Set("Expect", "100-continue")
+	}
+	return header, sized{u.Body, u.Size}
+}
+
+// route returns the route of a file in the place at path. An empty name is the place itself.
+func route(path, name string, folder bool) (string, error) {
+	if !registry.ValidPath(path) {
+		return "", grant.Errorf(Invalid, "path %.80q: expected the path of a strand", path)
+	}
+	if !folder {
+		return path + "/" + escape(name), CheckName(name)
+	}
+	if name = strings.TrimSuffix(name, "/"); name == "" {
+		return path + "/", nil
+	}
+	return path + "/" + escape(name) + "/", CheckName(name)
+}
+
+// Get opens a file in the place at path. The caller closes the body of the answer.
+func (s *Session) Get(ctx context.Context, path, name string) (*http.Response, error) {
+	to, err := route(path, name, false)
+	if err != nil {
+		return nil, err
+	}
+	return s.send(ctx, http.MethodGet, to, nil, nil)
+}
+
+// Put stores a file in the holder's place at path.
+func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
+	to, err := route(path, name, false)
+	if err != nil {
+		return err
+	}
+	header, body := u.request()
+	answer, err := s.send(ctx, http.MethodPut, to, header, body)
+	if err != nil {
+		return err
+	}
+	return answer.Body.Close()
+}
+
+// Append adds a file to the place at path, under a grant. The receipt has the name that the gate chose. Its
+// signature is not verified.
+func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Receipt, error) {
+	to, err := route(path, "", true)
+	if err != nil {
+		return nil, err
+	}
+	header, body := u.request()
+	answer, err := s.send(ctx, http.MethodPost, to, header, body)
+	if err != nil {
+		return nil, err
+	}
+	var r Receipted
+	if err := s.Gate.decode(answer, &r); err != nil {
+		return nil, err
+	}
+	return s.receiptOf(r, "", func(e grant.Event) bool { return e == grant.EventAppended })
+}
+
+// Delete deletes a file in the holder's place at path.
+func (s *Session) Delete(ctx context.Context, path, name string) error {
+	to, err := route(path, name, false)
+	if err != nil {
+		return err
+	}
+	return s.call(ctx, http.MethodDelete, to, "", nil, nil)
+}
+
+// List returns what is directly in a folder of the place at path. folder is "" for the place itself. Each
+// name passes CheckName.
+func (s *Session) List(ctx context.Context, path, folder string) (items []Item, _ error) {
+	to, err := route(path, folder, true)
+	if err != nil {
+		return nil, err
+	}
+	err = s.pages(func(query string) (string, error) {
+		var page Listing
+		if err := s.call(ctx, http.MethodGet, to+query, "", nil, &page); err != nil {
+			return "", err
+		}
+		for _, item := range page.Items {
+			if name := strings.TrimSuffix(item.Name, "/"); CheckName(name) != nil || strings.Contains(name, "/") {
+				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is no name of a file", s.Gate.Issuer, item.Name)
+			}
+		}
+		items = append(items, page.Items...)
+		return page.Next, nil
+	})
+	return items, err
+}
+
+// Files returns all files of the place at path, also those in folders, with names such as "2026/march.json".
+func (s *Session) Files(ctx context.Context, path string) (files []Item, _ error) {
+	for folders := []string{""}; len(folders) > 0; folders = folders[1:] {
+		items, err := s.List(ctx, path, folders[0])
+		if err != nil {
+			return nil, err
+		}
+		for _, item := range items {
+			if item.Name = folders[0] + item.Name; strings.HasSuffix(item.Name, "/") {
+				folders = append(folders, item.Name)
+			} else {
+				files = append(files, item)
+			}
+		}
+	}
+	return files, nil
+}
+
+// Deleted returns the holder's files and places that can be brought back, oldest first.
+func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
+	err := s.pages(func(query string) (string, error) {
+		var page DeletedList
+		err := s.call(ctx, http.MethodGet, PathDeleted+query, "", nil, &page)
+		for _, d := range page.Items {
+			d.ID, d.Place, d.Path, d.Name = plain(d.ID), plain(d.Place), plain(d.Path), strings.Map(visible, d.Name)
+			all = append(all, d)
+		}
+		return page.Next, err
+	})
+	return all, err
+}
+
+// Undelete brings back the Deleted with this id. A file that has the name now is deleted in turn.
+func (s *Session) Undelete(ctx context.Context, id string) error {
+	return s.call(ctx, http.MethodPost, PathDeleted+"/"+url.PathEscape(id), "", nil, nil)
+}

@@ -1,0 +1,164 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+const (
+	maxAnswer   = 8 << 20          // bytes of an answer that is not a file
+	callTimeout = 30 * time.Second // for such an answer
+)
+
+// Gate is the gate of one provider. It is safe for concurrent use.
+type Gate struct {
+	Provider registry.ID
+	Issuer   string // ends in "/"
+
+	transport http.RoundTripper
+	ahead     time.Duration // how far the gate's clock is ahead of ours
+}
+
+// Discover returns the gate of a provider. record is the provider's proved record: issuer and token URL come
+// from it alone. Anybody can register another's URL, so the gate must also say that it is this provider's.
+// A company checks first that the provider is active.
+//
+// The provider has chosen the address, so transport should be that of package federation/fetch. No redirect
+// is ever followed.
+func Discover(ctx context.Context, provider registry.ID, record *registry.Record, transport http.RoundTripper) (*Gate, error) {
+	if record == nil || len(record.Endpoints) == 0 {
+		return nil, grant.Errorf(grant.ProviderInactive, "%s is not a provider with an endpoint", provider)
+	}
+	g := &Gate{Provider: provider, Issuer: record.Endpoints[0].URL, transport: transport}
+	u, err := url.Parse(g.Issuer)
+	if err != nil {
+		return nil, grant.Errorf(WrongGate, "the endpoint of %s: %v", provider, err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	address := u.Scheme + "://" + u.Host + WellKnown + strings.TrimSuffix(u.EscapedPath(), "/")
+	answer, err := g.send(ctx, http.MethodGet, address, nil, nil)
+	if errors.Is(err, NotFound) {
+		return nil, grant.Errorf(WrongGate, "%s runs no gate at %s", provider, g.Issuer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var m Metadata
+	if err := g.decode(answer, &m); err != nil {
+		return nil, err
+	}
+	if m.Provider != provider || m.Issuer != g.Issuer {
+		return nil, grant.Errorf(WrongGate, "%s has registered %s, but the gate there is that of %.80q at %.120q", provider,
+			g.Issuer, m.Provider, m.Issuer)
+	}
+	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil && time.Until(date).Abs() > grant.ClockSkew/4 {
+		g.ahead = time.Until(date)
+	}
+	return g, nil
+}
+
+// Now returns the time at the gate. People's clocks are often wrong, so sign with this one.
+func (g *Gate) Now() time.Time { return time.Now().Add(g.ahead) }
+
+// Token asks for an access token. by is an auth key for ScopeHolder, and a sign key otherwise. Its locations
+// lie under the issuer. Its grant is not verified.
+func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token, error) {
+	assertion, err := grant.Assert(by, g.Issuer, g.Now())
+	if err != nil {
+		return nil, err
+	}
+	form := url.Values{"grant_type": {"client_credentials"}, "scope": {string(scope)}, "client_id": {string(by.ID)},
+		"client_assertion_type": {AssertionType}, "client_assertion": {assertion}}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	answer, err := g.send(ctx, http.MethodPost, g.Issuer+PathToken,
+		http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, strings.NewReader(form.Encode()))
+	if err != nil {
+		return nil, err
+	}
+	t := new(Token)
+	if err := g.decode(answer, t); err != nil {
+		return nil, err
+	}
+	if t.AccessToken == "" || strings.Trim(t.AccessToken, tokenCharacters) != "" {
+		return nil, grant.Errorf(WrongGate, "the gate at %s gave no bearer token", g.Issuer)
+	}
+	for _, d := range t.Details {
+		for _, location := range d.Locations {
+			if _, ok := g.PathOf(location); !ok {
+				return nil, grant.Errorf(WrongGate, "the gate at %s names the location %.120q, which is not below it", g.Issuer, location)
+			}
+		}
+	}
+	return t, nil
+}
+
+const tokenCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/=" // RFC 6750
+
+// PathOf returns the path of the strand at a location, if that is one of this gate.
+func (g *Gate) PathOf(location string) (path string, ok bool) {
+	path, below := strings.CutPrefix(location, g.Issuer)
+	path, folder := strings.CutSuffix(path, "/")
+	return path, below && folder && registry.ValidPath(path)
+}
+
+// send makes one request. The caller closes the body of the answer, whose status is 2xx.
+func (g *Gate) send(ctx context.Context, method, address string, header http.Header, body io.Reader) (*http.Response, error) {
+	r, err := http.NewRequestWithContext(ctx, method, address, body)
+	if err != nil {
+		return nil, grant.Errorf(Invalid, "%v", err)
+	}
+	if header != nil {
+		r.Header = header
+	}
+	if s, ok := body.(sized); ok && s.size >= 0 {
+		r.ContentLength = s.size
+	}
+	answer, err := g.transport.RoundTrip(r)
+	if err != nil {
+		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plain(err.Error()))
+	}
+	if answer.StatusCode/100 == 2 {
+		return answer, nil
+	}
+	return nil, Refusal(answer)
+}
+
+// Refusal returns the error in a gate's answer whose status is not 2xx. It closes the body.
+func Refusal(answer *http.Response) error {
+	defer answer.Body.Close()
+	var p Problem
+	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), &p) != nil {
+		p = Problem{} // a proxy's page
+	}
+	return p.err(answer.StatusCode)
+}
+
+// decode reads a JSON answer into v, unless that is nil. It closes the body.
+func (g *Gate) decode(answer *http.Response, v any) error {
+	defer answer.Body.Close()
+	if v == nil {
+		return nil
+	}
+	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
+		return grant.Errorf(Unreachable, "the answer from %s is not that of a gate: %s", g.Issuer, plain(err.Error()))
+	}
+	return nil
+}
+
+// sized is a body with its length, or with -1.
+type sized struct {
+	io.Reader
+	size int64
+}

@@ -1,0 +1,106 @@
+package vault
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// The reasons of a gate beside those of grant.Check.
+const (
+	Invalid          grant.Reason = "invalid"
+	Unauthorised     grant.Reason = "unauthorised" // no token, an expired one, or an assertion that proves nothing
+	BadSignature     grant.Reason = "bad-signature"
+	WrongScope       grant.Reason = "wrong-scope"
+	InvitationNeeded grant.Reason = "invitation"
+	Blocked          grant.Reason = "blocked" // by the provider
+	NotFound         grant.Reason = "not-found"
+	WrongMethod      grant.Reason = "method"
+	Conflict         grant.Reason = "conflict"
+	Precondition     grant.Reason = "precondition" // If-Match or If-None-Match
+	TooLarge         grant.Reason = "too-large"
+	RateLimited      grant.Reason = "rate"
+	Quota            grant.Reason = "quota" // of a passport or of a grant
+	Internal         grant.Reason = "internal"
+	UpstreamFailed   grant.Reason = "upstream"
+	Unavailable      grant.Reason = "unavailable"
+	Full             grant.Reason = "full" // the gate's disk
+
+	// Only the client gives these.
+	Unreachable grant.Reason = "unreachable" // no answer came, or one that is not a gate's
+	WrongGate   grant.Reason = "wrong-gate"  // the gate is another provider's, or its answer is false
+)
+
+var statuses = map[grant.Reason]int{
+	Invalid:                  http.StatusBadRequest,
+	Unauthorised:             http.StatusUnauthorized,
+	NotFound:                 http.StatusNotFound,
+	WrongMethod:              http.StatusMethodNotAllowed,
+	Conflict:                 http.StatusConflict,
+	Precondition:             http.StatusPreconditionFailed,
+	TooLarge:                 http.StatusRequestEntityTooLarge,
+	RateLimited:              http.StatusTooManyRequests,
+	grant.TooFrequent:        http.StatusTooManyRequests,
+	Internal:                 http.StatusInternalServerError,
+	UpstreamFailed:           http.StatusBadGateway,
+	grant.Unverifiable:       http.StatusBadGateway,
+	WrongGate:                http.StatusBadGateway,
+	Unavailable:              http.StatusServiceUnavailable,
+	Unreachable:              http.StatusServiceUnavailable,
+	grant.CountryUnreachable: http.StatusServiceUnavailable,
+	grant.PassportMoving:     http.StatusServiceUnavailable,
+	grant.Paused:             http.StatusServiceUnavailable,
+	Full:                     http.StatusInsufficientStorage,
+}
+
+// StatusOf returns the HTTP status of a reason. It is 403 for most.
+func StatusOf(r grant.Reason) int {
+	if status, ok := statuses[r]; ok {
+		return status
+	}
+	return http.StatusForbidden
+}
+
+// Temporary reports whether the same request may succeed later without anybody's consent.
+func Temporary(err error) bool {
+	status := StatusOf(grant.ReasonOf(err))
+	return status == http.StatusTooManyRequests || status >= 500
+}
+
+// Problem is a refusal. At the token endpoint it has Error and Description (RFC 6749). Elsewhere it has Type,
+// Title, Status and Detail (RFC 9457).
+type Problem struct {
+	Type   string `json:"type,omitzero"`
+	Title  string `json:"title,omitzero"`
+	Status int    `json:"status,omitzero"`
+	Detail string `json:"detail,omitzero"`
+
+	Error       string `json:"error,omitzero"`
+	Description string `json:"error_description,omitzero"`
+
+	Reason     grant.Reason `json:"reason,omitzero"`
+	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds, as in the header Retry-After
+	Provider   registry.ID  `json:"provider,omitzero"`   // replaced
+	Successor  grant.Name   `json:"successor,omitzero"`  // replaced
+}
+
+// err turns the problem of an answer with this status back into an error. The text is a stranger's.
+func (p Problem) err(status int) *grant.Error {
+	e := &grant.Error{Reason: p.Reason, Detail: plain(p.Detail + p.Description), Provider: p.Provider, Successor: p.Successor,
+		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), 1<<31)) * time.Second}
+	if !registry.ValidLabel(string(e.Reason)) {
+		e.Reason = Unreachable
+		for _, r := range []grant.Reason{Invalid, Unauthorised, NotFound, WrongMethod, Conflict, Precondition, TooLarge,
+			RateLimited, Full} {
+			if statuses[r] == status {
+				e.Reason = r
+			}
+		}
+	}
+	if e.Detail == "" {
+		e.Detail = "the vault answered: " + http.StatusText(status)
+	}
+	return e
+}

@@ -1,0 +1,232 @@
+package vault
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Session makes the calls of one client in one scope. It is safe for concurrent use.
+type Session struct {
+	Gate *Gate
+
+	by    grant.Signer
+	scope Scope
+
+	mu    sync.Mutex // held while a token is fetched, so that callers share it
+	token *Token
+	until time.Time
+}
+
+// As returns a session. It does no I/O. by is as for Token.
+func (g *Gate) As(by grant.Signer, scope Scope) *Session {
+	return &Session{Gate: g, by: by, scope: scope}
+}
+
+// Token returns a token that is good for a while. Do not modify it.
+func (s *Session) Token(ctx context.Context) (*Token, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if now := time.Now(); s.token == nil || now.After(s.until) {
+		t, err := s.Gate.Token(ctx, s.by, s.scope)
+		if err != nil {
+			return nil, err
+		}
+		s.token, s.until = t, now.Add(time.Duration(t.ExpiresIn)*time.Second*4/5)
+	}
+	return s.token, nil
+}
+
+// send makes a request with a token. If the gate no longer knows the token, as after a restore, send gets
+// another. It repeats the request with that, unless the body is a stream.
+func (s *Session) send(ctx context.Context, method, route string, header http.Header, body io.Reader) (*http.Response, error) {
+	if header == nil {
+		header = http.Header{}
+	}
+	for again := true; ; again = false {
+		t, err := s.Token(ctx)
+		if err != nil {
+			return nil, err
+		}
+		header = header.Clone()
+		header.Set("Authorization", "Bearer "+t.AccessToken)
+		attempt := body
+		small, repeatable := body.(*bytes.Reader)
+		if repeatable {
+			attempt = new(*small)
+		}
+		answer, err := s.Gate.send(ctx, method, s.Gate.Issuer+route, header, attempt)
+		if !errors.Is(err, Unauthorised) {
+			return answer, err
+		}
+		s.mu.Lock()
+		s.token = nil
+		s.mu.Unlock()
+		if !again || body != nil && !repeatable {
+			return nil, err
+		}
+	}
+}
+
+// call makes a request whose body is short, and decodes the answer into out.
+func (s *Session) call(ctx context.Context, method, route, mediaType string, body []byte, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	header := http.Header{"Accept": {"application/json"}}
+	if body != nil {
+		header.Set("Content-Type", mediaType)
+	}
+	answer, err := s.send(ctx, method, route, header, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	return s.Gate.decode(answer, out)
+}
+
+// pages calls get with "" and then with each cursor that it returns, until that is empty.
+func (s *Session) pages(get func(query string) (next string, err error)) error {
+	for after := ""; ; {
+		next, err := get("?after=" + url.QueryEscape(after))
+		if err != nil || next == "" {
+			return err
+		}
+		if next <= after {
+			return grant.Errorf(WrongGate, "the pages of the gate at %s go in a circle", s.Gate.Issuer)
+		}
+		after = next
+	}
+}
+
+// Place returns the holder's place for the strand with this id, and makes it if there is none. invitation
+// may be empty.
+func (s *Session) Place(ctx context.Context, id, invitation string) (Place, error) {
+	return s.putPlace(ctx, id, PlaceRequest{Invitation: invitation})
+}
+
+// Disclose shows the gate a disclosure for the place with this id. Call it after the update that adds a
+// strand is proved. For an edit, call it before the update, and again after it.
+func (s *Session) Disclose(ctx context.Context, id, disclosure string) (Place, error) {
+	return s.putPlace(ctx, id, PlaceRequest{Disclosure: disclosure})
+}
+
+func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Place, _ error) {
+	body, err := json.Marshal(r)
+	if err != nil {
+		return p, grant.Errorf(Invalid, "%v", err)
+	}
+	if err := s.call(ctx, http.MethodPut, PathPlaces+url.PathEscape(id), "application/json", body, &p); err != nil {
+		return p, err
+	}
+	if !registry.ValidPath(p.Path) {
+		return p, grant.Errorf(WrongGate, "the gate at %s gave the path %.80q, which no strand can have", s.Gate.Issuer, p.Path)
+	}
+	return p, nil
+}
+
+// DeletePlace revokes the grants of a place, and deletes it with its data. It can be repeated.
+func (s *Session) DeletePlace(ctx context.Context, id, path string) error {
+	return s.call(ctx, http.MethodDelete, PathPlaces+url.PathEscape(id)+"?path="+url.QueryEscape(path), "", nil, nil)
+}
+
+// Holder returns the holder's places and all her grants. Nothing in it is verified.
+func (s *Session) Holder(ctx context.Context) (all Holder, _ error) {
+	err := s.pages(func(query string) (string, error) {
+		var page Holder
+		err := s.call(ctx, http.MethodGet, PathHolder+query, "", nil, &page)
+		all.Places, all.Grants = page.Places, append(all.Grants, page.Grants...)
+		return page.Next, err
+	})
+	return all, err
+}
+
+// Deposit hands a grant to the gate, and returns the receipt for that. It can be repeated. A repeated deposit
+// also confirms a grant that is paused. The receipt's signature is not verified.
+func (s *Session) Deposit(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
+	var r Receipted
+	if err := s.call(ctx, http.MethodPost, PathGrants, "application/jwt", []byte(g.Text()), &r); err != nil {
+		return nil, err
+	}
+	return s.receiptOf(r, g.Name, func(e grant.Event) bool { return e == grant.EventGranted })
+}
+
+// Revoke ends a grant for good, as its holder or its grantee. It can be repeated. The receipt is as for
+// Deposit; its event is replaced if the grant had ended that way before.
+func (s *Session) Revoke(ctx context.Context, name grant.Name) (*grant.Receipt, error) {
+	return s.end(ctx, name, "")
+}
+
+// Replace is Revoke, and sends the grantee on to a successor that the holder has deposited.
+func (s *Session) Replace(ctx context.Context, name grant.Name, successor *grant.Grant) (*grant.Receipt, error) {
+	return s.end(ctx, name, "?"+url.Values{"provider": {string(successor.Aud)}, "successor": {string(successor.Name)}}.Encode())
+}
+
+func (s *Session) end(ctx context.Context, name grant.Name, query string) (*grant.Receipt, error) {
+	var r Receipted
+	if err := s.call(ctx, http.MethodDelete, PathGrants+"/"+url.PathEscape(string(name))+query, "", nil, &r); err != nil {
+		return nil, err
+	}
+	return s.receiptOf(r, name, grant.Event.Ends)
+}
+
+func (s *Session) receiptOf(answer Receipted, name grant.Name, expected func(grant.Event) bool) (*grant.Receipt, error) {
+	r, err := grant.ParseReceipt(answer.Receipt)
+	if err != nil || r.Iss != s.Gate.Provider || name != "" && r.Grant != name || !expected(r.Event) {
+		return nil, grant.Errorf(WrongGate, "the gate at %s answered without a receipt for what it was asked", s.Gate.Issuer)
+	}
+	return r, nil
+}
+
+// Receipts returns the receipts of a holder or a grantee after a cursor, oldest first; all for "". They are
+// not verified: see grant.ParseReceipt and grant.Chains. An error ends the sequence.
+func (s *Session) Receipts(ctx context.Context, after string) iter.Seq2[ReceiptLine, error] {
+	return func(yield func(ReceiptLine, error) bool) {
+		for cursor := after; ; {
+			lines, err := s.receipts(ctx, cursor)
+			if err != nil {
+				yield(ReceiptLine{}, err)
+			}
+			if err != nil || len(lines) == 0 {
+				return
+			}
+			for _, line := range lines {
+				if cursor = line.Cursor; !yield(line, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (s *Session) receipts(ctx context.Context, after string) (lines []ReceiptLine, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	answer, err := s.send(ctx, http.MethodGet, PathReceipts+"?after="+url.QueryEscape(after), nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	text := bufio.NewScanner(io.LimitReader(answer.Body, maxAnswer))
+	for text.Scan() {
+		var line ReceiptLine
+		if json.Unmarshal(text.Bytes(), &line) != nil || line.Cursor <= after {
+			return nil, grant.Errorf(Unreachable, "the answer from %s is not a whole list of receipts in their order", s.Gate.Issuer)
+		}
+		lines, after = append(lines, line), line.Cursor
+	}
+	if err := text.Err(); err != nil {
+		return nil, grant.Errorf(Unreachable, "the receipts from %s broke off: %v", s.Gate.Issuer, err)
+	}
+	return lines, nil
+}
