@@ -69,6 +69,11 @@ type Config struct {
 	// MaxHandshakes is the largest number of accepted connections that have not yet shown that they are a
 	// member's. When a new one exceeds it, another one is closed.
 	MaxHandshakes int
+
+	// LayerWait counts for OpenWait if that is 0.
+	//
+	// Deprecated: Use OpenWait.
+	LayerWait time.Duration
 }
 
 func (c *Config) setDefaults() {
@@ -79,6 +84,7 @@ func (c *Config) setDefaults() {
 		c.Admit = func(string) bool { return true }
 	}
 	def(&c.HandshakeTimeout, DefaultHandshakeTimeout)
+	def(&c.OpenWait, c.LayerWait)
 	def(&c.OpenWait, min(DefaultOpenWait, c.HandshakeTimeout/2))
 	def(&c.DialTimeout, DefaultDialTimeout)
 	def(&c.MaxConns, DefaultMaxConns)
