@@ -30,7 +30,7 @@ func takeFreshness(q url.Values) (freshness, error) {
 	if q.Has(wire.ParamMinIndex) {
 		text := q.Get(wire.ParamMinIndex)
 		var err error
-		if f.minIndex, err = wire.ParseCursor(text); err != nil || text == wire.CursorStart {
+		if f.minIndex, err = parseCursor(text); err != nil || text == wire.CursorStart {
 			return f, invalid("min_index %.60q: expected an index as Dcann-Index told it, <incarnation>.<number> or a number alone", text)
 		}
 	}
@@ -165,7 +165,7 @@ func readQuery(r *http.Request, allowed ...string) (url.Values, freshness, error
 
 func parseUint(q url.Values, name string) (uint64, error) {
 	n, err := strconv.ParseInt(q.Get(name), 10, 64)
-	if err != nil || n < 0 || strconv.FormatInt(n, 10) != q.Get(name) {
+	if err != nil || n < 0 {
 		return 0, invalid("%s %.24q: expected an integer from 0 to 2^63-1, as 17", name, q.Get(name))
 	}
 	return uint64(n), nil

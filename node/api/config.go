@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"io/fs"
@@ -78,6 +79,16 @@ type Config struct {
 
 	// Metrics is the registry for this server's metrics. /metrics serves it. Default: a new one.
 	Metrics *prometheus.Registry
+
+	// MaxBatches is how many batches of operations are taken in at a time. Default: no limit.
+	//
+	// Deprecated: Slow clients can take all places. MemoryBytes and the share of each address limit batches.
+	MaxBatches int
+
+	// ReadTimeout counts for BodySilence, and MaxBatchTime for BodyTimeout, if that is 0.
+	//
+	// Deprecated: Use BodySilence and BodyTimeout.
+	ReadTimeout, MaxBatchTime time.Duration
 }
 
 // The defaults of Config.
@@ -125,6 +136,8 @@ func (c Config) withDefaults() Config {
 	positive(&c.StreamLife, wire.StreamLife)
 	positive(&c.MemoryBytes, DefaultMemoryBytes)
 	positive(&c.WriteTimeout, wire.WriteTimeout)
+	c.BodySilence, c.BodyTimeout = cmp.Or(c.BodySilence, c.ReadTimeout), cmp.Or(c.BodyTimeout, c.MaxBatchTime)
+	positive(&c.MaxBatches, 0)
 	positive(&c.BodySilence, wire.BodySilence)
 	positive(&c.BodyTimeout, wire.BodyTimeout)
 	positive(&c.SealWait, wire.MaxWait)

@@ -83,7 +83,7 @@ func textValue(text string, schema *jsonschema.Schema) any {
 		schema = schema.Ref
 	}
 	if schema.Types != nil && !slices.Contains(schema.Types.ToStrings(), "string") {
-		if n, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(n, 10) == text {
+		if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 			return n
 		}
 		if text == "true" || text == "false" {

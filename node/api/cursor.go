@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"strconv"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
@@ -12,6 +13,14 @@ import (
 // Readers keep cursors. After a registry was restored from a backup, or recovered from a node that lacks
 // entries, it goes on with other entries under the same numbers. The functions below refuse a cursor that
 // lies after the point where the two histories part.
+
+// parseCursor is wire.ParseCursor, but a number alone may have leading zeros, like other numbers in a query.
+func parseCursor(text string) (wire.Cursor, error) {
+	if n, err := strconv.ParseUint(text, 10, 64); err == nil {
+		text = strconv.FormatUint(n, 10)
+	}
+	return wire.ParseCursor(text)
+}
 
 // certain runs a check that can fail wrongly on a node that lags. Such a node may not know an entry or an
 // incarnation yet that another node has already told. So if the check fails, certain waits until this node

@@ -113,13 +113,13 @@ func (s *Server) openEvents(c echo.Context, want eventQuery, at asOf) *stream {
 func parseEventQuery(r *http.Request, q url.Values) (want eventQuery, err error) {
 	want.sse, want.limit, want.page = acceptsEvents(r.Header["Accept"]), math.MaxInt, 8
 	if q.Has(wire.ParamAfter) {
-		if want.after, err = wire.ParseCursor(q.Get(wire.ParamAfter)); err != nil {
+		if want.after, err = parseCursor(q.Get(wire.ParamAfter)); err != nil {
 			return want, invalid("%s %v", wire.ParamAfter, err)
 		}
 	}
 	// A browser that connects again sends its first URL again, so the header overrides the parameter.
 	if last := r.Header.Get(wire.HeaderLastEventID); last != "" {
-		if want.after, err = wire.ParseCursor(last); err != nil {
+		if want.after, err = parseCursor(last); err != nil {
 			return want, invalid("%s %v", wire.HeaderLastEventID, err)
 		}
 		want.resumed = true

@@ -1518,11 +1518,11 @@ components:
       description: |
         A place in the registry's history: <incarnation>.<number> as the registry told it. A number alone means the
         incarnation that is present when the registry reads it; start is the beginning.
-      pattern: "^(([1-9][0-9]{0,17}\\.)?(0|[1-9][0-9]{0,17})|start)$"
+      pattern: "^(([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})|start)$"
     Index:
       type: string
       description: A Cursor that is an index of the Raft log, so never start
-      pattern: "^([1-9][0-9]{0,17}\\.)?(0|[1-9][0-9]{0,17})$"
+      pattern: "^([1-9][0-9]{0,17}\\.|0*)(0|[1-9][0-9]{0,17})$"
     Count:
       type: integer
       format: int64
@@ -2367,14 +2367,19 @@ components:
       additionalProperties: false
       properties:
         accept: {type: string, minLength: 1, description: "As the header Accept, and stronger than it"}
-        expandRelativeUrls: {type: boolean}
+        expandRelativeUrls:
+          oneOf: [{type: boolean}, {type: string, enum: ["true", "false"], deprecated: true}]
         versionId: {$ref: "#/components/schemas/OpID"}
         versionTime: {$ref: "#/components/schemas/Second"}
-        noCache: {type: boolean}
+        noCache:
+          oneOf: [{type: boolean}, {type: string, enum: ["true", "false"], deprecated: true}]
         service: {type: string, minLength: 1}
         relativeRef: {type: string}
         consistency: {type: string, enum: [bounded, linearizable, stale]}
-        min_index: {$ref: "#/components/schemas/Index"}
+        min_index:
+          oneOf:
+            - $ref: "#/components/schemas/Index"
+            - {type: integer, format: int64, minimum: 0, maximum: 999999999999999999, deprecated: true}
       dependentRequired: {relativeRef: [service]}
       not: {required: [versionId, versionTime], properties: {versionId: true, versionTime: true}}
     Resolution:

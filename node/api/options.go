@@ -183,7 +183,8 @@ func addParameters(options url.Values, query string) error {
 	return nil
 }
 
-// booleans are the options that are true or false. All others are strings.
+// booleans are the options that are true or false, with or without quotes. All others are strings; min_index
+// may also be a number.
 var booleans = []string{"expandRelativeUrls", "noCache"}
 
 // addMembers reads the options in the body of a POST. They have the same names as in a query. An empty body
@@ -202,10 +203,10 @@ func addMembers(options url.Values, body []byte) (err error) {
 			text, _ = jsontext.AppendUnquote(nil, raw) // DecodeJSON has checked it
 		}
 		options.Add(name, string(text))
-		switch boolean := slices.Contains(booleans, name); {
-		case boolean && kind != 't' && kind != 'f':
-			err = invalid("option %s: expected true or false, without quotes", name)
-		case !boolean && kind != '"':
+		switch {
+		case kind == '"', slices.Contains(booleans, name): // takeOptions checks the text of a boolean
+		case kind == '0' && name == wire.ParamMinIndex:
+		default:
 			err = invalid("option %.40q: expected a string", name)
 		}
 	}

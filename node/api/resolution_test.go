@@ -321,7 +321,7 @@ func TestOptions(t *testing.T) {
 		`{}`: "", `{"noCache":true}`: "", `{"accept":"application/did"}`: "", `{"versionId":"` + string(holder.head) + `","expandRelativeUrls":false}`: "",
 		`{"noCache":"maybe"}`: wire.InvalidOptions, `{"noCache":null}`: wire.InvalidOptions, `[]`: wire.InvalidOptions, `{`: wire.InvalidOptions,
 		`{"noCache":true,"noCache":true}`: wire.InvalidOptions, `{"versionId":"x"}`: wire.InvalidOptions, `{"versionId":{}}`: wire.InvalidOptions,
-		`{"noCache":"true"}`: wire.InvalidOptions, `{"expandRelativeUrls":"false"}`: wire.InvalidOptions, `{"min_index":1}`: wire.InvalidOptions,
+		`{"noCache":"true"}`: "", `{"expandRelativeUrls":"false"}`: "", `{"min_index":1}`: "", `{"min_index":"01"}`: "",
 		`{"service":true}`: wire.InvalidOptions, `{"min_index":"1"}`: "",
 		`{"hello":1}`: wire.FeatureNotSupported, `{"accept":"text/html"}`: wire.RepresentationNotSupported,
 	} {
