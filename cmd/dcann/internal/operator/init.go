@@ -94,7 +94,7 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&i.add, "add", nil, "a further node for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringArrayVar(&i.addReplicas, "add-replica", nil, "a further read replica for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new), instead of a new one with a new accreditation key")
-	f.StringVar(&i.logHost, "log-host", node.TrialLogHost, "the operator's host name, with which the name of the log begins; the default is for test countries only")
+	f.StringVar(&i.logHost, "log-host", node.TrialLogHost, "the operator's host name, with which the name of the log begins; without it, only a test country signs its log")
 	i.parts.add(f)
 }
 
@@ -136,7 +136,10 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 		return err
 	}
 	if !d.Country.UserAssigned() && !f.Changed("log-host") {
-		return cli.Usagef("a registry of country %s needs --log-host: your host name, such as registry.example, which its clients will pin", d.Country)
+		// Clients pin the log's name for good, so a real registry must not sign under the default.
+		d.LogHost = ""
+		a.Say("warning: without --log-host, the registry of country %s signs no checkpoints and cannot prove its answers. "+
+			"Give --log-host your host name, such as registry.example, or set checkpoint-key and log-host on all voters later", d.Country)
 	}
 	if err := d.write(plan, a.Now()); err != nil {
 		return err
