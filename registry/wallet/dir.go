@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -79,7 +80,7 @@ func (d Dir) CreateKey(name string, key jws.PrivateKey) (path string, err error)
 	if !ok {
 		return "", badName(name)
 	}
-	if err := makeDir(filepath.Dir(path)); err != nil {
+	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
 		return "", err
 	}
 	return path, CreateKey(path, key)
@@ -127,11 +128,11 @@ func (d Dir) KeepStrand(passport registry.ID, strand registry.Disclosure) error 
 		return err
 	}
 	dir := d.strands(passport)
-	if err := makeDir(dir); err != nil {
+	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return err
 	}
 	name := fmt.Sprintf("%s.%s.json", strand.Strand.ID, strand.Digest)
-	return replace(filepath.Join(dir, name), append(text, '\n'))
+	return durable.Replace(filepath.Join(dir, name), append(text, '\n'), 0o600)
 }
 
 // Strands returns the kept disclosures of a passport. Several can have the same id: the record has the digest
@@ -171,5 +172,5 @@ func (d Dir) strands(passport registry.ID) string {
 // Outbox returns the directory for the outboxes of keys that this wallet keeps, and makes it.
 func (d Dir) Outbox() (string, error) {
 	dir := filepath.Join(string(d), "outbox")
-	return dir, makeDir(dir)
+	return dir, durable.MakeDir(dir, 0o700)
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -55,7 +56,7 @@ func CreateKey(path string, key jws.PrivateKey) error {
 	if err != nil {
 		return err
 	}
-	if err := create(path, text); errors.Is(err, fs.ErrExist) {
+	if err := durable.Create(path, text, 0o600); errors.Is(err, fs.ErrExist) {
 		return existsError(path)
 	} else if err != nil {
 		return fmt.Errorf("key file: %w", err)

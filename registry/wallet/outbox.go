@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
 )
 
 // Outbox is a file that holds a signed object from before it is sent until its answer has been shown. The
@@ -125,7 +126,7 @@ func (b *Outbox) Put(l Letter) error {
 	if err := b.file.Sync(); err != nil {
 		return err
 	}
-	if err := syncDir(filepath.Dir(b.path)); err != nil {
+	if err := durable.SyncDir(filepath.Dir(b.path)); err != nil {
 		return err
 	}
 	b.letter = l

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -50,13 +51,13 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	if _, err := os.Stat(path); err != nil {
 		return nil
 	}
-	if err := makeDir(d.since(op.ID)); err != nil {
+	if err := durable.MakeDir(d.since(op.ID), 0o700); err != nil {
 		return err
 	}
 	if path = filepath.Join(d.since(op.ID), string(op.Name)); own != "" {
-		return replace(path, []byte(own))
+		return durable.Replace(path, []byte(own), 0o600)
 	}
-	if err := create(path, nil); !errors.Is(err, fs.ErrExist) {
+	if err := durable.Create(path, nil, 0o600); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil
@@ -95,13 +96,13 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 // evidence.
 func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
-	if err := makeDir(filepath.Dir(bundleFile)); err != nil {
+	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {
 		return err
 	}
-	if err := replace(trustFile, trust); err != nil {
+	if err := durable.Replace(trustFile, trust, 0o600); err != nil {
 		return err
 	}
-	err := replace(bundleFile, pages)
+	err := durable.Replace(bundleFile, pages, 0o600)
 	for op := range before.Since {
 		if err == nil {
 			err = os.RemoveAll(filepath.Join(d.since(id), string(op)))
