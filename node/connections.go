@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Limits of the public address (DESIGN.md, Budgets).
+// Limits of the public address (docs/monitoring.md, Budgets).
 const (
 	maxConnections        = 4096
 	maxConnectionsAddress = 256      // from one address

@@ -56,16 +56,16 @@ func metricsOf(t *testing.T) (metrics []shownMetric) {
 	return metrics
 }
 
-// TestMetricsTable compares the table of metrics in DESIGN.md with the code. It also checks that DESIGN.md
+// TestMetricsTable compares the table of metrics in docs/monitoring.md with the code. It also checks that the page
 // says what to do about each metric that pages somebody.
 func TestMetricsTable(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("DESIGN.md")
+	text, err := os.ReadFile("../docs/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, after, _ := strings.Cut(string(text), "\n## Metrics\n")
-	table, pages, _ := strings.Cut(after, "\n## Pages\n")
+	table, pages, _ := strings.Cut(after, "\n## Alerts\n")
 	listed := map[string]string{}
 	for _, row := range metricRow.FindAllStringSubmatch(table, -1) {
 		listed[row[1]] = row[2] + ": " + row[3]
@@ -85,15 +85,15 @@ func TestMetricsTable(t *testing.T) {
 		kind, help, _ := strings.Cut(what, ": ")
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |", name, kind, help))
 		if listed[name] != what {
-			t.Errorf("%s is %q: the table in DESIGN.md says %q", name, what, listed[name])
+			t.Errorf("%s is %q: the table in docs/monitoring.md says %q", name, what, listed[name])
 		}
 		if strings.Contains(help, "Page ") && !strings.Contains(pages, "\n| `"+name+"` ") {
-			t.Errorf("%s: DESIGN.md does not say, under Pages, what to do", name)
+			t.Errorf("%s: docs/monitoring.md does not say, under Alerts, what to do", name)
 		}
 	}
 	for name := range listed {
 		if have[name] == "" && !strings.HasPrefix(name, "dcann_http_") { // some of these exist only after other requests
-			t.Errorf("%s is in DESIGN.md, and no node has it", name)
+			t.Errorf("%s is in docs/monitoring.md, and no node has it", name)
 		}
 	}
 	if t.Failed() {
@@ -107,12 +107,12 @@ var budgetMetric = regexp.MustCompile("`(\\w+)(?:\\{(\\w+)=\"(\\w+)\"\\})?`")
 // thousands finds the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
-// TestBudgetsTable compares the table of budgets in DESIGN.md with the constants of this package. Packages
+// TestBudgetsTable compares the table of budgets in docs/monitoring.md with the constants of this package. Packages
 // api and serve have tests for the other rows. It also checks that a node has the metric of each budget from
 // its start. So an operator can set up an alert on it at once.
 func TestBudgetsTable(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("DESIGN.md")
+	text, err := os.ReadFile("../docs/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -52,8 +52,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv("GOFLAGS") == "" {
 		os.Setenv("GOFLAGS", "-ldflags=-w")
 	}
-	// No command of a test writes to the user's own wallet directory. Only the README's wait for their
-	// proofs.
+	// No command of a test writes to the user's own wallet directory. Only those of the manual wait for
+	// their proofs.
 	os.Setenv("XDG_DATA_HOME", filepath.Join(dir, "share"))
 	os.Setenv("DCANN_PROOF_WAIT", "0")
 	flag.Parse()
@@ -134,6 +134,7 @@ func script(t *testing.T, dir string, env []string, name string, args ...string)
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), env...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that a shell ends its jobs
 	cmd.WaitDelay = 10 * time.Second
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr

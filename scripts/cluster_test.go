@@ -111,7 +111,7 @@ func basePort(t *testing.T) int {
 	return 0
 }
 
-// TestClusterScript starts the cluster as a reader of the README does, stops it, and finds all data again in
+// TestClusterScript starts the cluster as a reader of docs/running.md does, stops it, and finds all data again in
 // the next run.
 func TestClusterScript(t *testing.T) {
 	t.Parallel()

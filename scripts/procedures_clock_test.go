@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// procedureClock tries what the operator's guide says about wrong clocks. All nodes' clocks are set 9 minutes
+// procedureClock tries what the runbook says about wrong clocks. All nodes' clocks are set 9 minutes
 // ahead, as by a bad time server. The operator confirms one of them by mistake (dcann cluster confirm-clock),
 // and later restores a backup. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's
 // operations are accepted all the time.

@@ -1,25 +1,21 @@
 package scripts_test
 
 import (
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
-// sections returns the procedures of the operator's guide, and the commands of each in their order.
+// runbook is the page with the operator's procedures. Its commands name machines and need systemd, so
+// TestProcedures types them, and not TestPages.
+const runbook = "docs/runbook.md"
+
+// sections returns the procedures of the runbook, and the commands of each in their order.
 func sections(t *testing.T) map[string][]string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "node", "DESIGN.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, guide, _ := strings.Cut(string(text), "\n## The operator's guide\n")
-	guide, _, _ = strings.Cut(guide, "\n## ")
 	found := map[string][]string{}
-	for _, section := range strings.Split(guide, "\n### ")[1:] {
+	for _, section := range strings.Split(readDocument(t, runbook), "\n## ")[1:] {
 		title, body, _ := strings.Cut(section, "\n")
 		for _, block := range shellBlock.FindAllStringSubmatch(body, -1) {
 			found[title] = append(found[title], strings.Split(strings.TrimSpace(block[1]), "\n")...)
@@ -28,7 +24,7 @@ func sections(t *testing.T) map[string][]string {
 	return found
 }
 
-// guide is a section of the operator's guide. A test types its commands one after the other. It fails if it
+// guide is a section of the runbook. A test types its commands one after the other. It fails if it
 // does not type all of them.
 type guide struct {
 	*desk
@@ -41,7 +37,7 @@ func (d *desk) open(title string) *guide {
 	d.t.Helper()
 	lines := sections(d.t)[title]
 	if len(lines) == 0 {
-		d.t.Fatalf("node/DESIGN.md has no section %q with commands", title)
+		d.t.Fatalf("%s has no section %q with commands", runbook, title)
 	}
 	return &guide{d, title, lines}
 }
@@ -134,12 +130,12 @@ var procedures = map[string]func(*testing.T){
 	"A new authority":                            nil, // with the certificate
 }
 
-// TestProcedures runs every procedure of the operator's guide, command by command, on real nodes.
+// TestProcedures runs every procedure of the runbook, command by command, on real nodes.
 func TestProcedures(t *testing.T) {
 	t.Parallel()
 	for title := range sections(t) {
 		if _, ok := procedures[title]; !ok {
-			t.Errorf("no test runs the section %q of node/DESIGN.md", title)
+			t.Errorf("no test runs the section %q of %s", title, runbook)
 		}
 	}
 	for title, test := range procedures {

@@ -46,9 +46,9 @@ func newDesk(t *testing.T) *desk {
 	for _, tool := range []string{"curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			if os.Getenv("CI") != "" {
-				t.Fatalf("%s, which the operator's guide uses, is missing", tool)
+				t.Fatalf("%s, which the runbook uses, is missing", tool)
 			}
-			t.Skipf("LEFT OUT: %s, which the operator's guide uses, is missing", tool)
+			t.Skipf("LEFT OUT: %s, which the runbook uses, is missing", tool)
 		}
 	}
 	dir, err := os.MkdirTemp("", "desk-")

@@ -44,7 +44,9 @@ func newVersionCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "say which version this is",
-		Args:  cli.Exactly(),
+		Example: `  dcann version
+  dcann version -o json`,
+		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error {
 			v := struct {
 				Version string `json:"version"`

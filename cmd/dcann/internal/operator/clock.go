@@ -58,7 +58,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 		return
 	}
 	ahead := (time.Duration(r.Ahead) * time.Millisecond).Round(time.Second)
-	_ = cli.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in the operator's guide", ahead, cli.Visible(r.Node), r.Time.Format(time.RFC3339))
+	_ = cli.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md", ahead, cli.Visible(r.Node), r.Time.Format(time.RFC3339))
 	if r.Count == 0 {
 		_ = cli.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
 		return

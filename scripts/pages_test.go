@@ -1,0 +1,192 @@
+package scripts_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	// shellBlock finds commands and, if a text block follows, the sample of their output.
+	shellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?")
+
+	// sourceBlock finds a Go file whose first line is its name.
+	sourceBlock = regexp.MustCompile("(?ms)^```go\n(// (\\w+\\.go)\n.*?)^```$")
+
+	fence       = regexp.MustCompile("(?m)^( *)```(.*)$")
+	pageAddress = regexp.MustCompile(`127\.0\.0\.1:[0-9]{4}\b`)
+	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
+)
+
+// defaultAddress is where a node listens and a client asks, if nothing else is said.
+const defaultAddress = "127.0.0.1:7400"
+
+const endOfBlock = "--- end of a block"
+
+// manual returns the paths of the README and of all pages under docs.
+func manual(t *testing.T) []string {
+	t.Helper()
+	files, err := os.ReadDir(filepath.Join("..", "docs"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages := []string{"README.md"}
+	for _, f := range files {
+		if filepath.Ext(f.Name()) == ".md" {
+			pages = append(pages, "docs/"+f.Name())
+		}
+	}
+	return pages
+}
+
+// TestPages types the shell blocks of each page of the manual, like a reader who copies them into a terminal:
+// in order, in one shell, from the top of the repository, with the real binary. Only the addresses differ, so
+// that the test does not meet a registry that already runs here. Each line of a sample must be printed by the
+// commands above it, in the same order. docs/contributing.md says how to write a page.
+func TestPages(t *testing.T) {
+	t.Parallel()
+	typed := 0
+	for _, page := range manual(t) {
+		if text := readDocument(t, page); page != runbook && shellBlock.MatchString(text) {
+			typed++
+			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
+				t.Parallel()
+				typePage(t, text)
+			})
+		}
+	}
+	if typed < 8 {
+		t.Errorf("%d pages have shell blocks: expected the README and all guides", typed)
+	}
+}
+
+// TestPagesHideNoCommands checks that each block names its language, and that TestPages finds every shell block.
+func TestPagesHideNoCommands(t *testing.T) {
+	t.Parallel()
+	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html"}
+	for _, page := range manual(t) {
+		for i, f := range fence.FindAllStringSubmatch(readDocument(t, page), -1) {
+			indent, kind := f[1], f[2]
+			if opening := i%2 == 0; opening && !slices.Contains(kinds, kind) {
+				t.Errorf("%s: block %d is of kind %q: expected one of %v; sh is run", page, i/2+1, kind, kinds)
+			}
+			if kind == "sh" && indent != "" {
+				t.Errorf("%s: shell block %d is indented, so no test types it", page, i/2+1)
+			}
+		}
+	}
+}
+
+// TestReadmeListsPages checks that the README leads to every page.
+func TestReadmeListsPages(t *testing.T) {
+	t.Parallel()
+	readme := readDocument(t, "README.md")
+	for _, page := range manual(t)[1:] {
+		if !strings.Contains(readme, "]("+page+") |") {
+			t.Errorf("README.md: the table of pages has no row for %s", page)
+		}
+	}
+}
+
+func typePage(t *testing.T, text string) {
+	t.Helper()
+	// The reader saves a Go file where the page shows it.
+	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
+	blocks := shellBlock.FindAllStringSubmatch(text, -1)
+	var commands strings.Builder
+	commands.WriteString("exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait || true' EXIT\n")
+	for _, b := range blocks {
+		commands.WriteString("export DCANN_REGISTRY=${DCANN_REGISTRY:-http://" + defaultAddress + "}\n")
+		commands.WriteString(b[1] + "echo '" + endOfBlock + "'\n")
+	}
+	bin := filepath.Dir(binary(t))
+	printed := script(t, "..", []string{
+		"PATH=" + bin + ":" + os.Getenv("PATH"),
+		"GOBIN=" + bin,
+		"TMPDIR=" + t.TempDir(),
+		"XDG_DATA_HOME=" + t.TempDir(),
+		"DCANN_PROOF_WAIT=2m",
+		"DCANN_REGISTRY=",
+	}, "bash", "-c", withQuietAddresses(t, commands.String()))
+	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
+		checkSample(t, blocks[i][2], output, printed)
+	}
+}
+
+// withQuietAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.
+func withQuietAddresses(t *testing.T, commands string) string {
+	t.Helper()
+	commands = devNode.ReplaceAllStringFunc(commands, func(line string) string {
+		if strings.Contains(line, "--http") {
+			return line
+		}
+		return strings.Replace(line, "--dev", "--dev --http "+defaultAddress, 1)
+	})
+	quiet := map[string]string{}
+	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
+		if quiet[address] == "" {
+			quiet[address] = quietAddress(t)
+		}
+		return quiet[address]
+	})
+}
+
+// masks hide what differs from run to run. A sample may cut a long random name after eight characters.
+var masks = []struct {
+	found *regexp.Regexp
+	shown string
+}{
+	{regexp.MustCompile(`[A-Za-z0-9_-]{40,}|[A-Za-z0-9_-]{8}…`), "NAME"},
+	{regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z`), "TIME"},
+	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // how many seals come before depends on the time
+	{regexp.MustCompile(`127(\.[0-9]+){3}:[0-9]+`), "ADDRESS"},
+}
+
+func masked(text string) string {
+	for _, m := range masks {
+		text = m.found.ReplaceAllLiteralString(text, m.shown)
+	}
+	return text
+}
+
+// checkSample checks that output has the lines of a sample in their order. Other lines may be between them.
+// What a node logs in the background may come later, and is looked for in all that was printed. … stands for
+// any text.
+func checkSample(t *testing.T, sample, output, printed string) {
+	t.Helper()
+	rest := masked(output)
+	for line := range strings.Lines(sample) {
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(masked(line))), "…", ".*")
+		want := regexp.MustCompile(`(?m)^\s*` + pattern + `\s*$`)
+		if strings.HasPrefix(line, "time=") {
+			if !want.MatchString(masked(printed)) {
+				t.Errorf("no node logs what the sample says:\n%s", line)
+			}
+			continue
+		}
+		at := want.FindStringIndex(rest)
+		if at == nil {
+			t.Errorf("the commands do not print this line of their sample, or not in this order:\n%sThey print:\n%s", line, output)
+			return
+		}
+		rest = rest[at[1]:]
+	}
+}
+
+// TestRoutesPage checks that the table of routes has every path of openapi.yaml.
+func TestRoutesPage(t *testing.T) {
+	t.Parallel()
+	page := readDocument(t, "docs/http.md")
+	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(readDocument(t, "node/api/openapi.yaml"), -1)
+	for _, path := range paths {
+		if !regexp.MustCompile("(?m)^\\| [^|]*[` ]" + regexp.QuoteMeta(path[1]) + "`").MatchString(page) {
+			t.Errorf("docs/http.md: the table of routes has no row for %s", path[1])
+		}
+	}
+	if len(paths) < 20 {
+		t.Fatalf("found %d paths in openapi.yaml: expected at least 20", len(paths))
+	}
+}
