@@ -111,12 +111,16 @@ func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
 	_ = place.Update(Answers, s.answerKey(a.ID), func([]byte) []byte { return raw })
 }
 
-func (s shelves) dropAnswer(id registry.ID) {
+// dropAnswer removes the stored answer, and ends the stamps that rest on it.
+func (s shelves) dropAnswer(id registry.ID) (err error) {
+	key := s.answerKey(id)
 	for _, place := range []Cache{s, s.of.absent} {
-		if old, _ := place.Get(Answers, s.answerKey(id)); old != nil {
-			_ = place.Update(Answers, s.answerKey(id), func([]byte) []byte { return nil })
+		if old, unread := place.Get(Answers, key); old != nil || unread != nil {
+			err = cmp.Or(err, place.Update(Answers, key, func([]byte) []byte { return nil }))
+			s.of.versions[slotOf(key)].Add(1) // also for an absence, which is not in the Cache
 		}
 	}
+	return err
 }
 
 func (s shelves) answerKey(id registry.ID) Key {

@@ -105,7 +105,7 @@ func (a *answer) purged() bool { return a.Head == "" }
 func (r *Resolver) misled(donors []*answer) error {
 	for _, d := range donors {
 		if home, err := r.trust.Registry(r.life, d.country); err == nil && d.purged() {
-			r.shelves(d.country, nil).dropAnswer(d.ID)
+			_ = r.shelves(d.country, nil).dropAnswer(d.ID) // or it ends with its age
 			r.passOver(d.country, home.Nodes, r.firstOf(d.country, home.Nodes))
 		}
 	}

@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -32,7 +33,8 @@ func (r *Resolver) fetchOnce(ctx context.Context, country registry.Country, id r
 		return r.fetchGuarded(ctx, country, id, home, q)
 	}
 	sum := home.Signers.Sum()
-	flight := r.flights.DoChan(string(country)+string(id)+string(sum[:]), func() (_ any, err error) {
+	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(r.forgettings.turn(id).times, 10)
+	flight := r.flights.DoChan(name, func() (_ any, err error) {
 		defer func() {
 			if p := recover(); p != nil { // no caller could recover it, so it would end the process
 				err = errorf(Unverifiable, "a defect of this resolver, while it read an answer of country %s: %v", country, p)
@@ -80,12 +82,13 @@ func (r *Resolver) fetchGuarded(ctx context.Context, country registry.Country, i
 	if failure := g.admit(id, home.Signers, r.options.Now()); failure != nil {
 		return nil, failure
 	}
+	began := r.forgettings.turn(id)
 	a, failure := r.fetch(ctx, country, id, home, q)
 	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // the caller has gone, which says nothing
 		return nil, failure
 	}
 	if r.options.Backoff {
-		g.note(id, failure, r.options.Now())
+		began.keep(func() { g.note(id, failure, r.options.Now()) })
 	}
 	if r.options.OnFetch != nil {
 		r.options.OnFetch(country, failure)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"hash/maphash"
 	"net/http"
 	"slices"
 	"strings"
@@ -78,6 +79,8 @@ type Resolver struct {
 	consulted sync.Map                    // by country: see mayConsult
 	versions  [versionSlots]atomic.Uint32 // see Stamp
 
+	forgettings forgettings
+
 	flights singleflight.Group
 	flying  sync.RWMutex    // each flight holds it for reading
 	life    context.Context // of flights
@@ -99,6 +102,7 @@ func New(trust Trust, o Options) *Resolver {
 	}
 	o.MaxStale = min(max(o.MaxStale, o.MaxAge), LongestStale)
 	r := &Resolver{trust: trust, options: o, absent: NewMemory(DefaultAnswers)}
+	r.forgettings.seed = maphash.MakeSeed()
 	r.life, r.end = context.WithCancel(context.Background())
 	return r
 }
@@ -121,6 +125,7 @@ func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
 // fetch asks the nodes of a country, and caches the answer.
 func (r *Resolver) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (a *answer,
 	_ *Error) {
+	began := r.forgettings.turn(id)
 	refused, failure := r.ask(ctx, country, home, func(ctx context.Context, l *lookup) (err error) {
 		a, err = l.resolve(ctx, id, q)
 		return err
@@ -128,10 +133,10 @@ func (r *Resolver) fetch(ctx context.Context, country registry.Country, id regis
 	switch cache := r.shelves(country, nil); {
 	case failure == nil:
 		if a.Refused = refused; r.options.Refresh > 0 && a.Version == nil {
-			cache.keepAnswer(a, home.Signers)
+			began.keep(func() { cache.keepAnswer(a, home.Signers) })
 		}
 	case failure.Kind == Unverifiable || failure.Kind == CacheFailed:
-		cache.dropAnswer(id)
+		_ = cache.dropAnswer(id) // the failure says more
 	}
 	return a, failure
 }
