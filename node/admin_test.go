@@ -167,7 +167,7 @@ func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
 			t.Fatal("the session waits for who stands still")
 		}
 	}
-	s.handlers.end()
+	s.handlers.End()
 }
 
 // endless is a reader of zeros without end.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
@@ -198,7 +199,7 @@ const (
 )
 
 // AdminOff is the Config.Admin of a node without admin listener.
-const AdminOff = "off"
+const AdminOff = service.AdminOff
 
 // withDefaults returns c with defaults for all missing values.
 func (c Config) withDefaults() Config {
@@ -244,13 +245,8 @@ func (c Config) Validate() error {
 	if !calls.IsName(c.Name) {
 		return invalid("name %q: expected 1 to 63 of a-z, 0-9, . and -, first and last neither . nor -", c.Name)
 	}
-	if _, port, err := net.SplitHostPort(c.HTTP); err != nil {
-		return invalid("http %q: expected host:port", c.HTTP)
-	} else if _, err := net.LookupPort("tcp", port); err != nil {
-		return invalid("http %q: expected a port of 0 to 65535, or the name of one", c.HTTP)
-	}
-	if (c.TLSCert == "") != (c.TLSKey == "") {
-		return invalid("tls-cert is %q and tls-key is %q: expected both or neither", c.TLSCert, c.TLSKey)
+	if err := c.listener().Validate(); err != nil {
+		return err
 	}
 	if err := c.validateAdmin(); err != nil {
 		return err
@@ -284,6 +280,11 @@ func (c Config) Validate() error {
 		return err
 	}
 	return c.validateDev()
+}
+
+// listener returns the settings of the public listener.
+func (c Config) listener() service.Config {
+	return service.Config{HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, TrustedProxies: c.TrustedProxies, LimitLoopback: c.LimitLoopback}
 }
 
 // clustered reports whether the registry may have other nodes.
@@ -347,16 +348,13 @@ func (c Config) validateDev() error {
 	return nil
 }
 
-// maxSocketPath is the maximum length of a unix socket's path on the most restrictive of the usual systems.
-const maxSocketPath = 103
-
 func (c Config) validateAdmin() error {
 	if c.Admin == AdminOff {
 		return nil
 	}
 	if path, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
-		if path == "" || len(path) > maxSocketPath {
-			return invalid("admin %q: a socket's path has 1 to %d bytes; name a shorter one with admin, or %q", c.Admin, maxSocketPath, AdminOff)
+		if path == "" || len(path) > service.MaxSocketPath {
+			return invalid("admin %q: a socket's path has 1 to %d bytes; name a shorter one with admin, or %q", c.Admin, service.MaxSocketPath, AdminOff)
 		}
 		return nil
 	}

@@ -143,3 +143,24 @@ func TestRaftLogIsMissing(t *testing.T) {
 		t.Error("a new accreditation key was made for a registry that would not know it")
 	}
 }
+
+func TestOthersMayNotReadTheAccreditationKey(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if _, err := devKey(dir); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(dir, AccreditationFile)
+	if err := os.Chmod(path, 0o660); err != nil { // as Kubernetes sets it on a volume with fsGroup
+		t.Fatal(err)
+	}
+	if _, err := devKey(dir); err != nil {
+		t.Errorf("a group's: %v", err)
+	}
+	if err := os.Chmod(path, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := devKey(dir); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "chmod 600 "+path) {
+		t.Errorf("got %v: expected to be told the chmod", err)
+	}
+}

@@ -10,30 +10,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestHandlersEnd checks that end waits for running handlers, and that no handler begins afterwards.
-func TestHandlersEnd(t *testing.T) {
-	t.Parallel()
-	var h handlers
-	entered, leave := make(chan struct{}), make(chan struct{})
-	go h.run(func() {
-		close(entered)
-		<-leave
-	})
-	<-entered
-	ended := make(chan struct{})
-	go func() { h.end(); close(ended) }()
-	select {
-	case <-ended:
-		t.Fatal("end did not wait for the handler")
-	case <-time.After(20 * time.Millisecond):
-	}
-	close(leave)
-	<-ended
-	if h.run(func() { t.Error("a handler ran after the end") }) {
-		t.Error("a late request was taken")
-	}
-}
-
 // TestRunWaitsForHandlers checks that Run waits for the handler of a request that was cut off after
 // Config.ShutdownGrace. Close could otherwise close the state while the handler uses it.
 func TestRunWaitsForHandlers(t *testing.T) {
@@ -60,12 +36,10 @@ func TestRunWaitsForHandlers(t *testing.T) {
 	}
 	n.stop()
 	n.wait(t)
-	if !n.current.Load().handlers.running.TryLock() {
+	if n.busy() {
 		t.Fatal("a handler still runs")
 	}
-	over := n.current.Load().handlers.over
-	n.current.Load().handlers.running.Unlock()
-	if !over {
+	if n.current.Load().handlers.Run(func() {}) {
 		t.Error("Run did not wait for the handlers")
 	}
 	w.Close()
@@ -73,10 +47,4 @@ func TestRunWaitsForHandlers(t *testing.T) {
 }
 
 // busy reports whether a handler runs.
-func (r *running) busy() bool {
-	if r.current.Load().handlers.running.TryLock() {
-		r.current.Load().handlers.running.Unlock()
-		return false
-	}
-	return true
-}
+func (r *running) busy() bool { return r.current.Load().handlers.Busy() }

@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"time"
+
+	"github.com/dcann/dcann/internal/service"
 )
 
 // diskEvery is how often the free space is checked for the log.
@@ -12,12 +14,12 @@ const diskEvery = 2 * time.Second
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.NewTicker(diskEvery)
 	defer disk.Stop()
-	certificates := time.NewTicker(certificateEvery)
+	certificates := time.NewTicker(service.CertificateEvery)
 	defer certificates.Stop()
 	scrubs := time.NewTicker(n.config.ScrubEvery)
 	defer scrubs.Stop()
 	watch := diskLog{min: n.config.MinFree}
-	var public, own reloadLog
+	var public, own service.ReloadLog
 	for {
 		select {
 		case <-ctx.Done():
@@ -28,7 +30,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.followCertificates(&public, &own)
 		case <-n.reload:
 			n.log.Info("asked to reload: looking for new certificates")
-			public, own = reloadLog{}, reloadLog{}
+			public, own = service.ReloadLog{}, service.ReloadLog{}
 			n.followCertificates(&public, &own)
 		case <-scrubs.C:
 			n.withSession(func(s *session) { n.scrub(ctx, s) })
@@ -48,7 +50,7 @@ func (n *Node) Reload() {
 // withSession calls do with the present session, if there is one. do may use the session until it returns.
 func (n *Node) withSession(do func(*session)) {
 	if s := n.current.Load(); s != nil {
-		s.handlers.run(func() { do(s) })
+		s.handlers.Run(func() { do(s) })
 	}
 }
 
@@ -63,13 +65,12 @@ func (n *Node) scrub(ctx context.Context, s *session) {
 }
 
 // followCertificates reloads the certificates whose files have changed. public and own log the results.
-func (n *Node) followCertificates(public, own *reloadLog) {
+func (n *Node) followCertificates(public, own *service.ReloadLog) {
 	if n.cert != nil {
-		changed, err := n.cert.reload()
-		public.add(n.log, "certificate", changed, err, "file", n.cert.certFile, "expires", n.cert.current.Load().Leaf.NotAfter)
+		n.cert.Follow(n.log, public)
 	}
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
-		own.add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
+		own.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peer"
@@ -66,7 +67,7 @@ type mesh struct {
 func openMesh(n *Node) (*peer.Mesh, error) {
 	m, err := peer.Open(n.peerConfig())
 	if err != nil {
-		return nil, unopened("node-listen "+n.config.NodeListen, err)
+		return nil, service.Unopened("node-listen "+n.config.NodeListen, err)
 	}
 	return m, nil
 }
@@ -98,7 +99,7 @@ type meshLinks struct {
 
 	server    *http.Server
 	served    chan struct{} // closed when server has ended
-	answering handlers
+	answering service.Handlers
 	raft      *raftLayer
 }
 
@@ -119,14 +120,14 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 		},
 	}
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
-		if !l.answering.run(func() { answerCall(w, r, answer) }) {
+		if !l.answering.Run(func() { answerCall(w, r, answer) }) {
 			http.Error(w, "this node is closing", http.StatusServiceUnavailable)
 		}
 	})
 	calls := m.peer.Calls()
 	go func() {
 		defer close(l.served)
-		if err := serve(l.server, calls); err != nil {
+		if err := service.Serve(l.server, calls); err != nil {
 			m.log.Debug("node-to-node calls ended", "error", err)
 		}
 	}()
@@ -270,7 +271,7 @@ func (l *raftLayer) interrupt() {
 func (l *meshLinks) Close() error {
 	err := l.server.Close()
 	<-l.served
-	l.answering.end()
+	l.answering.End()
 	l.control.CloseIdleConnections()
 	l.writes.CloseIdleConnections()
 	if errors.Is(err, net.ErrClosed) {

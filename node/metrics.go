@@ -117,15 +117,15 @@ func certificates(l values, emit func(float64, ...string)) {
 		emit(float64(m.Expires().Unix()), "node")
 	}
 	if c := l.node.cert; c != nil {
-		emit(float64(c.current.Load().Leaf.NotAfter.Unix()), "public")
+		emit(float64(c.Leaf().NotAfter.Unix()), "public")
 	}
 }
 
 var connectionMetrics = []metric{
-	gauge("dcann_http_connections", "Connections to the public address.", func(l values) float64 { open, _, _ := l.node.connections.counts(); return float64(open) }),
+	gauge("dcann_http_connections", "Connections to the public address.", func(l values) float64 { open, _, _ := l.node.connections.Counts(); return float64(open) }),
 	metricOf("dcann_http_connections_closed_total", "Connections to the public address that were closed because there were too many: those that waited for a request, or new ones. Look when new ones are.", prometheus.CounterValue,
 		func(l values, emit func(float64, ...string)) {
-			_, gaveWay, refused := l.node.connections.counts()
+			_, gaveWay, refused := l.node.connections.Counts()
 			emit(float64(gaveWay), "waiting")
 			emit(float64(refused), "new")
 		}, "which"),

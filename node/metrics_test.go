@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peer"
@@ -134,12 +135,12 @@ func TestBudgetsTable(t *testing.T) {
 		t.Fatalf("the table has %d budgets: expected at least 15", len(rows))
 	}
 	for i, want := range []string{
-		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", minDescriptors),
+		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", service.MinDescriptors),
 		fmt.Sprintf("connections to the public address | %d, or half of the descriptors if that is less | %d; an IPv6 /64 counts as one address, and a /48 may have %d;",
-			maxConnections, maxConnectionsAddress, maxConnectionsAddress*wire.SiteShares),
-		fmt.Sprintf("requests at a time on one connection of HTTP/2 | %d | –", maxStreamsConnection),
-		fmt.Sprintf("what a connection of HTTP/2 keeps in memory for reading | one frame of %d KiB | –", maxFrame>>10),
-		fmt.Sprintf("what the system holds of an answer that the client does not read | %d KiB, on Linux | –", mostUnsent>>10),
+			service.MaxConnections, service.MaxConnectionsAddress, service.MaxConnectionsAddress*wire.SiteShares),
+		fmt.Sprintf("requests at a time on one connection of HTTP/2 | %d | –", service.MaxStreamsConnection),
+		fmt.Sprintf("what a connection of HTTP/2 keeps in memory for reading | one frame of %d KiB | –", service.MaxFrame>>10),
+		fmt.Sprintf("what the system holds of an answer that the client does not read | %d KiB, on Linux | –", service.MostUnsent>>10),
 		fmt.Sprintf("connections to the node port that have not shown a member's certificate | %d, each for %.0f s; half of them are reserved for members' addresses |",
 			peer.DefaultMaxHandshakes, peer.DefaultHandshakeTimeout.Seconds()),
 	} {

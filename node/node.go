@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/notary"
@@ -32,11 +33,11 @@ type Node struct {
 	config    Config
 	version   string
 	log       *slog.Logger
-	lock      *dirLock
-	cert      *certificate   // nil without TLS
-	mesh      *peer.Mesh     // nil if the node is alone
-	notary    *notary.Notary // nil without a checkpoint key
-	witnesses *proof.Trust   // nil if none is configured
+	lock      *service.DirLock
+	cert      *service.Certificate // nil without TLS
+	mesh      *peer.Mesh           // nil if the node is alone
+	notary    *notary.Notary       // nil without a checkpoint key
+	witnesses *proof.Trust         // nil if none is configured
 	zone      *rootZone
 	current   atomic.Pointer[session]
 	waiting   atomic.Pointer[string] // what the start waits for while there is no session
@@ -45,9 +46,9 @@ type Node struct {
 	installed    atomic.Uint64             // states received from other nodes; each began a new session
 
 	descriptors   descriptors
-	connections   *connections // the TCP listener under public
-	public, admin net.Listener // admin is nil if it is off
-	adminToken    string       // token for calls to admin; empty for a unix socket
+	connections   *service.Connections // the TCP listener under public
+	public, admin net.Listener         // admin is nil if it is off
+	adminToken    string               // token for calls to admin; empty for a unix socket
 	ready, broken chan struct{}
 	stopping      chan struct{} // closed when Run begins to stop
 	reload        chan struct{} // holds one request of Reload for the maintenance loop
@@ -71,7 +72,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 		return nil, err
 	}
 	n := &Node{config: config, version: version, log: log, ready: make(chan struct{}), broken: make(chan struct{}), stopping: make(chan struct{}), reload: make(chan struct{}, 1)}
-	if n.lock, err = lockDir(config.Data, log); err != nil {
+	if n.lock, err = service.LockDir(config.Data, log); err != nil {
 		return nil, err
 	}
 	if err := n.open(ctx); err != nil {
@@ -97,9 +98,11 @@ func (c Config) complete() (Config, error) {
 // open opens the parts of n. After an error, Close closes the parts that are open.
 func (n *Node) open(ctx context.Context) (err error) {
 	data := n.config.Data
-	if n.descriptors, err = countDescriptors(); err != nil {
+	most, err := service.CountDescriptors()
+	if err != nil {
 		return err
 	}
+	n.descriptors = descriptors(most)
 	if err := checkSpace(data, min(startFree, n.config.MinFree)); err != nil {
 		return err
 	}
@@ -117,18 +120,18 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.config.TLSCert != "" {
-		if n.cert, err = openCertificate(n.config.TLSCert, n.config.TLSKey); err != nil {
+		if n.cert, err = service.OpenCertificate(n.config.TLSCert, n.config.TLSKey); err != nil {
 			return err
 		}
 	}
-	if n.connections, err = listenHTTP(n.config, n.descriptors.public()); err != nil {
+	if n.connections, err = service.ListenHTTP(n.config.listener(), n.descriptors.public()); err != nil {
 		return err
 	}
 	n.public = n.connections
 	if n.cert != nil {
-		n.public = tls.NewListener(n.connections, n.cert.config())
+		n.public = tls.NewListener(n.connections, n.cert.TLSConfig())
 	}
-	if n.admin, err = listenAdmin(n.config.Admin); err != nil {
+	if n.admin, err = service.ListenAdmin(n.config.Admin); err != nil {
 		return err
 	}
 	if n.admin != nil && n.admin.Addr().Network() != "unix" {
@@ -221,7 +224,7 @@ func (n *Node) Close() error {
 		if n.mesh != nil {
 			errs = append(errs, n.mesh.Close())
 		}
-		errs = append(errs, n.lock.release())
+		errs = append(errs, n.lock.Release())
 		n.closeErr = errors.Join(errs...)
 	})
 	return n.closeErr
@@ -242,13 +245,13 @@ func (n *Node) Run(parent context.Context) error {
 		})
 	}
 	public := api.HTTPServer(n.publicHandler(), n.log)
-	n.connections.serves(public)
+	n.connections.Serves(public)
 	servers := []*http.Server{public}
-	start("http listener", func() error { return serve(public, n.public) })
+	start("http listener", func() error { return service.Serve(public, n.public) })
 	if n.admin != nil {
 		operator := n.adminServer()
 		servers = append(servers, operator)
-		start("admin listener", func() error { return serve(operator, n.admin) })
+		start("admin listener", func() error { return service.Serve(operator, n.admin) })
 	}
 	start("registry", func() error { return n.runSessions(ctx) })
 	if z := n.zone; z != nil {
@@ -272,14 +275,6 @@ func (n *Node) Run(parent context.Context) error {
 	return failure
 }
 
-// serve runs s on l. It returns nil after a shutdown.
-func serve(s *http.Server, l net.Listener) error {
-	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
-}
-
 // drain waits for the running requests, and cuts them off after the grace period. When it returns, no handler
 // uses the session any more, so the session may be closed.
 func (n *Node) drain(servers []*http.Server) {
@@ -292,7 +287,7 @@ func (n *Node) drain(servers []*http.Server) {
 		}
 	}
 	if s := n.current.Load(); s != nil {
-		s.handlers.end()
+		s.handlers.End()
 	}
 }
 

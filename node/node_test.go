@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/pemfile/pemtest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -296,7 +297,7 @@ func TestTLSWithReload(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	certFile, keyFile := filepath.Join(dir, "c.pem"), filepath.Join(dir, "k.pem")
-	writeCertificate(t, certFile, keyFile, 1)
+	pemtest.WriteCertificate(t, certFile, keyFile, 1)
 	n := runNode(t, func(c *Config) { c.TLSCert, c.TLSKey = certFile, keyFile })
 	if !strings.HasPrefix(n.URL(), "https://") {
 		t.Errorf("URL is %s", n.URL())
@@ -316,8 +317,8 @@ func TestTLSWithReload(t *testing.T) {
 	if got := serial(); got != 1 {
 		t.Errorf("serial %d: expected 1", got)
 	}
-	writeCertificate(t, certFile, keyFile, 2)
-	if _, err := n.cert.reload(); err != nil {
+	pemtest.WriteCertificate(t, certFile, keyFile, 2)
+	if _, err := n.cert.Reload(); err != nil {
 		t.Fatal(err)
 	}
 	if got := serial(); got != 2 {

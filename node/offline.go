@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
@@ -92,12 +93,12 @@ func takeOffline(config Config) (Config, func() error, error) {
 	if err != nil {
 		return config, nil, err
 	}
-	lock, err := lockDir(config.Data, slog.Default())
+	lock, err := service.LockDir(config.Data, slog.Default())
 	if err != nil {
 		return config, nil, fmt.Errorf("the node must be stopped: %w", err)
 	}
 	if err := checkSpace(config.Data, startFree); err != nil {
-		return config, nil, errors.Join(err, lock.release())
+		return config, nil, errors.Join(err, lock.Release())
 	}
-	return config, lock.release, nil
+	return config, lock.Release, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster"
@@ -36,7 +37,7 @@ type session struct {
 	cluster  *cluster.Cluster
 	api      *api.Server
 	metrics  *prometheus.Registry
-	handlers handlers // running handlers that use the fields above
+	handlers service.Handlers // running handlers that use the fields above
 	ended    context.Context
 	end      context.CancelFunc
 }
@@ -149,7 +150,7 @@ func (s *session) close() error {
 	if s.cluster != nil {
 		errs = append(errs, s.cluster.Close())
 	}
-	s.handlers.end()
+	s.handlers.End()
 	if s.store != nil {
 		errs = append(errs, s.store.Close())
 	}
@@ -200,7 +201,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 		ended := time.Now()
 		n.sessionEnded.Store(&ended)
 		n.current.Store(nil)
-		cut := time.AfterFunc(sessionEndGrace, n.connections.cut) // a stalled client must not hold up the node
+		cut := time.AfterFunc(sessionEndGrace, n.connections.Cut) // a stalled client must not hold up the node
 		err := s.close()
 		cut.Stop()
 		if err != nil {
@@ -236,7 +237,7 @@ func (n *Node) inSession(of func(*session) http.Handler, without http.HandlerFun
 		var patience time.Time
 		for first := true; ; first = false {
 			s := n.current.Load()
-			if s != nil && s.handlers.run(func() { of(s).ServeHTTP(w, r) }) {
+			if s != nil && s.handlers.Run(func() { of(s).ServeHTTP(w, r) }) {
 				return
 			}
 			if first && r.URL.Path != wire.PathLive && r.URL.Path != wire.PathReady { // these ask about the present moment

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
@@ -29,12 +30,7 @@ const zoneDir = "zone"
 // whatever goes wrong is only reported. A nil *rootZone is that of a node that follows none.
 type rootZone struct {
 	*federation.Follower
-	log *slog.Logger
-
-	// What the operator was told last. Only report uses them.
-	version registry.ZoneVersion
-	failure bool
-	warned  time.Time
+	report func(error) // for Run
 }
 
 func (c Config) validateZone() error {
@@ -50,7 +46,7 @@ func (c Config) validateZone() error {
 // openZone reads the node's copy of the zone. Without one it tries to fetch the zone, so that the node knows
 // its witnesses before it signs. The error's kind is Invalid.
 func openZone(ctx context.Context, c Config, log *slog.Logger) (*rootZone, error) {
-	z := &rootZone{log: log}
+	z := &rootZone{}
 	root, err := os.ReadFile(c.ZoneRoot)
 	if err == nil {
 		z.Follower, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
@@ -59,25 +55,11 @@ func openZone(ctx context.Context, c Config, log *slog.Logger) (*rootZone, error
 	if err != nil {
 		return nil, invalid("zone-root: %v", err)
 	}
+	z.report = zonewatch.Reporter(z.Follower, log)
 	if z.Load() != nil || z.Zone() == nil {
 		z.report(z.Refresh(ctx))
 	}
 	return z, nil
-}
-
-// report logs what has changed with a refresh, and once an hour what is about to expire.
-func (z *rootZone) report(err error) {
-	switch {
-	case err != nil && !z.failure:
-		z.log.Warn("the root zone cannot be refreshed", "error", err)
-	case err == nil && (z.failure || z.version != z.Zone().Version):
-		z.version = z.Zone().Version
-		z.log.Info("following the root zone", "root", z.version.Root.Version, "targets", z.version.Targets.Version)
-	}
-	if z.failure = err != nil; z.Zone() != nil && z.warning() != "" && time.Since(z.warned) > time.Hour {
-		z.warned = time.Now()
-		z.log.Warn("root zone", "what", z.warning())
-	}
 }
 
 // current returns the zone, or nil.
@@ -90,13 +72,10 @@ func (z *rootZone) current() *federation.Zone {
 
 // warning returns what /readyz says about the zone, or "".
 func (z *rootZone) warning() string {
-	switch {
-	case z == nil:
+	if z == nil {
 		return ""
-	case z.Zone() == nil:
-		return "the root zone has not been fetched yet"
 	}
-	return strings.Join(z.Zone().Warnings(time.Now()), "; ")
+	return zonewatch.Warning(z.Follower)
 }
 
 // followed implements cluster.Config.Zone.
@@ -156,38 +135,20 @@ func (z *rootZone) witnesses(code registry.Country) (*proof.Trust, http.RoundTri
 	return nil, nil
 }
 
-var zoneMetrics = []metric{
-	ofRoles("dcann_zone_validity_left", "Share of its validity that a file of the root zone has left; 0 without a zone. Page when below 0.5.",
-		func(r federation.Role) float64 { return max(0, float64(time.Until(r.Expires))/float64(r.Validity)) }),
-	ofRoles("dcann_zone_version", "Version of a file of the root zone.",
-		func(r federation.Role) float64 { return float64(r.Version) }),
-}
+var zoneMetrics = []metric{ofZone(zonewatch.ValidityLeft), ofZone(zonewatch.Version)}
 
-// ofRoles returns a metric with one value for each signed file of the zone.
-func ofRoles(name, help string, of func(federation.Role) float64) metric {
-	return metricOf(name, help, prometheus.GaugeValue, func(l values, emit func(float64, ...string)) {
-		if zone := l.zone.current(); zone != nil {
-			for _, r := range zone.Roles {
-				emit(of(r), r.Name)
-			}
-		} else if l.zone != nil {
-			emit(0, "timestamp")
+func ofZone(g zonewatch.Gauge) metric {
+	return metricOf(g.Name, g.Help, prometheus.GaugeValue, func(l values, emit func(float64, ...string)) {
+		if l.zone != nil {
+			g.Each(l.zone.Follower, emit)
 		}
 	}, "role")
 }
 
 // ZoneMetrics returns a node's metrics of the zone, for another server that follows it.
-func ZoneMetrics(f *federation.Follower) prometheus.Collector {
-	return prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
-		for _, m := range zoneMetrics {
-			m.of(values{zone: &rootZone{Follower: f}}, func(value float64, labels ...string) {
-				ch <- prometheus.MustNewConstMetric(m.desc, m.kind, value, labels...)
-			})
-		}
-	})
-}
+func ZoneMetrics(f *federation.Follower) prometheus.Collector { return zonewatch.Metrics(f) }
 
 // ZoneReporter returns a function for Follower.Run that logs what a node logs of the zone.
 func ZoneReporter(f *federation.Follower, log *slog.Logger) func(error) {
-	return (&rootZone{Follower: f, log: log}).report
+	return zonewatch.Reporter(f, log)
 }

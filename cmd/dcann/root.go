@@ -65,7 +65,7 @@ Start with "dcann demo": it runs a registry on this machine and tells the whole 
 		watchers.NewWitnessCommand(a.Session, a.trustText),
 		watchers.NewAuditCommand(a.Session, a.trustText),
 		watchers.NewEvidenceCommand(a.Session, a.trustText),
-		zone.NewCommand(a.Session),
+		zone.NewCommand(a.Session, readNode),
 		newWatchCommand(a),
 		operator.NewPolicyCommand(a.Session),
 		serve.NewUnitCommand(a.Session),

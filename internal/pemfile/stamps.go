@@ -1,4 +1,4 @@
-package peer
+package pemfile
 
 import (
 	"bytes"
@@ -48,7 +48,7 @@ func stampOf(path string) (stamp, error) {
 	}
 	defer f.Close()
 	now, sum := stamp{mode: info.Mode().Perm()}, sha256.New()
-	if _, err := io.Copy(sum, io.LimitReader(f, maxPEM+1)); err != nil {
+	if _, err := io.Copy(sum, io.LimitReader(f, MaxBytes+1)); err != nil {
 		return stamp{}, err
 	}
 	sum.Sum(now.content[:0])
@@ -59,7 +59,7 @@ func stampOf(path string) (stamp, error) {
 // and group can access. The error names the file and begins with "cert" or "key", so that the caller can put
 // the prefix of a setting before it. It wraps ErrMismatch if the two do not belong together.
 func LoadPair(cert, key string) (tls.Certificate, error) {
-	certPEM, err := readPEM(cert)
+	certPEM, err := Read(cert)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("cert: %w", err)
 	}

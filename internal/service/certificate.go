@@ -1,39 +1,40 @@
-package node
+package service
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// certificateEvery is how often the files of a certificate are checked for changes.
-const certificateEvery = 2 * time.Second
+// CertificateEvery is how often the files of a certificate are checked for changes.
+const CertificateEvery = 2 * time.Second
 
-// certificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
-// only one goroutine may call reload.
-type certificate struct {
+// Certificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
+// only one goroutine may call Reload.
+type Certificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[tls.Certificate]
-	seen              peer.Stamps // files of the last attempt, successful or not
+	seen              pemfile.Stamps // files of the last attempt, successful or not
 }
 
-// openCertificate loads the key pair for the first time. The error's kind is Invalid, or Unavailable if
+// OpenCertificate loads the key pair for the first time. The error's kind is Invalid, or Unavailable if
 // certificate and key do not belong together.
-func openCertificate(certFile, keyFile string) (*certificate, error) {
-	c := &certificate{certFile: certFile, keyFile: keyFile}
-	if _, err := c.reload(); err != nil {
-		return nil, unopened("tls-cert", err)
+func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
+	c := &Certificate{certFile: certFile, keyFile: keyFile}
+	if _, err := c.Reload(); err != nil {
+		return nil, Unopened("tls-cert", err)
 	}
 	return c, nil
 }
 
-// reload loads the key pair if a file has changed since the last attempt. After an error the present pair
+// Reload loads the key pair if a file has changed since the last attempt. After an error the present pair
 // stays in use.
-func (c *certificate) reload() (changed bool, err error) {
+func (c *Certificate) Reload() (changed bool, err error) {
 	changed, err = c.seen.Changed(c.certFile, c.keyFile)
 	if err != nil {
 		return false, fmt.Errorf("tls-cert or tls-key: %w", err)
@@ -41,7 +42,7 @@ func (c *certificate) reload() (changed bool, err error) {
 	if !changed {
 		return false, nil
 	}
-	pair, err := peer.LoadPair(c.certFile, c.keyFile)
+	pair, err := pemfile.LoadPair(c.certFile, c.keyFile)
 	if err != nil {
 		return false, fmt.Errorf("tls-%w", err)
 	}
@@ -49,12 +50,12 @@ func (c *certificate) reload() (changed bool, err error) {
 	return true, nil
 }
 
-// reloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
+// ReloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
 // ends in the same error, which is logged once.
-type reloadLog struct{ last string }
+type ReloadLog struct{ last string }
 
-// add logs a result. about describes what was loaded.
-func (l *reloadLog) add(log *slog.Logger, what string, changed bool, err error, about ...any) {
+// Add logs a result. about describes what was loaded.
+func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -68,7 +69,17 @@ func (l *reloadLog) add(log *slog.Logger, what string, changed bool, err error, 
 	l.last = text
 }
 
-func (c *certificate) config() *tls.Config {
+// Follow calls Reload, and logs the result.
+func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
+	changed, err := c.Reload()
+	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
+}
+
+// Leaf returns the certificate in use.
+func (c *Certificate) Leaf() *x509.Certificate { return c.current.Load().Leaf }
+
+// TLSConfig returns the configuration of a listener that always shows the certificate in use.
+func (c *Certificate) TLSConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"h2", "http/1.1"},

@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"context"
@@ -11,22 +11,22 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // Limits of the public address (docs/monitoring.md, Budgets).
 const (
-	maxConnections        = 4096
-	maxConnectionsAddress = 256      // from one address
-	maxStreamsConnection  = 100      // concurrent requests on one HTTP/2 connection
-	maxFrame              = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
+	MaxConnections        = 4096
+	MaxConnectionsAddress = 256      // from one address
+	MaxStreamsConnection  = 100      // concurrent requests on one HTTP/2 connection
+	MaxFrame              = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
 )
 
-// connections is the public listener. It limits the number of open connections, in total and per address. If
+// Connections is the public listener. It limits the number of open connections, in total and per address. If
 // a new connection exceeds a limit, it replaces the connection that has waited longest for a request. If none
 // is waiting, the new connection is closed.
-type connections struct {
+type Connections struct {
 	net.Listener
 	most, share int
 	exempt      func(netip.Addr) bool // addresses without a limit of their own
@@ -45,7 +45,7 @@ type connection struct {
 	*net.TCPConn
 	reads, writes deadline
 
-	of        *connections
+	of        *Connections
 	from      []netip.Prefix
 	answering atomic.Int32 // requests being answered; one counts as soon as its header has arrived
 	waits     atomic.Int64 // when it last became idle, in ns after connections.opened
@@ -53,15 +53,15 @@ type connection struct {
 
 // limitConnections wraps the public listener and limits it to places connections. exempt reports whether an
 // address has no limit of its own.
-func limitConnections(l net.Listener, places int, exempt func(netip.Addr) bool) *connections {
-	return &connections{
-		Listener: l, most: places, share: min(maxConnectionsAddress, places/4), exempt: exempt, opened: time.Now(),
+func limitConnections(l net.Listener, places int, exempt func(netip.Addr) bool) *Connections {
+	return &Connections{
+		Listener: l, most: places, share: min(MaxConnectionsAddress, places/4), exempt: exempt, opened: time.Now(),
 		open: map[*connection]struct{}{}, from: map[netip.Prefix]map[*connection]struct{}{},
 	}
 }
 
 // Accept implements net.Listener.
-func (c *connections) Accept() (net.Conn, error) {
+func (c *Connections) Accept() (net.Conn, error) {
 	for {
 		conn, err := c.Listener.Accept()
 		if err != nil {
@@ -80,8 +80,8 @@ func (c *connections) Accept() (net.Conn, error) {
 
 // admit adds a new connection. n is nil if there is no room for it. away is the connection that n replaces,
 // and the caller must close it.
-func (c *connections) admit(conn *net.TCPConn) (n, away *connection) {
-	addr := peer.IP(conn.RemoteAddr())
+func (c *Connections) admit(conn *net.TCPConn) (n, away *connection) {
+	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{TCPConn: conn, of: c}
 	n.reads.apply, n.writes.apply = conn.SetReadDeadline, conn.SetWriteDeadline
 	if !c.exempt(addr) {
@@ -103,7 +103,7 @@ func (c *connections) admit(conn *net.TCPConn) (n, away *connection) {
 }
 
 // add adds n. Callers of add and remove must hold c.mu.
-func (c *connections) add(n *connection) {
+func (c *Connections) add(n *connection) {
 	c.open[n] = struct{}{}
 	for _, group := range n.from {
 		if c.from[group] == nil {
@@ -113,20 +113,19 @@ func (c *connections) add(n *connection) {
 	}
 }
 
-// origins returns the groups of addresses that addr counts for: the addresses of one customer (peer.Network)
-// and, for IPv6, the /48 around them.
+// origins returns the groups of addresses that addr counts for: the addresses of one customer and, for IPv6,
+// the /48 around them.
 func origins(addr netip.Addr) []netip.Prefix {
-	customer := peer.Network(addr)
-	groups := []netip.Prefix{netip.PrefixFrom(customer, customer.BitLen())}
-	if site, err := addr.Prefix(48); err == nil && addr.Is6() {
-		groups = append(groups, site)
+	from := limit.SourceOf(addr)
+	if from.Site.IsValid() {
+		return []netip.Prefix{from.Address, from.Site}
 	}
-	return groups
+	return []netip.Prefix{from.Address}
 }
 
 // crowdFor returns the connections of which one must be closed to make room for n, or nil if there is room.
 // The caller must hold c.mu.
-func (c *connections) crowdFor(n *connection) map[*connection]struct{} {
+func (c *Connections) crowdFor(n *connection) map[*connection]struct{} {
 	share := c.share
 	for _, group := range n.from {
 		if own := c.from[group]; len(own) >= share {
@@ -140,7 +139,7 @@ func (c *connections) crowdFor(n *connection) map[*connection]struct{} {
 	return nil
 }
 
-func (c *connections) remove(n *connection) {
+func (c *Connections) remove(n *connection) {
 	delete(c.open, n)
 	for _, group := range n.from {
 		delete(c.from[group], n)
@@ -172,8 +171,8 @@ func longestWaiting(all map[*connection]struct{}) (longest *connection) {
 	return longest
 }
 
-// cut closes the connections on which requests are being answered.
-func (c *connections) cut() {
+// Cut closes the connections on which requests are being answered.
+func (c *Connections) Cut() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := range c.open {
@@ -183,9 +182,9 @@ func (c *connections) cut() {
 	}
 }
 
-// counts returns the number of open connections, of connections closed to make room, and of new connections
+// Counts returns the number of open connections, of connections closed to make room, and of new connections
 // refused.
-func (c *connections) counts() (open int, gaveWay, refused uint64) {
+func (c *Connections) Counts() (open int, gaveWay, refused uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.open), c.gaveWay, c.refused
@@ -214,11 +213,11 @@ func (n *connection) SetDeadline(t time.Time) error {
 
 type connectionKey struct{}
 
-// serves prepares s for these connections: s marks a connection while it answers a request there, and limits
+// Serves prepares s for these connections: s marks a connection while it answers a request there, and limits
 // the concurrent requests and the frames of a connection.
-func (c *connections) serves(s *http.Server) {
+func (c *Connections) Serves(s *http.Server) {
 	next := s.Handler
-	s.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreamsConnection, MaxReadFrameSize: maxFrame}
+	s.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: MaxStreamsConnection, MaxReadFrameSize: MaxFrame}
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		if t, ok := conn.(*tls.Conn); ok {
 			conn = t.NetConn()

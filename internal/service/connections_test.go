@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"bufio"
@@ -19,16 +19,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// patience is how long a test waits for what must happen.
+const patience = time.Minute
+
 // crowded runs a server that accepts a limited number of connections (places). A request for /wait ends when
 // gate is closed.
-func crowded(t *testing.T, places int, exempt bool) (c *connections, gate chan struct{}) {
+func crowded(t *testing.T, places int, exempt bool) (c *Connections, gate chan struct{}) {
 	t.Helper()
 	return crowdedBy(t, places, exempt, func(l net.Listener) net.Listener { return l })
 }
 
 // crowdedBy is like crowded, but wrap can put a listener, such as one for TLS, between the server and its
 // connections.
-func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) net.Listener) (c *connections, gate chan struct{}) {
+func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -43,7 +46,7 @@ func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) ne
 			<-gate
 		}
 	})}
-	c.serves(s)
+	c.Serves(s)
 	ended := make(chan error, 1)
 	go func() { ended <- s.Serve(wrap(c)) }()
 	t.Cleanup(func() {
@@ -62,7 +65,7 @@ type visitor struct {
 }
 
 // visit connects from an address of this machine, and asks for path unless that is empty.
-func visit(t *testing.T, c *connections, from, path string) visitor {
+func visit(t *testing.T, c *Connections, from, path string) visitor {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
 	conn, err := dialer.DialContext(t.Context(), "tcp", c.Addr().String())
@@ -107,7 +110,7 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 			t.Fatalf("client %d is not answered", i)
 		}
 	}
-	if open, gaveWay, refused := c.counts(); open != 8 || gaveWay != 3*8-6 || refused != 0 {
+	if open, gaveWay, refused := c.Counts(); open != 8 || gaveWay != 3*8-6 || refused != 0 {
 		t.Errorf("%d are open, %d gave way, %d were refused: expected 8, %d, 0", open, gaveWay, refused, 3*8-6)
 	}
 	if half.ask(t, "/") {
@@ -119,7 +122,7 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 	if visit(t, c, "127.0.0.1", "").ask(t, "/") {
 		t.Error("one more than can be was answered")
 	}
-	if _, _, refused := c.counts(); refused != 1 {
+	if _, _, refused := c.Counts(); refused != 1 {
 		t.Errorf("%d were refused: expected 1", refused)
 	}
 	busy.Close()
@@ -144,7 +147,7 @@ func TestShareOfAnAddress(t *testing.T) {
 	for range 8 {
 		visit(t, c, "127.0.0.4", "/")
 	}
-	if open, gaveWay, refused := c.counts(); open != 9 || gaveWay != 4 || refused != 1 {
+	if open, gaveWay, refused := c.Counts(); open != 9 || gaveWay != 4 || refused != 1 {
 		t.Errorf("%d are open, %d gave way, %d were refused: expected 9, 4 and 1", open, gaveWay, refused)
 	}
 	if !other.ask(t, "/") {
@@ -168,7 +171,7 @@ func TestWhoMayTakeMore(t *testing.T) {
 		{Config{LimitLoopback: true}, "127.0.0.1", false},
 	} {
 		tt.config.HTTP = "127.0.0.1:0"
-		c, err := listenHTTP(tt.config, 8)
+		c, err := ListenHTTP(tt.config, 8)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -183,7 +186,7 @@ func TestWhoMayTakeMore(t *testing.T) {
 func TestRequestsOfOneConnection(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
-	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.config()) })
+	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
 	defer close(gate)
 	client := http.Client{Transport: &http.Transport{
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{StrictMaxConcurrentRequests: true},
@@ -200,7 +203,7 @@ func TestRequestsOfOneConnection(t *testing.T) {
 		}
 		return err
 	}
-	for range maxStreamsConnection {
+	for range MaxStreamsConnection {
 		if err := ask(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -210,7 +213,7 @@ func TestRequestsOfOneConnection(t *testing.T) {
 	if err := ask(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("one more request: %v: expected it to wait", err)
 	}
-	if open, _, _ := c.counts(); open != 1 {
+	if open, _, _ := c.Counts(); open != 1 {
 		t.Errorf("%d connections: expected 1", open)
 	}
 }
@@ -220,7 +223,7 @@ func TestRequestsOfOneConnection(t *testing.T) {
 func TestFramesAreShort(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
-	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.config()) })
+	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
 	defer close(gate)
 	conn, err := tls.Dial("tcp", c.Addr().String(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
 	if err != nil {
@@ -248,22 +251,8 @@ func TestFramesAreShort(t *testing.T) {
 			longest = binary.BigEndian.Uint32(settings[2:])
 		}
 	}
-	if longest != maxFrame {
-		t.Errorf("the longest frame has %d bytes: expected %d", longest, maxFrame)
-	}
-}
-
-// TestDescriptorsAreShared checks that clients and strangers cannot take all file descriptors, whatever the
-// limit of the process is.
-func TestDescriptorsAreShared(t *testing.T) {
-	t.Parallel()
-	for _, d := range []descriptors{minDescriptors, 1024, 4096, 65536, 1 << 30} {
-		if left := int(d) - d.public() - d.state() - d.strangers(); left < int(d)/8 || d.public() < 256 || d.strangers() < 64 {
-			t.Errorf("of %d descriptors the public gets %d, the state %d, strangers %d", d, d.public(), d.state(), d.strangers())
-		}
-	}
-	if d, err := countDescriptors(); err != nil || d < minDescriptors-1 {
-		t.Errorf("%d, %v", d, err)
+	if longest != MaxFrame {
+		t.Errorf("the longest frame has %d bytes: expected %d", longest, MaxFrame)
 	}
 }
 
@@ -274,7 +263,7 @@ func TestConnectionsInUseAreCut(t *testing.T) {
 	defer close(gate)
 	idle := visit(t, c, "127.0.0.1", "")
 	busy := visit(t, c, "127.0.0.1", "/wait")
-	c.cut()
+	c.Cut()
 	if _, err := io.Copy(io.Discard, busy); err != nil && !errors.Is(err, syscall.ECONNRESET) {
 		t.Error(err)
 	}
@@ -287,7 +276,7 @@ func TestConnectionsInUseAreCut(t *testing.T) {
 // places.
 func TestShareOfASite(t *testing.T) {
 	t.Parallel()
-	for most, share := range map[int]int{8192: maxConnectionsAddress * wire.SiteShares, 512: 256} {
+	for most, share := range map[int]int{8192: MaxConnectionsAddress * wire.SiteShares, 512: 256} {
 		c := limitConnections(nil, most, nil)
 		from := func(format string, i int) *connection {
 			return &connection{of: c, from: origins(netip.MustParseAddr(fmt.Sprintf(format, i)))}

@@ -1,11 +1,11 @@
-package node
+package service
 
 import (
 	"errors"
 	"fmt"
 	"syscall"
 
-	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -13,17 +13,17 @@ func invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
-// ErrAddressInUse is the error of Open when another program uses an address of the configuration. Its kind is
+// ErrAddressInUse is the error when another program uses an address of the configuration. Its kind is
 // Unavailable, because that program may end.
 var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another program: stop that, or name another address, with port 0 for a free one")
 
-// unopened explains why something that the configuration names could not be opened. The error's kind is
+// Unopened explains why something that the configuration names could not be opened. The error's kind is
 // Invalid, or Unavailable if the cause may go away by itself.
-func unopened(what string, err error) error {
+func Unopened(what string, err error) error {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return fmt.Errorf("%s is %w", what, ErrAddressInUse)
-	case errors.Is(err, peer.ErrMismatch):
+	case errors.Is(err, pemfile.ErrMismatch):
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}
 	return invalid("%v", err)

@@ -1,16 +1,16 @@
-package node
+package service
 
 import "sync"
 
-// handlers waits for running request handlers. http.Server does not: its Close cuts the connections but
+// Handlers waits for running request handlers. http.Server does not: its Close cuts the connections but
 // leaves the handlers running. A handler that reads from a closed state would crash the process.
-type handlers struct {
+type Handlers struct {
 	running sync.RWMutex // each handler holds it for reading
 	over    bool         // guarded by running
 }
 
-// run calls handle and returns true. After end it returns false and does not call handle.
-func (h *handlers) run(handle func()) bool {
+// Run calls handle and returns true. After End it returns false and does not call handle.
+func (h *Handlers) Run(handle func()) bool {
 	h.running.RLock()
 	defer h.running.RUnlock()
 	if h.over {
@@ -20,11 +20,20 @@ func (h *handlers) run(handle func()) bool {
 	return true
 }
 
-// end waits until no handler runs, and lets no new one begin. It has no timeout. A handler whose connection
+// End waits until no handler runs, and lets no new one begin. It has no timeout. A handler whose connection
 // was cut still waits at most wire.MaxWait for the cluster, and for the disk as long as closing the state
 // does.
-func (h *handlers) end() {
+func (h *Handlers) End() {
 	h.running.Lock()
 	defer h.running.Unlock()
 	h.over = true
+}
+
+// Busy reports whether a handler runs.
+func (h *Handlers) Busy() bool {
+	if !h.running.TryLock() {
+		return true
+	}
+	h.running.Unlock()
+	return false
 }

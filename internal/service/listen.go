@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"context"
@@ -12,17 +12,17 @@ import (
 	"syscall"
 )
 
-// mostUnsent is how many unsent bytes the system buffers for each connection. By default it buffers some MB,
-// and the node would render as much even for a client that reads nothing.
-const mostUnsent = 128 << 10
+// MostUnsent is how many unsent bytes the system buffers for each connection. By default it buffers some MB,
+// and the server would render as much even for a client that reads nothing.
+const MostUnsent = 128 << 10
 
-// listenHTTP opens the public listener for at most places connections.
-func listenHTTP(c Config, places int) (*connections, error) {
+// ListenHTTP opens the public listener for at most places connections.
+func ListenHTTP(c Config, places int) (*Connections, error) {
 	listen := net.ListenConfig{Control: keepLittleUnsent}
-	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit mostUnsent
+	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit MostUnsent
 	l, err := listen.Listen(context.Background(), "tcp", c.HTTP)
 	if err != nil {
-		return nil, unopened("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
+		return nil, Unopened("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
 	}
 	return limitConnections(l, places, func(a netip.Addr) bool {
 		return a.IsLoopback() && !c.LimitLoopback ||
@@ -30,9 +30,15 @@ func listenHTTP(c Config, places int) (*connections, error) {
 	}), nil
 }
 
-// listenAdmin opens the operator's listener, or returns nil if it is off. It replaces the socket of a process
+// AdminOff is the address of an operator's listener that does not exist.
+const AdminOff = "off"
+
+// MaxSocketPath is the maximum length of a unix socket's path on the most restrictive of the usual systems.
+const MaxSocketPath = 103
+
+// ListenAdmin opens the operator's listener, or returns nil if it is off. It replaces the socket of a process
 // that has ended. If a process answers there, the error is ErrAddressInUse.
-func listenAdmin(address string) (net.Listener, error) {
+func ListenAdmin(address string) (net.Listener, error) {
 	if address == AdminOff {
 		return nil, nil
 	}
@@ -40,7 +46,7 @@ func listenAdmin(address string) (net.Listener, error) {
 	if !ok {
 		l, err := net.Listen("tcp", address)
 		if err != nil {
-			return nil, unopened("admin "+address, fmt.Errorf("admin %s: %w", address, err))
+			return nil, Unopened("admin "+address, fmt.Errorf("admin %s: %w", address, err))
 		}
 		return l, nil
 	}
@@ -51,7 +57,7 @@ func listenAdmin(address string) (net.Listener, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode()&os.ModeSocket != 0 {
 		if c, err := net.Dial("unix", path); err == nil {
 			c.Close()
-			return nil, unopened("admin "+address, syscall.EADDRINUSE)
+			return nil, Unopened("admin "+address, syscall.EADDRINUSE)
 		}
 		if err := os.Remove(path); err != nil {
 			return nil, fmt.Errorf("admin listener: %w", err)

@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"fmt"
@@ -12,20 +12,18 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
 )
 
-// dirLock reserves a data directory for this process. The system releases the lock whenever the process ends,
+// DirLock reserves a data directory for this process. The system releases the lock whenever the process ends,
 // so there are no stale locks.
-type dirLock struct{ f *os.File }
+type DirLock struct{ f *os.File }
 
-// lockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
+// LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
 // it, and Invalid if other users can change its content.
-func lockDir(dir string, log *slog.Logger) (*dirLock, error) {
-	if err := files.MakeDir(vfs.Default, dir); err != nil {
+func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
+	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	if err := checkOwn(dir, log); err != nil {
@@ -46,7 +44,7 @@ func lockDir(dir string, log *slog.Logger) (*dirLock, error) {
 	if err := f.Truncate(0); err == nil {
 		_, _ = fmt.Fprintf(f, "%d\n", os.Getpid())
 	}
-	return &dirLock{f}, nil
+	return &DirLock{f}, nil
 }
 
 // checkOwn makes sure that other users cannot replace files in the data directory. It removes their
@@ -79,7 +77,7 @@ func checkOwn(dir string, log *slog.Logger) error {
 	case err != nil:
 		return fmt.Errorf("data directory: %w", err)
 	case shared:
-		return invalid("other users use the directory %s too (mode %s): expected a data directory of the node's own, such as %s",
+		return invalid("other users use the directory %s too (mode %s): expected a data directory of the server's own, such as %s",
 			dir, shown, filepath.Join(dir, "dcann"))
 	}
 	if err := os.Chmod(dir, info.Mode()&^0o022); err == nil {
@@ -135,5 +133,5 @@ func holder(f *os.File) string {
 	return "process " + strings.TrimSpace(string(pid))
 }
 
-// release ends the reservation.
-func (l *dirLock) release() error { return l.f.Close() }
+// Release ends the reservation.
+func (l *DirLock) Release() error { return l.f.Close() }

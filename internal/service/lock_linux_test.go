@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"bytes"
@@ -46,7 +46,7 @@ func TestDataDirectoryOfAnother(t *testing.T) {
 		}
 		var said bytes.Buffer
 		as(t, c.user, func() {
-			l, err := lockDir(dir, slog.New(slog.NewTextHandler(&said, nil)))
+			l, err := LockDir(dir, slog.New(slog.NewTextHandler(&said, nil)))
 			switch {
 			case c.refused == "" && err != nil:
 				t.Errorf("%s: %v", c.what, err)
@@ -54,7 +54,7 @@ func TestDataDirectoryOfAnother(t *testing.T) {
 				t.Errorf("%s: got %v: expected to be told %q", c.what, err, c.refused)
 			}
 			if err == nil {
-				_ = l.release()
+				_ = l.Release()
 			}
 		})
 		if !strings.Contains(said.String(), c.warned) {

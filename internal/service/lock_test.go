@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"bytes"
@@ -17,22 +17,22 @@ import (
 func TestLockDir(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir() + "/new"
-	first, err := lockDir(dir, slog.New(slog.DiscardHandler))
+	first, err := LockDir(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = lockDir(dir, slog.New(slog.DiscardHandler))
+	_, err = LockDir(dir, slog.New(slog.DiscardHandler))
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), fmt.Sprintf("process %d", os.Getpid())) || !strings.Contains(err.Error(), dir) {
 		t.Errorf("got %v: expected to be told which process has which directory", err)
 	}
-	if err := first.release(); err != nil {
+	if err := first.Release(); err != nil {
 		t.Fatal(err)
 	}
-	again, err := lockDir(dir, slog.New(slog.DiscardHandler))
+	again, err := LockDir(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatalf("after release: %v", err)
 	}
-	if err := again.release(); err != nil {
+	if err := again.Release(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -49,12 +49,12 @@ func TestOthersMayNotChangeTheData(t *testing.T) {
 			t.Fatal(err)
 		}
 		var said bytes.Buffer
-		l, err := lockDir(dir, slog.New(slog.NewTextHandler(&said, nil)))
+		l, err := LockDir(dir, slog.New(slog.NewTextHandler(&said, nil)))
 		if err != nil {
 			t.Errorf("mode %v: %v", mode, err)
 			continue
 		}
-		if err := l.release(); err != nil {
+		if err := l.Release(); err != nil {
 			t.Error(err)
 		}
 		if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|want || !strings.Contains(said.String(), "level=WARN") {
@@ -79,7 +79,7 @@ func TestASharedDirectoryStaysAsItIs(t *testing.T) {
 		if err := os.Chmod(dir, mode); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := lockDir(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "of the node's own") {
+		if _, err := LockDir(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "of the server's own") {
 			t.Errorf("mode %v: got %v", mode, err)
 		}
 		if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|mode {
@@ -100,13 +100,13 @@ func TestSocketDirectory(t *testing.T) {
 	if err := os.Chmod(dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	if l, err := listenAdmin("unix:" + dir + "/s"); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "chmod o-w "+dir) {
+	if l, err := ListenAdmin("unix:" + dir + "/s"); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "chmod o-w "+dir) {
 		t.Errorf("everybody's: got %v, %v: expected to be told the chmod", l, err)
 	}
 	if err := os.Chmod(dir, 0o775); err != nil {
 		t.Fatal(err)
 	}
-	l, err := listenAdmin("unix:" + dir + "/s")
+	l, err := ListenAdmin("unix:" + dir + "/s")
 	if err != nil {
 		t.Fatalf("a group's: %v", err)
 	}
@@ -123,39 +123,18 @@ func TestTheSocketOfAnotherNodeIsKept(t *testing.T) {
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	address := "unix:" + dir + "/s"
-	first, err := listenAdmin(address)
+	first, err := ListenAdmin(address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := listenAdmin(address); !errors.Is(err, ErrAddressInUse) || !strings.Contains(err.Error(), address) {
+	if _, err := ListenAdmin(address); !errors.Is(err, ErrAddressInUse) || !strings.Contains(err.Error(), address) {
 		t.Errorf("while the first listens: %v", err)
 	}
 	first.(*net.UnixListener).SetUnlinkOnClose(false) // as after a crash
 	first.Close()
-	second, err := listenAdmin(address)
+	second, err := ListenAdmin(address)
 	if err != nil {
 		t.Fatalf("after the first: %v", err)
 	}
 	second.Close()
-}
-
-func TestOthersMayNotReadTheAccreditationKey(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if _, err := devKey(dir); err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(dir, AccreditationFile)
-	if err := os.Chmod(path, 0o660); err != nil { // as Kubernetes sets it on a volume with fsGroup
-		t.Fatal(err)
-	}
-	if _, err := devKey(dir); err != nil {
-		t.Errorf("a group's: %v", err)
-	}
-	if err := os.Chmod(path, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := devKey(dir); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "chmod 600 "+path) {
-		t.Errorf("got %v: expected to be told the chmod", err)
-	}
 }

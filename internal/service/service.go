@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"cmp"
@@ -8,54 +8,82 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"time"
 
-	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry/wire"
 )
 
-// Service is the frame of a witness, an auditor or a resolver: a locked data directory, and a listener with
-// the limits and the certificate of a node's. Call OpenService, Serve and Close, in this order.
+// Service is a locked data directory, and a listener with its limits and its certificate. Call Open, Serve and
+// Close, in this order.
 type Service struct {
+	config      Config
 	log         *slog.Logger
-	public      bool
-	lock        *dirLock
-	cert        *certificate // nil without TLS
-	connections *connections // nil without a listener
+	lock        *DirLock
+	cert        *Certificate // nil without TLS
+	connections *Connections // nil without a listener
 }
 
-// ServiceConfig has the settings of a Service, which mean the same as in Config. Without HTTP, it does not
-// listen.
-type ServiceConfig struct {
-	Data, HTTP, TLSCert, TLSKey string
+// Config has the settings of a Service.
+type Config struct {
+	Data            string // the directory to lock
+	HTTP            string // host:port; without it, the service does not listen
+	TLSCert, TLSKey string // PEM files; both or neither
+
+	// TrustedProxies may have any number of connections. So may this machine, unless LimitLoopback is set.
+	TrustedProxies []netip.Prefix
+	LimitLoopback  bool
 
 	// Public allows as many connections and requests as a node does. The handler must then bound its own
 	// memory.
 	Public bool
+
+	// Grace is how long the requests under way may take to end at a stop.
+	Grace time.Duration
+}
+
+// Validate checks the address and the names of the files for TLS. The error's kind is Invalid.
+func (c Config) Validate() error {
+	if c.HTTP != "" {
+		if _, port, err := net.SplitHostPort(c.HTTP); err != nil {
+			return invalid("http %q: expected host:port", c.HTTP)
+		} else if _, err := net.LookupPort("tcp", port); err != nil {
+			return invalid("http %q: expected a port of 0 to 65535, or the name of one", c.HTTP)
+		}
+	}
+	if (c.TLSCert == "") != (c.TLSKey == "") {
+		return invalid("tls-cert is %q and tls-key is %q: expected both or neither", c.TLSCert, c.TLSKey)
+	}
+	return nil
 }
 
 // serviceConnections bounds the memory that the bodies of requests take. Only logs and new clients call.
 const serviceConnections = 1024
 
-// OpenService locks the directory and binds the listener. The errors are those of Open.
-func OpenService(c ServiceConfig, log *slog.Logger) (s *Service, err error) {
-	config := Config{Data: c.Data, HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, Admin: AdminOff}
-	limit, err := countDescriptors()
-	if err = cmp.Or(config.Validate(), err); err != nil {
+// Open locks the directory and binds the listener. The error's kind is Invalid for a wrong configuration. It is
+// Unavailable if another process uses the directory or the address, or if a certificate and its key do not
+// belong together.
+func Open(c Config, log *slog.Logger) (s *Service, err error) {
+	if c.Data == "" {
+		return nil, invalid("data: expected the directory for the server's files")
+	}
+	descriptors, err := CountDescriptors()
+	if err = cmp.Or(c.Validate(), err); err != nil {
 		return nil, err
 	}
-	s = &Service{log: log, public: c.Public}
-	if s.lock, err = lockDir(c.Data, log); err != nil {
+	s = &Service{config: c, log: log}
+	if s.lock, err = LockDir(c.Data, log); err != nil {
 		return nil, err
 	}
 	if c.TLSCert != "" {
-		s.cert, err = openCertificate(c.TLSCert, c.TLSKey)
+		s.cert, err = OpenCertificate(c.TLSCert, c.TLSKey)
 	}
 	if c.HTTP != "" && err == nil {
-		most := limit.public()
+		most := Places(descriptors)
 		if !c.Public {
 			most = min(most, serviceConnections)
 		}
-		s.connections, err = listenHTTP(config, most)
+		s.connections, err = ListenHTTP(c, most)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -71,36 +99,41 @@ func (s *Service) URL() string {
 	return "http://" + s.connections.Addr().String()
 }
 
+// Certificate returns the certificate of the listener, or nil without TLS.
+func (s *Service) Certificate() *Certificate { return s.cert }
+
+// Connections returns the listener, or nil if there is none.
+func (s *Service) Connections() *Connections { return s.connections }
+
 // Serve answers requests until ctx is done, and waits for their handlers.
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
-	var running handlers
-	defer running.end()
-	server := api.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		running.run(func() { h.ServeHTTP(w, r) })
+	var running Handlers
+	defer running.End()
+	server := HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !running.Run(func() { h.ServeHTTP(w, r) }) {
+			panic(http.ErrAbortHandler) // or the answer would be an empty 200
+		}
 	}), s.log)
-	s.connections.serves(server)
-	if !s.public {
+	s.connections.Serves(server)
+	if !s.config.Public {
 		server.HTTP2.MaxConcurrentStreams = 2
 	}
 	listener, reload := net.Listener(s.connections), (<-chan time.Time)(nil)
 	if s.cert != nil {
-		listener, reload = tls.NewListener(listener, s.cert.config()), time.Tick(2*time.Second)
+		listener, reload = tls.NewListener(listener, s.cert.TLSConfig()), time.Tick(CertificateEvery)
 	}
 	served := make(chan error)
-	go func() { served <- serve(server, listener) }()
-	for reloads := new(reloadLog); ; {
+	go func() { served <- Serve(server, listener) }()
+	for reloads := new(ReloadLog); ; {
 		select {
 		case <-reload:
-			changed, err := s.cert.reload()
-			reloads.add(s.log, "certificate", changed, err, "file", s.cert.certFile)
+			s.cert.Follow(s.log, reloads)
 		case err := <-served:
 			return errors.Join(err, server.Close())
 		case <-ctx.Done():
-			if s.public { // requests under way get their answers
-				grace, cancel := context.WithTimeout(context.Background(), api.DefaultDeadline)
-				_ = server.Shutdown(grace)
-				cancel()
-			}
+			grace, cancel := context.WithTimeout(context.Background(), s.config.Grace)
+			_ = server.Shutdown(grace)
+			cancel()
 			_ = server.Close() // callers ask again
 			return <-served
 		}
@@ -112,5 +145,27 @@ func (s *Service) Close() error {
 	if s.connections != nil {
 		_ = s.connections.Close() // Serve may have closed it
 	}
-	return s.lock.release()
+	return s.lock.Release()
+}
+
+// HTTPServer returns an http.Server with the limits and time-outs of package wire. A handler that reads or
+// writes for longer than wire.AnswerTimeout must renew its deadlines.
+func HTTPServer(handler http.Handler, log *slog.Logger) *http.Server {
+	return &http.Server{
+		Handler:           handler,
+		MaxHeaderBytes:    wire.MaxHeaderBytes,
+		ReadHeaderTimeout: wire.HeaderTimeout,
+		ReadTimeout:       wire.AnswerTimeout, // for a body that no handler reads
+		WriteTimeout:      wire.AnswerTimeout,
+		IdleTimeout:       wire.IdleTimeout,
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
+}
+
+// Serve runs s on l. It returns nil after a shutdown.
+func Serve(s *http.Server, l net.Listener) error {
+	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
 }

@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"syscall"
@@ -6,10 +6,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keepLittleUnsent is a net.ListenConfig.Control that sets the limit mostUnsent on the listening socket.
+// keepLittleUnsent is a net.ListenConfig.Control that sets the limit MostUnsent on the listening socket.
 // Accepted connections inherit it. A kernel without this option buffers more.
 func keepLittleUnsent(_, _ string, c syscall.RawConn) error {
 	return c.Control(func(fd uintptr) {
-		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, mostUnsent)
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, MostUnsent)
 	})
 }

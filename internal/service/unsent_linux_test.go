@@ -1,4 +1,4 @@
-package node
+package service
 
 import (
 	"errors"
@@ -11,7 +11,7 @@ import (
 // The system takes only a little of an answer that nobody reads.
 func TestLittleIsKeptForWhoReadsNothing(t *testing.T) {
 	t.Parallel()
-	l, err := listenHTTP(Config{HTTP: "127.0.0.1:0"}, 10)
+	l, err := ListenHTTP(Config{HTTP: "127.0.0.1:0"}, 10)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func TestLittleIsKeptForWhoReadsNothing(t *testing.T) {
 		}
 	}
 	t.Logf("%d KiB", taken>>10)
-	if most := 4 * mostUnsent; taken > most {
+	if most := 4 * MostUnsent; taken > most {
 		t.Errorf("the system has taken %d bytes: expected at most %d", taken, most)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	listener "github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -110,15 +111,7 @@ func (s *Server) HTTPServer() *http.Server { return HTTPServer(s.echo, s.log) }
 // HTTPServer returns an http.Server for a handler that passes requests on to a Server. It has the limits and
 // time-outs that a Server relies on.
 func HTTPServer(handler http.Handler, log *slog.Logger) *http.Server {
-	return &http.Server{
-		Handler:           handler,
-		MaxHeaderBytes:    wire.MaxHeaderBytes,
-		ReadHeaderTimeout: wire.HeaderTimeout,
-		ReadTimeout:       wire.AnswerTimeout, // for a body that no handler reads: see sentBody
-		WriteTimeout:      wire.AnswerTimeout,
-		IdleTimeout:       wire.IdleTimeout,
-		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
-	}
+	return listener.HTTPServer(handler, log)
 }
 
 // Close ends the streams, so that a shutdown need not wait for them. The server goes on answering requests.

@@ -1,19 +1,15 @@
 package peer
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
-)
 
-// maxPEM is the size of the largest file that is read, in bytes.
-const maxPEM = 1 << 20
+	"github.com/dcann/dcann/internal/pemfile"
+)
 
 // identity is a node's certificate and the authorities that it trusts. It never changes.
 type identity struct {
@@ -28,7 +24,7 @@ func (c *Config) load(now time.Time) (*identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("node-%w", err)
 	}
-	caPEM, err := readPEM(c.CA)
+	caPEM, err := pemfile.Read(c.CA)
 	if err != nil {
 		return nil, fmt.Errorf("node-ca: %w", err)
 	}
@@ -86,45 +82,6 @@ func quoted(names []string) string {
 		return "no DNS name"
 	}
 	return `"` + strings.Join(names, `", "`) + `"`
-}
-
-func readPEM(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return readCapped(f)
-}
-
-func readCapped(f *os.File) ([]byte, error) {
-	var b bytes.Buffer
-	n, err := io.Copy(&b, io.LimitReader(f, maxPEM+1))
-	if err != nil {
-		return nil, err
-	}
-	if n > maxPEM {
-		return nil, fmt.Errorf("%s: expected at most %d bytes", f.Name(), maxPEM)
-	}
-	return b.Bytes(), nil
-}
-
-// readKey reads a private key, and refuses a file that everybody can access. It checks the mode of the open
-// file, since the path may lead to another one by now.
-func readKey(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
-	if mode := info.Mode().Perm(); mode&0o007 != 0 {
-		return nil, fmt.Errorf("%s has mode %04o: everybody can read it; expected 0600 or 0640 (chmod 600 %s)", path, mode, path)
-	}
-	return readCapped(f)
 }
 
 // tlsConfig returns the configuration for one connection. Without tickets and a session cache, every

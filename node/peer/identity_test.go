@@ -5,6 +5,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 func TestOpenRefuses(t *testing.T) {
@@ -28,7 +30,9 @@ func TestOpenRefuses(t *testing.T) {
 			h.issueAt(t, "n1", newTestAuthority(t).authority, time.Now(), "n1")
 		}, []string{"n1-cert.pem", "ca.pem", "unknown authority"}},
 		{"CA without certificate", func(t *testing.T, h *testAuthority, c *Config) { write(t, c.CA, []byte("none")) }, []string{"ca.pem", "at least one certificate"}},
-		{"huge CA", func(t *testing.T, h *testAuthority, c *Config) { write(t, c.CA, bytes.Repeat([]byte("\n"), maxPEM+1)) }, []string{"ca.pem", "at most"}},
+		{"huge CA", func(t *testing.T, h *testAuthority, c *Config) {
+			write(t, c.CA, bytes.Repeat([]byte("\n"), pemfile.MaxBytes+1))
+		}, []string{"ca.pem", "at most"}},
 		{"another key", func(t *testing.T, h *testAuthority, c *Config) { c.Key = h.issue(t, "n2").Key }, []string{"n1-cert.pem", "n2-key.pem", "does not match"}},
 		{"key for everybody", func(t *testing.T, h *testAuthority, c *Config) {
 			if err := os.Chmod(c.Key, 0o604); err != nil {

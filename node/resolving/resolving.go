@@ -27,7 +27,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -99,7 +99,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
-	c.HTTP.Metrics.MustRegister(s.fetches, node.ZoneMetrics(s.zone), collectors.NewGoCollector(),
+	c.HTTP.Metrics.MustRegister(s.fetches, zonewatch.Metrics(s.zone), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log. Page when above 0."}, func() float64 { return float64(s.evidence()) }))
@@ -117,7 +117,7 @@ func (s *Server) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() {
-		s.zone.Run(ctx, cmp.Or(s.config.ZoneRefresh, federation.DefaultRefresh), node.ZoneReporter(s.zone, s.log))
+		s.zone.Run(ctx, cmp.Or(s.config.ZoneRefresh, federation.DefaultRefresh), zonewatch.Reporter(s.zone, s.log))
 	})
 	for syncs, sweeps := time.Tick(time.Second), time.After(time.Minute); ; {
 		var err error

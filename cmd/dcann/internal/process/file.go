@@ -1,4 +1,4 @@
-package serve
+package process
 
 import (
 	"bytes"
@@ -20,10 +20,10 @@ import (
 // maxConfigFile is the largest size of a configuration file, in bytes.
 const maxConfigFile = 1 << 20
 
-// configure sets the flags that the command line did not set: first from the environment, then from the YAML
+// Configure sets the flags that the command line did not set: first from the environment, then from the YAML
 // file of --config or DCANN_CONFIG. An unknown name in the file is an error. An unknown DCANN_ variable is
 // only a warning, because other programs may use that prefix.
-func configure(a *cli.Session, flags *pflag.FlagSet) error {
+func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 	var err error
 	flags.VisitAll(func(f *pflag.Flag) {
 		if err == nil && f.Name != "help" {
@@ -38,22 +38,22 @@ func configure(a *cli.Session, flags *pflag.FlagSet) error {
 	if path == "" {
 		return nil
 	}
-	return setFromFile(flags, path)
+	return SetFromFile(flags, path)
 }
 
-// setFromFile sets the flags that have no value yet from a YAML file.
-func setFromFile(flags *pflag.FlagSet, path string) error {
+// SetFromFile sets the flags that have no value yet from a YAML file.
+func SetFromFile(flags *pflag.FlagSet, path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return cli.Usage(fmt.Errorf("--config: %w", err))
 	}
 	defer f.Close()
-	return setFromYAML(flags, f, path)
+	return SetFromYAML(flags, f, path)
 }
 
-// setFromYAML does the work of setFromFile with the text of the file. Relative paths in it start at the
+// SetFromYAML does the work of SetFromFile with the text of the file. Relative paths in it start at the
 // file's directory. So the node can be started from anywhere, and its directory can be moved.
-func setFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
+func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	values, err := readConfig(text, path)
 	if err != nil {
 		return err
@@ -73,14 +73,14 @@ func setFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	return nil
 }
 
-// isPath marks a flag whose value is a path. isSocket marks a flag whose value may be unix:PATH.
+// IsPath marks a flag whose value is a path. IsSocket marks a flag whose value may be unix:PATH.
 const (
-	isPath   = "dcann_path"
-	isSocket = "dcann_socket"
+	IsPath   = "dcann_path"
+	IsSocket = "dcann_socket"
 )
 
-// mark annotates the flags with these names.
-func mark(flags *pflag.FlagSet, as string, names ...string) {
+// Mark annotates the flags with these names.
+func Mark(flags *pflag.FlagSet, as string, names ...string) {
 	for _, name := range names {
 		if err := flags.SetAnnotation(name, as, nil); err != nil {
 			panic(err) // there is no such flag
@@ -90,7 +90,7 @@ func mark(flags *pflag.FlagSet, as string, names ...string) {
 
 // located returns a flag's value from a file in dir, with a relative path resolved from dir.
 func located(f *pflag.Flag, dir, value string) string {
-	if _, ok := f.Annotations[isPath]; ok {
+	if _, ok := f.Annotations[IsPath]; ok {
 		return pathFrom(dir, value)
 	}
 	if f.Name == "zone" { // URLs and directories
@@ -103,7 +103,7 @@ func located(f *pflag.Flag, dir, value string) string {
 		return strings.Join(places, ",")
 	}
 	socket, ok := strings.CutPrefix(value, "unix:")
-	if _, may := f.Annotations[isSocket]; may && ok {
+	if _, may := f.Annotations[IsSocket]; may && ok {
 		return "unix:" + pathFrom(dir, socket)
 	}
 	return value

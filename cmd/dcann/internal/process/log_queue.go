@@ -1,4 +1,4 @@
-package serve
+package process
 
 import (
 	"bytes"
@@ -19,10 +19,10 @@ const maxQueuedLog = 1 << 20
 // lastWords is how long the process may wait at its end until the last lines are written.
 const lastWords = time.Second
 
-// logQueue keeps a slow reader of a node's log from blocking the node. Write puts a line into the queue and
+// LogQueue keeps a slow reader of a node's log from blocking the node. Write puts a line into the queue and
 // never waits. One goroutine writes the queue to the reader. A full queue drops its oldest lines, and a line
 // is dropped if the reader is gone. The log then says how many lines are missing, before the next line.
-type logQueue struct {
+type LogQueue struct {
 	out  io.Writer
 	done chan struct{} // closed when the goroutine has ended
 
@@ -35,8 +35,8 @@ type logQueue struct {
 	ended   bool
 }
 
-func newLogQueue(out io.Writer) *logQueue {
-	q := &logQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}
+func newLogQueue(out io.Writer) *LogQueue {
+	q := &LogQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}
 	q.changed = sync.NewCond(&q.mu)
 	go q.run()
 	return q
@@ -45,12 +45,12 @@ func newLogQueue(out io.Writer) *logQueue {
 // queuedHandler is the handler of a node's logger. The node's metrics read Dropped from it.
 type queuedHandler struct {
 	slog.Handler
-	*logQueue
+	*LogQueue
 }
 
 // logger makes a logger that writes to the queue. format makes the handler that formats the lines for a
 // writer.
-func (q *logQueue) logger(format func(io.Writer) slog.Handler) *slog.Logger {
+func (q *LogQueue) logger(format func(io.Writer) slog.Handler) *slog.Logger {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.direct = format(q.out)
@@ -58,7 +58,7 @@ func (q *logQueue) logger(format func(io.Writer) slog.Handler) *slog.Logger {
 }
 
 // Write queues one line, or several that belong together. It never blocks and never returns an error.
-func (q *logQueue) Write(line []byte) (int, error) {
+func (q *LogQueue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.lines = append(q.lines, bytes.Clone(line))
@@ -72,7 +72,7 @@ func (q *logQueue) Write(line []byte) (int, error) {
 }
 
 // take removes the oldest line. The caller holds mu.
-func (q *logQueue) take() []byte {
+func (q *LogQueue) take() []byte {
 	line := q.lines[0]
 	q.lines[0] = nil // frees its memory
 	q.lines = q.lines[1:]
@@ -82,7 +82,7 @@ func (q *logQueue) take() []byte {
 
 // next waits for a line and returns it, with the number of lines dropped so far. It returns nil when the
 // queue has ended and is empty.
-func (q *logQueue) next() (line []byte, dropped uint64) {
+func (q *LogQueue) next() (line []byte, dropped uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.lines) == 0 {
@@ -94,7 +94,7 @@ func (q *logQueue) next() (line []byte, dropped uint64) {
 	return q.take(), q.dropped
 }
 
-func (q *logQueue) run() {
+func (q *LogQueue) run() {
 	defer close(q.done)
 	told := uint64(0)
 	for {
@@ -114,7 +114,7 @@ func (q *logQueue) run() {
 }
 
 // tell logs how many lines are missing, in the format of the other lines.
-func (q *logQueue) tell(lines uint64) error {
+func (q *LogQueue) tell(lines uint64) error {
 	q.mu.Lock()
 	direct := q.direct
 	q.mu.Unlock()
@@ -124,7 +124,7 @@ func (q *logQueue) tell(lines uint64) error {
 }
 
 // Dropped returns how many lines were lost since the start. It is safe for concurrent use.
-func (q *logQueue) Dropped() uint64 {
+func (q *LogQueue) Dropped() uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.dropped
@@ -132,7 +132,7 @@ func (q *logQueue) Dropped() uint64 {
 
 // end waits until all lines are written, but no longer than patience. The process ends after it, so later
 // lines may be lost.
-func (q *logQueue) end(patience time.Duration) {
+func (q *LogQueue) end(patience time.Duration) {
 	q.mu.Lock()
 	q.ended = true
 	q.changed.Signal()
@@ -143,9 +143,9 @@ func (q *logQueue) end(patience time.Duration) {
 	}
 }
 
-// queueLog sends all later output to stderr through a queue. So a node neither waits for the reader of its
+// QueueLog sends all later output to stderr through a queue. So a node neither waits for the reader of its
 // stderr, nor ends when that reader is gone.
-func queueLog(a *cli.Session) *logQueue {
+func QueueLog(a *cli.Session) *LogQueue {
 	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
 	q := newLogQueue(a.Stderr)
 	a.Stderr, a.AtEnd = q, func() { q.end(lastWords) }
@@ -155,12 +155,12 @@ func queueLog(a *cli.Session) *logQueue {
 // Logger returns the logger of another server than a node, in the format of --output. As with a node, nothing
 // that is written to stderr waits for its reader from now on.
 func Logger(a *cli.Session) *slog.Logger {
-	log, _ := (&serverFlags{logLevel: "info", logFormat: a.Output}).logger(queueLog(a)) // both values are valid
+	log, _ := (&Flags{logLevel: "info", logFormat: a.Output}).Logger(QueueLog(a)) // both values are valid
 	return log
 }
 
-// logger makes the logger of a node, with the level and format that the flags name. It writes to a queue.
-func (s *serverFlags) logger(to *logQueue) (*slog.Logger, error) {
+// Logger makes the logger of a node, with the level and format that the flags name. It writes to a queue.
+func (s *Flags) Logger(to *LogQueue) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {
 		return nil, cli.Usagef("--log-level %q: expected debug, info, warn or error", s.logLevel)

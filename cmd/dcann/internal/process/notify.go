@@ -1,4 +1,4 @@
-package serve
+package process
 
 import (
 	"context"
@@ -11,15 +11,15 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// notifier reports the state of this process to the service manager that started it, as sd_notify(3)
+// Notifier reports the state of this process to the service manager that started it, as sd_notify(3)
 // describes. A nil notifier does nothing.
-type notifier struct {
+type Notifier struct {
 	conn  net.Conn
 	every time.Duration // how often the watchdog expects a sign of life; 0: never
 }
 
-// newNotifier connects to the service manager at NOTIFY_SOCKET. It returns nil without that variable.
-func newNotifier(a *cli.Session) (*notifier, error) {
+// NewNotifier connects to the service manager at NOTIFY_SOCKET. It returns nil without that variable.
+func NewNotifier(a *cli.Session) (*Notifier, error) {
 	socket := a.Env["NOTIFY_SOCKET"]
 	if socket == "" {
 		return nil, nil //nolint:nilnil // a nil notifier is valid
@@ -28,7 +28,7 @@ func newNotifier(a *cli.Session) (*notifier, error) {
 	if err != nil {
 		return nil, fmt.Errorf("NOTIFY_SOCKET: %w", err)
 	}
-	n := &notifier{conn: conn}
+	n := &Notifier{conn: conn}
 	// WATCHDOG_PID may name another process, such as the parent of this one. Then the watchdog does not watch
 	// this one.
 	if pid := a.Env["WATCHDOG_PID"]; pid == "" || pid == strconv.Itoa(os.Getpid()) {
@@ -43,9 +43,9 @@ func newNotifier(a *cli.Session) (*notifier, error) {
 // node.
 const sendTime = 5 * time.Second
 
-// send sends one message and ignores errors. A lost message is no reason to stop the node, and the service
+// Send sends one message and ignores errors. A lost message is no reason to stop the node, and the service
 // manager reports what it misses.
-func (n *notifier) send(state string) {
+func (n *Notifier) Send(state string) {
 	if n != nil {
 		_ = n.conn.SetWriteDeadline(time.Now().Add(sendTime))
 		_, _ = n.conn.Write([]byte(state))
@@ -55,21 +55,21 @@ func (n *notifier) send(state string) {
 // startTime is how much more time a starting node asks for. It asks again after a third of it.
 const startTime = 30 * time.Second
 
-// starting asks the service manager for more time until ctx is done. A node may open its data or wait for
+// Starting asks the service manager for more time until ctx is done. A node may open its data or wait for
 // other nodes longer than the service manager allows.
-func (n *notifier) starting(ctx context.Context) {
+func (n *Notifier) Starting(ctx context.Context) {
 	if n != nil {
-		every(ctx, startTime/3, func() { n.send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startTime.Microseconds())) })
+		every(ctx, startTime/3, func() { n.Send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startTime.Microseconds())) })
 	}
 }
 
-// live sends signs of life until ctx is done, if the watchdog expects them. It sends one each time that alive
+// Live sends signs of life until ctx is done, if the watchdog expects them. It sends one each time that alive
 // returns nil. While alive blocks it sends none, and the service manager ends the process.
-func (n *notifier) live(ctx context.Context, alive func(context.Context) error) {
+func (n *Notifier) Live(ctx context.Context, alive func(context.Context) error) {
 	if n != nil && n.every > 0 {
 		every(ctx, n.every/3, func() {
 			if alive(ctx) == nil {
-				n.send("WATCHDOG=1")
+				n.Send("WATCHDOG=1")
 			}
 		})
 	}
@@ -89,7 +89,8 @@ func every(ctx context.Context, pause time.Duration, do func()) {
 	}
 }
 
-func (n *notifier) close() {
+// Close closes the connection.
+func (n *Notifier) Close() {
 	if n != nil {
 		_ = n.conn.Close()
 	}

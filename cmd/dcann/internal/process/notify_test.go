@@ -1,4 +1,4 @@
-package serve
+package process
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// manager counts the messages of a notifier inside a synctest bubble.
+// manager counts the messages of a Notifier inside a synctest bubble.
 type manager struct {
 	net.Conn
 	said map[string]int
@@ -27,9 +27,9 @@ func TestTheWatchdogIsFedWhileTheNodeIsAlive(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &manager{said: map[string]int{}}
-		n := &notifier{conn: m, every: 30 * time.Second}
+		n := &Notifier{conn: m, every: 30 * time.Second}
 		free := make(chan struct{})
-		go n.live(t.Context(), func(ctx context.Context) error {
+		go n.Live(t.Context(), func(ctx context.Context) error {
 			select {
 			case <-free:
 				return nil
@@ -56,7 +56,7 @@ func TestAStartTakesTheTimeThatItNeeds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &manager{said: map[string]int{}}
-		go (&notifier{conn: m}).starting(t.Context())
+		go (&Notifier{conn: m}).Starting(t.Context())
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if got := m.said["EXTEND_TIMEOUT_USEC=30000000"]; got < 240 {
@@ -71,8 +71,8 @@ func TestAServiceManagerThatDoesNotListen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node, manager := net.Pipe()
 		defer manager.Close()
-		n := &notifier{conn: node}
-		defer n.close()
-		n.send("READY=1")
+		n := &Notifier{conn: node}
+		defer n.Close()
+		n.Send("READY=1")
 	})
 }

@@ -1,4 +1,4 @@
-package serve
+package process
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// size is the value of a flag that takes a number of bytes, such as 512MiB.
-type size[T int64 | uint64] struct{ bytes *T }
+// Size is the value of a flag that takes a number of bytes, such as 512MiB.
+type Size[T int64 | uint64] struct{ Bytes *T }
 
 var sizeUnits = []struct {
 	suffix string
@@ -16,7 +16,7 @@ var sizeUnits = []struct {
 }{{"KiB", 10}, {"MiB", 20}, {"GiB", 30}, {"TiB", 40}}
 
 // Set implements pflag.Value.
-func (s size[T]) Set(text string) error {
+func (s Size[T]) Set(text string) error {
 	digits, shift := text, 0
 	for _, unit := range sizeUnits {
 		if before, ok := strings.CutSuffix(text, unit.suffix); ok {
@@ -27,16 +27,16 @@ func (s size[T]) Set(text string) error {
 	if err != nil || n > math.MaxInt64>>shift {
 		return fmt.Errorf("expected a number of bytes, or one with KiB, MiB, GiB or TiB, such as 512MiB")
 	}
-	*s.bytes = T(n) << shift
+	*s.Bytes = T(n) << shift
 	return nil
 }
 
 // String implements pflag.Value.
-func (s size[T]) String() string {
-	if s.bytes == nil || *s.bytes == 0 {
+func (s Size[T]) String() string {
+	if s.Bytes == nil || *s.Bytes == 0 {
 		return "0" // pflag shows no default for 0
 	}
-	n, unit := *s.bytes, ""
+	n, unit := *s.Bytes, ""
 	for _, u := range sizeUnits {
 		if n%(1<<u.shift) == 0 {
 			unit = u.suffix
@@ -51,4 +51,4 @@ func (s size[T]) String() string {
 }
 
 // Type implements pflag.Value.
-func (s size[T]) Type() string { return "size" }
+func (s Size[T]) Type() string { return "size" }

@@ -1,4 +1,4 @@
-package serve
+package process
 
 import (
 	"strings"
@@ -14,14 +14,14 @@ func TestSizes(t *testing.T) {
 		{"0", "0", 0}, {"1000", "1000", 1000}, {"1048576", "1MiB", 1 << 20}, {"512MiB", "512MiB", 512 << 20}, {"1536 KiB", "1536KiB", 1536 << 10}, {"8GiB", "8GiB", 8 << 30}, {"1TiB", "1TiB", 1 << 40},
 	} {
 		var n int64
-		s := size[int64]{&n}
+		s := Size[int64]{&n}
 		if err := s.Set(tt.text); err != nil || n != tt.want || s.String() != tt.shown {
 			t.Errorf("%q: %d, shown as %q, %v: expected %d, %q", tt.text, n, s, err, tt.want, tt.shown)
 		}
 	}
 	for _, text := range []string{"", "-5", "1MB", "1.5GiB", "MiB", "9000000000TiB", "9223372036854775808"} {
 		n := int64(7)
-		if err := (size[int64]{&n}).Set(text); err == nil || n != 7 || !strings.Contains(err.Error(), "such as 512MiB") {
+		if err := (Size[int64]{&n}).Set(text); err == nil || n != 7 || !strings.Contains(err.Error(), "such as 512MiB") {
 			t.Errorf("%q: %d, %v: expected to be told what a size is", text, n, err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/node"
 )
 
@@ -17,7 +18,7 @@ func ConfigOf(a *cli.Session, file string) (node.Config, error) {
 	if err := flags.Set("config", file); err != nil {
 		return node.Config{}, err
 	}
-	if err := configure(a, flags); err != nil {
+	if err := process.Configure(a, flags); err != nil {
 		return node.Config{}, err
 	}
 	return s.nodeConfig()
@@ -25,13 +26,13 @@ func ConfigOf(a *cli.Session, file string) (node.Config, error) {
 
 // ReadConfig returns the configuration that a file alone describes, without flags or environment.
 func ReadConfig(path string) (node.Config, error) {
-	s, err := flagsFrom(func(flags *pflag.FlagSet) error { return setFromFile(flags, path) })
+	s, err := flagsFrom(func(flags *pflag.FlagSet) error { return process.SetFromFile(flags, path) })
 	return s.config, err
 }
 
 // ParseConfig is ReadConfig for the text of a file that may not be at path yet.
 func ParseConfig(text io.Reader, path string) (node.Config, error) {
-	s, err := flagsFrom(func(flags *pflag.FlagSet) error { return setFromYAML(flags, text, path) })
+	s, err := flagsFrom(func(flags *pflag.FlagSet) error { return process.SetFromYAML(flags, text, path) })
 	return s.config, err
 }
 

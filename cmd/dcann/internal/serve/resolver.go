@@ -13,8 +13,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry/proof"
@@ -23,8 +24,8 @@ import (
 
 // resolverSettings are the flags of dcann resolver.
 type resolverSettings struct {
-	serverFlags
-	service node.ServiceConfig
+	process.Flags
+	service service.Config
 	server  resolving.Config
 	zone    cli.ZoneFlags
 	trust   string
@@ -32,7 +33,7 @@ type resolverSettings struct {
 
 func (s *resolverSettings) add(f *pflag.FlagSet, a *cli.Session) {
 	c := &s.server
-	s.serverFlags.add(f)
+	s.Flags.Add(f)
 	s.zone.Add(f)
 	f.DurationVar(&c.ZoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
 	f.StringVar(&s.service.Data, "data", "", "directory for the cache, the root zone and evidence; one process at a time")
@@ -50,15 +51,15 @@ func (s *resolverSettings) add(f *pflag.FlagSet, a *cli.Session) {
 		"for each address; negative: no limit")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
 		"identifiers that are not cached, for each address; 120 times as many at once; negative: no limit")
-	f.Var(size[uint64]{&c.MinFree}, "min-free",
+	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free",
 		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
 	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
-	mark(f, isPath, "data", "zone-root", "tls-cert", "tls-key", "trust", "ca")
+	process.Mark(f, process.IsPath, "data", "zone-root", "tls-cert", "tls-key", "trust", "ca")
 }
 
 // read completes the settings from the environment and the file, and checks them.
 func (s *resolverSettings) read(a *cli.Session, f *pflag.FlagSet) (err error) {
-	if err := configure(a, f); err != nil {
+	if err := process.Configure(a, f); err != nil {
 		return err
 	}
 	for name, limits := range map[string][2]time.Duration{
@@ -80,7 +81,7 @@ func (s *resolverSettings) read(a *cli.Session, f *pflag.FlagSet) (err error) {
 	if c.Zone, err = s.zone.Config(a); err != nil {
 		return err
 	}
-	if c.HTTP.TrustedProxies, err = s.trustedProxies(); err != nil || s.trust == "" {
+	if c.HTTP.TrustedProxies, err = s.TrustedProxies(); err != nil || s.trust == "" {
 		return err
 	}
 	text, err := cli.ReadAtMost(s.trust, proof.MaxTrust)
@@ -124,11 +125,12 @@ Settings come from flags, then from DCANN_* variables, then from the YAML file o
 }
 
 func (s *resolverSettings) run(ctx context.Context, a *cli.Session) error {
-	log, err := s.logger(queueLog(a))
+	log, err := s.Logger(process.QueueLog(a))
 	if err != nil {
 		return err
 	}
-	service, err := node.OpenService(s.service, log)
+	s.service.TrustedProxies, s.service.Grace = s.server.HTTP.TrustedProxies, api.DefaultDeadline
+	service, err := service.Open(s.service, log)
 	if err != nil {
 		return cli.ConfigError(err)
 	}
@@ -165,7 +167,7 @@ func newResolverUnitCommand(a *cli.Session) *cobra.Command {
 		if err = cmp.Or(err, f.Set("config", path), s.read(a, f)); err != nil {
 			return err
 		}
-		return WriteServiceUnit(a.Stdout, "validating resolver", s.service.HTTP, []string{s.service.Data}, "resolver",
+		return process.WriteServiceUnit(a.Stdout, "validating resolver", s.service.HTTP, []string{s.service.Data}, "resolver",
 			"--config", path)
 	}
 	cli.Required(c, "config")

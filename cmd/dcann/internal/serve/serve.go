@@ -1,15 +1,12 @@
 package serve
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/netip"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -18,41 +15,15 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
-	"github.com/dcann/dcann/registry/wire"
 )
-
-// serverFlags are the flags that both a node and a resolver have.
-type serverFlags struct {
-	file                string // --config
-	proxies             []string
-	logFormat, logLevel string
-}
-
-func (s *serverFlags) add(f *pflag.FlagSet) {
-	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and DCANN_* win over it")
-	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
-	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
-	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
-}
-
-func (s *serverFlags) trustedProxies() (networks []netip.Prefix, _ error) {
-	for _, text := range s.proxies {
-		network, err := netip.ParsePrefix(text)
-		if err != nil {
-			return nil, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8", text)
-		}
-		networks = append(networks, network)
-	}
-	return networks, nil
-}
 
 // serveFlags are the flags of dcann serve: the settings of node.Config, and how the process logs and reports
 // that it is ready.
 type serveFlags struct {
-	serverFlags
+	process.Flags
 	config    node.Config
 	country   string
 	nodes     []string
@@ -61,7 +32,7 @@ type serveFlags struct {
 
 func (s *serveFlags) add(f *pflag.FlagSet) {
 	c := &s.config
-	s.serverFlags.add(f)
+	s.Flags.Add(f)
 	f.StringVar(&c.Data, "data", "", "directory that holds the registry; one process at a time")
 	f.StringVar(&c.Name, "name", node.DefaultName, "name of this node, for ever")
 	f.StringVar(&c.HTTP, "http", node.DefaultHTTP, "public address, host:port; port 0 picks a free one")
@@ -79,19 +50,19 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&c.Dev, "dev", false, "a registry to try things on: makes its own accreditation key and policy under --data")
 	f.DurationVar(&c.RecoveryWindow, "recovery-window", 0, "with --dev: how long stronger keys can undo (default 72h)")
 	c.MinFree = node.DefaultMinFree
-	f.Var(size[uint64]{&c.MinFree}, "min-free", "free disk below which writes are refused, in bytes or as 512MiB")
-	f.Var(size[int64]{&c.LogBytes}, "log-bytes", "log kept for nodes that were away, in bytes or as 256MiB (default 256MiB)")
+	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free", "free disk below which writes are refused, in bytes or as 512MiB")
+	f.Var(process.Size[int64]{Bytes: &c.LogBytes}, "log-bytes", "log kept for nodes that were away, in bytes or as 256MiB (default 256MiB)")
 	f.DurationVar(&c.ScrubEvery, "scrub-every", node.DefaultScrubEvery, "how often erased data is made to leave the files")
 	f.DurationVar(&c.ShutdownGrace, "shutdown-grace", node.DefaultShutdownGrace, "how long requests may take to end at a stop")
-	f.Var(size[int64]{&c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB)")
+	f.Var(process.Size[int64]{Bytes: &c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB)")
 	f.IntVar(&c.RequestsPerSecond, "requests-per-second", 0, "limit of one address (0 or not set: 1000, negative: none)")
 	f.IntVar(&c.CreationsPerHour, "creations-per-hour", 0, "limit of one address (0 or not set: 100, negative: none)")
 	f.BoolVar(&c.LimitLoopback, "limit-loopback", false, "apply these limits to this machine too")
 	s.addCluster(f)
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
-	mark(f, isPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
+	process.Mark(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
 		"node-ca", "ready-file")
-	mark(f, isSocket, "admin")
+	process.Mark(f, process.IsSocket, "admin")
 }
 
 func NewCommand(a *cli.Session) *cobra.Command {
@@ -124,15 +95,15 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 	}
 	s.add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		lines := queueLog(a)
-		if err := configure(a, c.LocalNonPersistentFlags()); err != nil {
+		lines := process.QueueLog(a)
+		if err := process.Configure(a, c.LocalNonPersistentFlags()); err != nil {
 			return err
 		}
 		config, err := s.nodeConfig()
 		if err != nil {
 			return err
 		}
-		log, err := s.logger(lines)
+		log, err := s.Logger(lines)
 		if err != nil {
 			return err
 		}
@@ -146,7 +117,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 func (s *serveFlags) nodeConfig() (node.Config, error) {
 	s.config.Country, s.config.Parts = registry.Country(s.country), parts()
 	var err error
-	if s.config.TrustedProxies, err = s.trustedProxies(); err != nil {
+	if s.config.TrustedProxies, err = s.TrustedProxies(); err != nil {
 		return node.Config{}, err
 	}
 	for _, text := range s.nodes {
@@ -165,17 +136,17 @@ func (s *serveFlags) nodeConfig() (node.Config, error) {
 // run runs a node until ctx is done. When the node can answer, run writes the ready file and tells the
 // service manager.
 func run(ctx context.Context, a *cli.Session, config node.Config, readyFile string, log *slog.Logger) (err error) {
-	switch err := errors.Join(unannounce(readyFile), tryAnnounce(readyFile)); {
+	switch err := errors.Join(process.Unannounce(readyFile), process.TryAnnounce(readyFile)); {
 	case errors.Is(err, syscall.ENOSPC):
 		return cli.ConfigError(err)
 	case err != nil:
 		return cli.Usage(fmt.Errorf("--ready-file: %w", err))
 	}
-	manager, err := newNotifier(a)
+	manager, err := process.NewNotifier(a)
 	if err != nil {
 		return cli.Usage(err)
 	}
-	defer manager.close()
+	defer manager.Close()
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // for the whole life of the process: SIGHUP must never end a node
 	ctx, stop := context.WithCancel(ctx)
@@ -184,8 +155,8 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer stop()
-	work.Go(func() { manager.starting(starting) })
-	manager.send("STATUS=opening the registry")
+	work.Go(func() { manager.Starting(starting) })
+	manager.Send("STATUS=opening the registry")
 	n, err := node.Open(ctx, config, a.Version, log)
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -194,30 +165,30 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 		return cli.ConfigError(err)
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	manager.send("STATUS=waiting until the registry can be read and written")
+	manager.Send("STATUS=waiting until the registry can be read and written")
 	go endBroken(a, n, config.ShutdownGrace, log)
 	var announced error
 	work.Go(func() { reloadOn(ctx, hangups, n) })
-	work.Go(func() { manager.live(ctx, n.Alive) })
+	work.Go(func() { manager.Live(ctx, n.Alive) })
 	work.Go(func() {
 		select {
 		case <-n.Ready():
-			if err := announce(n, readyFile); err != nil {
+			if err := process.Announce(cli.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}, readyFile); err != nil {
 				announced = fmt.Errorf("--ready-file: %w", err)
 				stop() // nobody would learn that the node is ready
 				break
 			}
 			started()
-			manager.send("READY=1\nSTATUS=answering at " + n.URL())
+			manager.Send("READY=1\nSTATUS=answering at " + n.URL())
 			<-ctx.Done()
 		case <-ctx.Done():
 		}
-		manager.send("STOPPING=1\nSTATUS=stopping")
+		manager.Send("STOPPING=1\nSTATUS=stopping")
 	})
 	err = n.Run(ctx)
 	stop()
 	work.Wait()
-	return errors.Join(cli.ConfigError(err), cli.ConfigError(announced), unannounce(readyFile))
+	return errors.Join(cli.ConfigError(err), cli.ConfigError(announced), process.Unannounce(readyFile))
 }
 
 // reloadOn makes n look for new certificates at every signal, until ctx is done.
@@ -243,44 +214,4 @@ func endBroken(a *cli.Session, n *node.Node, grace time.Duration, log *slog.Logg
 	log.Error("the node does not end, its disk hangs: the process is ended")
 	a.AtEnd()
 	os.Exit(cli.ExitUnavailable)
-}
-
-// unannounce removes the ready file, because the node does not answer yet or any more.
-func unannounce(path string) error {
-	if path == "" {
-		return nil
-	}
-	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// unannounced returns the path at which the ready file is written, before it is renamed.
-func unannounced(path string) string {
-	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".new")
-}
-
-// tryAnnounce checks that the ready file can be written. It runs before the node is opened.
-func tryAnnounce(path string) error {
-	if path == "" {
-		return nil
-	}
-	if err := os.WriteFile(unannounced(path), nil, 0o644); err != nil {
-		return err
-	}
-	return os.Remove(unannounced(path))
-}
-
-// announce writes the ready file, completely or not at all, so that a waiting program never reads a part of
-// it.
-func announce(n *node.Node, path string) error {
-	if path == "" {
-		return nil
-	}
-	text, err := wire.Encode(cli.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()})
-	if err != nil {
-		return err
-	}
-	return durable.WriteVia(unannounced(path), path, bytes.NewReader(append(text, '\n')), 0o644) // other users may wait for it
 }

@@ -1,13 +1,10 @@
 package serve
 
 import (
-	"io"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"text/template"
 	"time"
@@ -16,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 )
 
 // unitFile is the template of a systemd unit. It limits the node to what it needs: it can write only to its
@@ -50,86 +47,7 @@ RestartPreventExitStatus={{.Usage}}
 # The node gives signs of life while its own loops and the disk of its log answer.
 WatchdogSec=30
 TimeoutStopSec={{.Stop}}
-` + unitLimits))
-
-// serviceUnit is the template of a unit for another server than a node.
-var serviceUnit = template.Must(template.New("unit").Parse(`[Unit]
-Description=DCANN, {{.What}}
-After=network-online.target time-sync.target
-Wants=network-online.target time-sync.target
-StartLimitIntervalSec=0
-
-[Service]
-User=dcann
-ExecStart={{.Command}}
-Restart=always
-RestartSec=10
-RestartPreventExitStatus={{.Usage}}
-` + unitLimits))
-
-// WriteServiceUnit writes a unit that runs this program with args. It may listen on address, and write to
-// dirs.
-func WriteServiceUnit(w io.Writer, what, address string, dirs []string, args ...string) error {
-	program, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	values, command := limitsOf(node.Config{HTTP: address}, dirs), commandQuote(program)
-	for _, arg := range args {
-		command += " " + commandQuote(arg)
-	}
-	values["What"], values["Command"] = what, command
-	return serviceUnit.Execute(w, values)
-}
-
-// limitsOf returns the values for unitLimits.
-func limitsOf(c node.Config, dirs []string) map[string]any {
-	values := map[string]any{"Usage": cli.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
-	if privileged(c) {
-		values["Capability"] = "CAP_NET_BIND_SERVICE"
-	}
-	var quoted []string
-	for _, path := range dirs {
-		if quoted = append(quoted, unitQuote(path)); strings.HasPrefix(path, "/tmp/") || strings.HasPrefix(path, "/var/tmp/") {
-			values["PrivateTmp"] = "no" // a private /tmp would hide the files
-		}
-	}
-	values["Writes"] = quoted
-	return values
-}
-
-// unitLimits is how all units end.
-const unitLimits = `LimitNOFILE=65536
-UMask=0077
-
-ProtectSystem=strict
-ReadWritePaths={{range $i, $p := .Writes}}{{if $i}} {{end}}{{$p}}{{end}}
-ProtectHome=read-only
-PrivateTmp={{.PrivateTmp}}
-PrivateDevices=yes
-NoNewPrivileges=yes
-CapabilityBoundingSet={{.Capability}}
-AmbientCapabilities={{.Capability}}
-ProtectKernelTunables=yes
-ProtectKernelModules=yes
-ProtectKernelLogs=yes
-ProtectControlGroups=yes
-ProtectClock=yes
-ProtectHostname=yes
-ProtectProc=invisible
-RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX
-RestrictNamespaces=yes
-RestrictRealtime=yes
-RestrictSUIDSGID=yes
-LockPersonality=yes
-MemoryDenyWriteExecute=yes
-SystemCallArchitectures=native
-SystemCallFilter=@system-service
-SystemCallErrorNumber=EPERM
-
-[Install]
-WantedBy=multi-user.target
-`
+` + process.UnitLimits))
 
 func NewUnitCommand(a *cli.Session) *cobra.Command {
 	var file, user string
@@ -151,7 +69,7 @@ change.`,
 		if err != nil {
 			return cli.Usage(err)
 		}
-		s, err := flagsFrom(func(flags *pflag.FlagSet) error { return setFromFile(flags, file) })
+		s, err := flagsFrom(func(flags *pflag.FlagSet) error { return process.SetFromFile(flags, file) })
 		if err != nil {
 			return err
 		}
@@ -159,10 +77,10 @@ change.`,
 		if err != nil {
 			return err
 		}
-		values := limitsOf(s.config, s.writes())
+		values := process.LimitsOf(s.writes(), s.config.HTTP, s.config.NodeListen)
 		maps.Copy(values, map[string]any{
-			"Unit": "dcann.service", "Name": s.config.Name, "User": user, "File": file, "Command": commandQuote(program),
-			"Config": commandQuote(file), "Stop": int((s.config.ShutdownGrace + 30*time.Second) / time.Second),
+			"Unit": "dcann.service", "Name": s.config.Name, "User": user, "File": file, "Command": process.CommandQuote(program),
+			"Config": process.CommandQuote(file), "Stop": int((s.config.ShutdownGrace + 30*time.Second) / time.Second),
 		})
 		return unitFile.Execute(a.Stdout, values)
 	}
@@ -187,23 +105,3 @@ func (s serveFlags) writes() []string {
 	}
 	return dirs
 }
-
-// privileged reports whether a node listens on a port below 1024, for which it needs a capability.
-func privileged(c node.Config) bool {
-	return slices.ContainsFunc([]string{c.HTTP, c.NodeListen}, func(address string) bool {
-		_, name, err := net.SplitHostPort(address)
-		if err != nil {
-			return false
-		}
-		port, err := net.LookupPort("tcp", name)
-		return err == nil && port > 0 && port < 1024
-	})
-}
-
-// unitQuote quotes text as one word of a unit file, where % is special.
-func unitQuote(text string) string {
-	return strings.ReplaceAll(strconv.Quote(text), "%", "%%")
-}
-
-// commandQuote quotes text as one word of a command line in a unit file, where $ is special too.
-func commandQuote(text string) string { return strings.ReplaceAll(unitQuote(text), "$", "$$") }

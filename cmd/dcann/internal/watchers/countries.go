@@ -12,7 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
@@ -101,7 +101,7 @@ func (p *post) underZone(parent context.Context, config federation.Config, c wit
 	}
 	update(zone.Load())
 	work.Go(func() { zone.Run(ctx, federation.DefaultRefresh, update) })
-	handler := w.Handler(node.ZoneMetrics(zone))
+	handler := w.Handler(zonewatch.Metrics(zone))
 	end(service.Serve(ctx, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if assigned.Load() == nil && r.URL.Path != wire.PathMetrics { // 404 would tell a log that nothing of it was cosigned
 			http.Error(out, "this witness has not fetched the root zone yet", http.StatusServiceUnavailable)

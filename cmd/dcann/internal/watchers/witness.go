@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
-	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -36,7 +36,7 @@ func (read ReadTrust) parse(parse func([]byte) (*proof.Trust, error)) (*proof.Tr
 // post is what a witness and an auditor both are: a directory, a key with its name, and an address.
 type post struct {
 	*cli.Session
-	service   node.ServiceConfig
+	service   service.Config
 	key, name string
 	log       *slog.Logger // set by open
 }
@@ -60,8 +60,8 @@ func (p *post) cosigner() (*witness.Cosigner, error) {
 }
 
 // open locks the directory and, with a key, opens the witness. c needs only Trust and Approve.
-func (p *post) open(c witness.Config) (s *node.Service, w *witness.Witness, err error) {
-	p.log = serve.Logger(p.Session)
+func (p *post) open(c witness.Config) (s *service.Service, w *witness.Witness, err error) {
+	p.log = process.Logger(p.Session)
 	c.Data, c.Now, c.Log = p.service.Data, p.Now, p.log
 	if p.key == "" {
 		p.service.HTTP = ""
@@ -70,7 +70,7 @@ func (p *post) open(c witness.Config) (s *node.Service, w *witness.Witness, err 
 	} else if c.Cosigner, err = p.cosigner(); err != nil {
 		return nil, nil, err
 	}
-	if s, err = node.OpenService(p.service, c.Log); err != nil || p.key == "" {
+	if s, err = service.Open(p.service, c.Log); err != nil || p.key == "" {
 		return s, nil, cli.ConfigError(err)
 	}
 	if w, err = witness.Open(c); err != nil {

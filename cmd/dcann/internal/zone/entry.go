@@ -14,16 +14,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func newEntryCommand(s *cli.Session) *cobra.Command {
+func newEntryCommand(s *cli.Session, read ReadNode) *cobra.Command {
 	var entry federation.Country
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR --operator NAME --contact ADDRESS",
@@ -50,7 +48,7 @@ key of the new log.`,
 		if entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@"); *cosigner != "" && entry.Cosigner.URL == "" {
 			return cli.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
 		}
-		voter, err := readCluster(&entry, *dir)
+		voter, err := readCluster(&entry, *dir, read)
 		if err != nil {
 			return cli.Usagef("--cluster %s: %w", *dir, err)
 		}
@@ -63,12 +61,18 @@ key of the new log.`,
 	return c
 }
 
+// Node has the settings of a node that an entry is made from.
+type Node struct{ Name, HTTP, Policy, CheckpointKey, LogHost string }
+
+// ReadNode reads the configuration file of a node.
+type ReadNode func(path string) (Node, error)
+
 // readCluster returns the settings of a node that signs. It adds the endpoints to an entry that has none.
-func readCluster(entry *federation.Country, dir string) (voter node.Config, _ error) {
+func readCluster(entry *federation.Country, dir string, read ReadNode) (voter Node, _ error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
 	named := len(entry.Endpoints) > 0
 	for _, file := range files {
-		config, err := serve.ReadConfig(filepath.Join(dir, file))
+		config, err := read(filepath.Join(dir, file))
 		if err != nil {
 			return voter, err
 		}
@@ -87,7 +91,7 @@ func readCluster(entry *federation.Country, dir string) (voter node.Config, _ er
 
 // addKeys adds the keys of a new registry, or those of a successor. The restored registry knows the epoch of
 // its log.
-func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter node.Config, successor string) error {
+func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter Node, successor string) error {
 	var log federation.Log
 	var epoch uint64
 	if successor == "" {

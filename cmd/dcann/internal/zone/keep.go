@@ -18,10 +18,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -30,7 +31,7 @@ import (
 // keeper is one run of dcann zone keep.
 type keeper struct {
 	*cli.Session
-	service    node.ServiceConfig
+	service    service.Config
 	dir, key   string
 	once, unit bool
 
@@ -82,14 +83,14 @@ func (k *keeper) run(ctx context.Context) error {
 	case err != nil:
 		return err
 	case k.unit:
-		return serve.WriteServiceUnit(k.Stdout, "keeper of the root zone", k.service.HTTP, []string{k.dir, k.service.Data},
+		return process.WriteServiceUnit(k.Stdout, "keeper of the root zone", k.service.HTTP, []string{k.dir, k.service.Data},
 			"zone", "keep", "--dir", k.dir, "--data", k.service.Data, "--key", key.File, "--http="+k.service.HTTP)
 	}
 	if err := k.remember(ctx); err != nil {
 		return err
 	}
-	log := serve.Logger(k.Session)
-	service, err := node.OpenService(k.service, log)
+	log := process.Logger(k.Session)
+	service, err := service.Open(k.service, log)
 	if err != nil {
 		return err
 	}
@@ -154,7 +155,7 @@ func (k *keeper) sign(ctx context.Context, key jws.Signer, log *slog.Logger) err
 
 func (k *keeper) handler() http.Handler {
 	mux, metrics := http.NewServeMux(), prometheus.NewRegistry()
-	metrics.MustRegister(node.ZoneMetrics(k.memory))
+	metrics.MustRegister(zonewatch.Metrics(k.memory))
 	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET "+wire.PathReady, func(w http.ResponseWriter, _ *http.Request) {
 		if *k.failure.Load() != nil {

@@ -23,7 +23,7 @@ import (
 )
 
 // NewCommand returns dcann zone.
-func NewCommand(s *cli.Session) *cobra.Command {
+func NewCommand(s *cli.Session, read ReadNode) *cobra.Command {
 	return cli.Group("zone", "the root zone: which countries belong to the network",
 		`The root zone says which countries belong to the network, where their registries are, and
 which keys they sign with. It is a directory of static files (TUF). A board signs it, and no
@@ -33,7 +33,7 @@ Each change takes three steps: somebody writes a proposal (init the first time, 
 enough members sign it, and somebody publishes it. The proposal is one file, which can travel
 on a stick together with the zone's directory. Between changes, dcann zone keep must run.`,
 		newKeyCommand(s), newInitCommand(s), newProposeCommand(s), newSignCommand(s), newPublishCommand(s),
-		newEntryCommand(s), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
+		newEntryCommand(s, read), newKeepCommand(s), newStatusCommand(s), newVerifyCommand(s), newTrustCommand(s))
 }
 
 func newKeyCommand(s *cli.Session) *cobra.Command {

@@ -1,0 +1,36 @@
+package process
+
+import (
+	"net/netip"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// Flags are the flags that a node, a resolver and a gate have.
+type Flags struct {
+	file                string // --config
+	proxies             []string
+	logFormat, logLevel string
+}
+
+// Add adds the flags to f.
+func (s *Flags) Add(f *pflag.FlagSet) {
+	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and DCANN_* win over it")
+	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
+	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
+	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
+}
+
+// TrustedProxies returns the networks of --trusted-proxies. The error is a usage error.
+func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
+	for _, text := range s.proxies {
+		network, err := netip.ParsePrefix(text)
+		if err != nil {
+			return nil, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8", text)
+		}
+		networks = append(networks, network)
+	}
+	return networks, nil
+}

@@ -1,0 +1,30 @@
+package service
+
+import (
+	"testing"
+	"time"
+)
+
+// TestHandlersEnd checks that end waits for running handlers, and that no handler begins afterwards.
+func TestHandlersEnd(t *testing.T) {
+	t.Parallel()
+	var h Handlers
+	entered, leave := make(chan struct{}), make(chan struct{})
+	go h.Run(func() {
+		close(entered)
+		<-leave
+	})
+	<-entered
+	ended := make(chan struct{})
+	go func() { h.End(); close(ended) }()
+	select {
+	case <-ended:
+		t.Fatal("end did not wait for the handler")
+	case <-time.After(20 * time.Millisecond):
+	}
+	close(leave)
+	<-ended
+	if h.Run(func() { t.Error("a handler ran after the end") }) {
+		t.Error("a late request was taken")
+	}
+}

@@ -1,0 +1,16 @@
+package node
+
+import (
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// descriptors is how many files and connections the process may have open. The node divides them, so that
+// clients always leave enough for its files and for connections to other nodes. An eighth stays for the Raft
+// log, the connections of members and the operator.
+type descriptors int
+
+func (d descriptors) public() int    { return service.Places(int(d)) }
+func (d descriptors) state() int     { return min(state.DefaultOpenFiles, int(d/4)) }
+func (d descriptors) strangers() int { return min(peer.DefaultMaxHandshakes, int(d/8)) }

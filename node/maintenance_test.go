@@ -1,0 +1,33 @@
+package node
+
+import (
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/pemfile/pemtest"
+	"github.com/dcann/dcann/internal/service"
+)
+
+// Reload checks the files at once, and does not wait for the next regular check.
+func TestReloadLooksAtOnce(t *testing.T) {
+	t.Parallel()
+	certFile, keyFile := filepath.Join(t.TempDir(), "c.pem"), filepath.Join(t.TempDir(), "k.pem")
+	pemtest.WriteCertificate(t, certFile, keyFile, 1)
+	c, err := service.OpenCertificate(certFile, keyFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pemtest.WriteCertificate(t, certFile, keyFile, 2)
+	synctest.Test(t, func(t *testing.T) { // in which no time passes by itself
+		n := &Node{config: Config{ScrubEvery: time.Hour}, log: slog.New(slog.DiscardHandler), cert: c, reload: make(chan struct{}, 1)}
+		go n.maintain(t.Context())
+		n.Reload()
+		synctest.Wait()
+		if got := c.Leaf().SerialNumber.Int64(); got != 2 {
+			t.Errorf("certificate %d is in use: expected 2", got)
+		}
+	})
+}
