@@ -30,6 +30,8 @@ type Rows interface {
 	View(ctx context.Context, fn func(Reader) error) error
 	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is
 	// written and fn's error is returned as it is. Other Updates may have to wait for fn, so keep it short.
+	//
+	// After an error that is neither fn's nor ErrFull, it is unknown whether the writes were made.
 	Update(ctx context.Context, fn func(Tx) error) error
 	// Snapshot is View on one consistent state, for backups. It may last long.
 	Snapshot(ctx context.Context, fn func(Reader) error) error

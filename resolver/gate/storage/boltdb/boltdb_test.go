@@ -1,8 +1,22 @@
 package boltdb
 
 import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+
+	bolt "go.etcd.io/bbolt"
 
 	"github.com/dcann/dcann/resolver/gate/internal/storagetest"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -22,4 +36,205 @@ func TestContract(t *testing.T) {
 		s := open(t, t.TempDir())
 		return s, s
 	})
+}
+
+// together runs first, and then n more Updates that all waited for it.
+func together(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
+	results := make(chan error, n)
+	errs = append(errs, s.Update(t.Context(), func(tx storage.Tx) error {
+		for range n {
+			go func() { results <- s.Update(t.Context(), later) }()
+		}
+		for s.waiting.Load() < n {
+			runtime.Gosched()
+		}
+		return first(tx)
+	}))
+	for range n {
+		errs = append(errs, <-results)
+	}
+	return errs
+}
+
+func TestUpdatesShareOneCommit(t *testing.T) {
+	s, refused := open(t, t.TempDir()), errors.New("refused")
+	must(t, storagetest.Put(t.Context(), s, "kept", "0"))
+	before, turn := s.committing.Load().id, 0
+	errs := together(t, s, 20, func(tx storage.Tx) error { return tx.Put("kept", []byte("1")) }, func(tx storage.Tx) error {
+		turn++
+		if err := tx.Put(fmt.Sprint("n", turn), nil); err != nil || turn%2 == 0 {
+			return err
+		}
+		return errors.Join(refused, tx.Delete("kept"))
+	})
+	if commits := s.committing.Load().id - before; commits != 1 {
+		t.Errorf("21 Updates took %d commits", commits)
+	}
+	failed, rows := strings.Count(errors.Join(errs...).Error(), "refused"), ""
+	must(t, s.View(t.Context(), func(r storage.Reader) error {
+		return r.Scan("", "", func(key string, value []byte) bool {
+			rows += key + string(value) + " "
+			return true
+		})
+	}))
+	if failed != 10 || rows != "kept1 n10 n12 n14 n16 n18 n2 n20 n4 n6 n8 " {
+		t.Errorf("%d Updates failed, and the rows are %s", failed, rows)
+	}
+}
+
+func TestViewWaitsForTheLastSync(t *testing.T) {
+	s := open(t, t.TempDir())
+	must(t, storagetest.Put(t.Context(), s, "receipt", "1"))
+	synctest.Test(t, func(t *testing.T) {
+		syncing := &group{id: s.committing.Load().id, done: make(chan struct{})}
+		s.committing.Store(syncing)
+		var seen atomic.Bool
+		go func() {
+			_, err := storagetest.Get(t.Context(), s, "receipt")
+			seen.Store(err == nil)
+		}()
+		synctest.Wait()
+		early := seen.Load()
+		close(syncing.done)
+		synctest.Wait()
+		if early || !seen.Load() {
+			t.Errorf("seen before the sync: %v; after it: %v", early, seen.Load())
+		}
+	})
+}
+
+func TestFullDisk(t *testing.T) {
+	dir := storagetest.SmallDisk(t)
+	s, filler := open(t, dir), filepath.Join(dir, "filler")
+	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
+	if os.WriteFile(filler, make([]byte, 17<<20), 0o600) == nil {
+		t.Fatal("the disk is not full")
+	}
+	// The second Update fails for what the first wrote. That is never stored, so its error must not be believed.
+	for _, err := range together(t, s, 1,
+		func(tx storage.Tx) error { return tx.Put("revoked", make([]byte, 1<<20)) },
+		func(storage.Tx) error { return errors.New("revoked already") },
+	) {
+		if !errors.Is(err, storage.ErrFull) {
+			t.Errorf("Update on a full disk: %v", err)
+		}
+	}
+	must(t, s.Close())
+	s = open(t, dir)
+	if err := storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)); !errors.Is(err, storage.ErrFull) {
+		t.Errorf("Update after a restart: %v", err)
+	}
+	if _, err := storagetest.Get(t.Context(), s, "revoked"); !errors.Is(err, storage.ErrNotFound) {
+		t.Errorf("the refused row: %v", err)
+	}
+	must(t, os.Remove(filler))
+	must(t, storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
+	_, err := storagetest.Get(t.Context(), s, "kept")
+	must(t, err)
+}
+
+// TestKilled starts itself as a writer that prints each key once it is acknowledged.
+func TestKilled(t *testing.T) {
+	if dir := os.Getenv("BOLTDB_TEST_WRITER"); dir != "" {
+		s := open(t, dir)
+		for client := range 8 {
+			go func() {
+				for i := 0; ; i++ {
+					if key := fmt.Sprint(client, "-", i); storagetest.Put(t.Context(), s, key, key) == nil {
+						fmt.Println(key)
+					}
+				}
+			}()
+		}
+		_, _ = io.Copy(io.Discard, os.Stdin) // ends if the parent dies
+		os.Exit(1)
+	}
+	dir, cmd := t.TempDir(), exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKilled$")
+	cmd.Env = append(os.Environ(), "BOLTDB_TEST_WRITER="+dir)
+	_, err := cmd.StdinPipe()
+	must(t, err)
+	out, err := cmd.StdoutPipe()
+	must(t, errors.Join(err, cmd.Start()))
+	var keys []string
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		if keys = append(keys, lines.Text()); len(keys) == 200 {
+			must(t, cmd.Process.Kill())
+		}
+	}
+	if err := cmd.Wait(); len(keys) < 200 {
+		t.Fatalf("the writer ended by itself: %v, %q", err, keys)
+	}
+	s := open(t, dir)
+	for _, key := range keys {
+		if value, err := storagetest.Get(t.Context(), s, key); err != nil || value != key {
+			t.Fatalf("%s was acknowledged, and is %q, %v", key, value, err)
+		}
+	}
+}
+
+func TestRefusedFiles(t *testing.T) {
+	dir := t.TempDir()
+	s := open(t, dir)
+	refused := func(want string) {
+		t.Helper()
+		if _, err := Open(filepath.Join(dir, "gate.db")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Open: %v, want %q", err, want)
+		}
+	}
+	refused("in use by another process")
+	must(t, s.Close())
+	for found, want := range map[string]string{"2": "format 2, from a newer release", "": "not the store of a gate"} {
+		db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
+		must(t, err)
+		must(t, db.Update(func(tx *bolt.Tx) error { return tx.Bucket(metaBucket).Put(formatKey, []byte(found)) }))
+		must(t, db.Close())
+		refused(want)
+	}
+}
+
+// BenchmarkRows compares a million rows with a thousand, and 64 writers with one.
+func BenchmarkRows(b *testing.B) {
+	key := func(i int) string { return fmt.Sprintf("grant/%050d", i) }
+	for _, n := range []int{1000, 1_000_000} {
+		dir := b.TempDir()
+		s := open(b, dir)
+		for from := 0; from < n; from += 20_000 {
+			must(b, s.Update(b.Context(), func(tx storage.Tx) (err error) {
+				for i := from; i < min(n, from+20_000) && err == nil; i++ {
+					err = tx.Put(key(i), make([]byte, 100))
+				}
+				return err
+			}))
+		}
+		must(b, s.Close())
+		b.Run(fmt.Sprint(n, "/Open"), func(b *testing.B) {
+			for b.Loop() {
+				must(b, open(b, dir).Close())
+			}
+		})
+		s = open(b, dir)
+		b.Run(fmt.Sprint(n, "/View"), func(b *testing.B) {
+			for b.Loop() {
+				if _, err := storagetest.Get(b.Context(), s, key(rand.IntN(n))); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+		for _, writers := range []int{1, 64} {
+			b.Run(fmt.Sprint(n, "/Update/", writers), func(b *testing.B) {
+				var wg sync.WaitGroup
+				var begun atomic.Int64
+				for range writers {
+					wg.Go(func() {
+						for begun.Add(1) <= int64(b.N) {
+							if err := storagetest.Put(b.Context(), s, key(rand.IntN(n)), "receipt"); err != nil {
+								b.Error(err)
+							}
+						}
+					})
+				}
+				wg.Wait()
+			})
+		}
+	}
 }

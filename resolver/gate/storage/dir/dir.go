@@ -28,6 +28,11 @@ const (
 	format   = 1
 	uploads  = "uploads"
 	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
+
+	step = 1 << 20
+	// Uploads leave this much of the disk free, or an eighth of a small one. The gate's rows are often on the same
+	// disk, and nobody's upload may keep a revocation from being written.
+	reserve = 256 << 20
 )
 
 // Store is a storage.Blobs.
@@ -173,19 +178,20 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 	return s.root.Rename(temp, target)
 }
 
-// fill copies r to f in steps, and looks at ctx before each.
+// fill copies r to f in steps, and looks at ctx and the free space before each.
 func fill(ctx context.Context, f *os.File, r io.Reader) error {
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
+		}
+		if free, total := space(f); free < min(reserve, total/8) {
+			return fmt.Errorf("%w: the last %d KiB of the disk are kept for revocations and receipts", storage.ErrFull, free>>10)
 		}
 		if n, err := io.Copy(f, io.LimitReader(r, step)); err != nil || n < step {
 			return err
 		}
 	}
 }
-
-const step = 1 << 20
 
 // Open returns an *os.File, so that net/http can use sendfile.
 func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) {

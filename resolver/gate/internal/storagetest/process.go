@@ -1,0 +1,100 @@
+package storagetest
+
+import (
+	"context"
+	"io"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+)
+
+// start runs a server until the test ends, and returns once ready succeeds.
+func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) {
+	t.Helper()
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	Must(t, err)
+	defer log.Close()
+	cmd.Stdout, cmd.Stderr = log, log
+	dieWithParent(cmd)
+	Must(t, cmd.Start())
+	running, ended := context.WithTimeout(context.Background(), 4*time.Minute)
+	done := make(chan struct{})
+	go func() {
+		_ = cmd.Wait()
+		ended()
+		close(done)
+	}()
+	t.Cleanup(func() {
+		_ = cmd.Process.Signal(stop)
+		<-done
+	})
+	for tick := time.Tick(50 * time.Millisecond); ; <-tick {
+		attempt, cancel := context.WithTimeout(running, 20*time.Second)
+		err := ready(attempt)
+		cancel()
+		if err == nil {
+			return
+		}
+		if running.Err() != nil {
+			out, _ := os.ReadFile(log.Name())
+			t.Fatalf("%s did not start: %v\n%s", cmd.Path, err, out[max(0, len(out)-4000):])
+		}
+	}
+}
+
+// freePorts picks ports below those that the system hands out, so that no connection takes one before the server does.
+func freePorts(t testing.TB, n int) (ports []string) {
+	for failed := 0; len(ports) < n; {
+		port := strconv.Itoa(12000 + rand.IntN(6000))
+		l, err := net.Listen("tcp", "127.0.0.1:"+port)
+		if err != nil {
+			if failed++; failed == 100 {
+				t.Fatal(err)
+			}
+			continue
+		}
+		defer l.Close()
+		ports = append(ports, port)
+	}
+	return ports
+}
+
+func listen(t testing.TB) net.Listener {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	Must(t, err)
+	return l
+}
+
+// forward passes the connections of front on to a Unix socket. Each ends when either side closes it.
+func forward(t testing.TB, front net.Listener, socket string) {
+	var wg sync.WaitGroup
+	t.Cleanup(func() {
+		_ = front.Close()
+		wg.Wait()
+	})
+	pipe := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from)
+		_ = to.Close()
+	}
+	wg.Go(func() {
+		for {
+			in, err := front.Accept()
+			if err != nil {
+				return
+			}
+			out, err := net.Dial("unix", socket)
+			if err != nil {
+				_ = in.Close()
+				continue
+			}
+			wg.Go(func() { pipe(in, out) })
+			wg.Go(func() { pipe(out, in) })
+		}
+	})
+}

@@ -1,0 +1,143 @@
+package storagetest
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+)
+
+// Password is that of the PostgreSQL user, and the secret key of the S3 server.
+const Password = "only-for-this-test"
+
+// Postgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the result creates an
+// empty database and returns its URL.
+func Postgres(t testing.TB) (database func(testing.TB) string) {
+	t.Helper()
+	initdb, err := exec.LookPath("initdb")
+	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
+		initdb, err = found[len(found)-1], nil
+	}
+	Need(t, "PostgreSQL", "install the package postgresql", err)
+	dir, err := os.MkdirTemp("", "dcann-postgres") // another user cannot enter t.TempDir
+	Must(t, err)
+	t.Cleanup(func() { Must(t, os.RemoveAll(dir)) })
+	Must(t, os.WriteFile(filepath.Join(dir, "password"), []byte(Password), 0o644))
+	command := func(name string, args ...string) *exec.Cmd {
+		cmd := exec.Command(filepath.Join(filepath.Dir(initdb), name), args...)
+		cmd.Dir = dir
+		Must(t, dropRoot(cmd))
+		return cmd
+	}
+	out, err := command("initdb", "-D", "data", "-U", "gate", "-A", "scram-sha-256", "--pwfile", "password", "--no-sync",
+		"--no-locale").CombinedOutput()
+	if err != nil {
+		t.Fatalf("initdb: %v\n%s", err, out)
+	}
+	port := freePorts(t, 1)[0]
+	url := func(name string) string {
+		return "postgres://gate:" + Password + "@127.0.0.1:" + port + "/" + name + "?sslmode=disable"
+	}
+	start(t, command("postgres", "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-c", "shared_buffers=16MB"), os.Interrupt,
+		func(ctx context.Context) error { return SQL(ctx, url("postgres"), "select 1") })
+	return func(t testing.TB) string {
+		name := Name()
+		Must(t, SQL(t.Context(), url("postgres"), `create database "`+name+`"`))
+		return url(name)
+	}
+}
+
+// SQL runs statements on a connection of their own.
+func SQL(ctx context.Context, url, sql string) error {
+	conn, err := pgx.Connect(ctx, url)
+	if err != nil {
+		return err
+	}
+	_, err = conn.Exec(ctx, sql)
+	return errors.Join(err, conn.Close(ctx))
+}
+
+// S3 starts SeaweedFS on loopback for the rest of the test, with the empty bucket "vault", and returns its URL. It
+// sets the credentials in the environment, so the test cannot be parallel.
+func S3(t testing.TB) (endpoint string) {
+	t.Helper()
+	weed, err := exec.LookPath("weed")
+	Need(t, "an S3 server", "install SeaweedFS, so that weed is on the PATH", err)
+	dir := t.TempDir()
+	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + Password + `"}],
+		"actions":["Admin","Read","Write","List"]}]}`
+	Must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
+	cmd := exec.Command(weed, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
+		"-master.electionTimeout=1s", "-master.volumeSizeLimitMB=1024", "-volume.max=20", "-volume.minFreeSpace=0",
+		"-filer.localSocket=filer.sock", "-s3", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0")
+	cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "TMPDIR=" + dir}
+	ports := freePorts(t, 8)
+	for i, part := range []string{"s3", "master", "volume", "filer"} {
+		cmd.Args = append(cmd.Args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
+	}
+	host := "127.0.0.1:" + ports[0]
+	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4("gate", Password, ""), MaxRetries: 1})
+	Must(t, err)
+	start(t, cmd, os.Kill, func(ctx context.Context) error {
+		made := client.MakeBucket(ctx, "vault", minio.MakeBucketOptions{})
+		if _, err := client.PutObject(ctx, "vault", "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{}); err != nil {
+			return errors.Join(made, err)
+		}
+		return client.RemoveObject(ctx, "vault", "ready", minio.RemoveObjectOptions{})
+	})
+	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", Password)
+	t.Setenv("AWS_SESSION_TOKEN", "")
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(dir, "none"))
+	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "none"))
+	return "http://" + host
+}
+
+// Solid starts the Community Solid Server on loopback for the rest of the test, and returns the URL of its root,
+// where anybody may write.
+func Solid(t testing.TB) (base string) {
+	t.Helper()
+	const program = "scripts/interop/solid/node_modules/@solid/community-server/bin/server.js"
+	root, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}").Output()
+	Must(t, err)
+	server := filepath.Join(strings.TrimSpace(string(root)), program)
+	_, err = os.Stat(server)
+	Need(t, "a Solid server", "run npm ci --ignore-scripts in scripts/interop/solid", err)
+	// The server has no setting for its address. So it listens on a Unix socket, and forward passes loopback on to that.
+	socket, front := filepath.Join(t.TempDir(), "s"), listen(t)
+	base = "http://" + front.Addr().String() + "/"
+	forward(t, front, socket)
+	cmd := exec.Command("node", server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn")
+	cmd.Dir = filepath.Dir(socket)
+	start(t, cmd, os.Kill, func(ctx context.Context) error {
+		req, err := http.NewRequestWithContext(ctx, http.MethodHead, base, nil)
+		if err != nil {
+			return err
+		}
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			return err
+		}
+		return resp.Body.Close()
+	})
+	return base
+}
+
+// Need skips the test if err says that something is missing, or fails it in CI.
+func Need(t testing.TB, what, remedy string, err error) {
+	t.Helper()
+	if err != nil && os.Getenv("CI") == "true" {
+		t.Fatalf("this is CI, and it lacks %s (%v): %s", what, err, remedy)
+	}
+	if err != nil {
+		t.Skipf("SKIPPED: this was NOT tried with %s (%v): %s", what, err, remedy)
+	}
+}

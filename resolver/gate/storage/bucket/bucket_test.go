@@ -1,0 +1,100 @@
+package bucket
+
+import (
+	"errors"
+	"io"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/dcann/dcann/resolver/gate/internal/storagetest"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+var must = storagetest.Must
+
+func TestWithServer(t *testing.T) {
+	o := Options{Endpoint: storagetest.S3(t)}
+	s, err := Open(t.Context(), "s3://vault/some/prefix/", o)
+	must(t, err)
+	defer s.Close()
+	t.Run("contract", func(t *testing.T) {
+		storagetest.Blobs(t, s)
+		left, err := s.client.ListMultipartUploads(t.Context(), "vault", "", "", "", "", 10)
+		if err != nil || len(left.Uploads) > 0 {
+			t.Errorf("failed uploads have left parts: %v, %v", left.Uploads, err)
+		}
+	})
+	t.Run("objects lie under the prefix", func(t *testing.T) {
+		name := storagetest.Name()
+		must(t, s.Put(t.Context(), name, strings.NewReader("x")))
+		_, err := s.client.StatObject(t.Context(), "vault", "some/prefix/"+name, minio.StatObjectOptions{})
+		must(t, err)
+	})
+	t.Run("memory", func(t *testing.T) { memory(t, s) })
+	t.Run("refusals", func(t *testing.T) {
+		refused := func(location, want string) {
+			t.Helper()
+			_, err := Open(t.Context(), location, o)
+			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+				t.Errorf("Open(%q): %v, want %q", location, err, want)
+			}
+		}
+		refused("s3://other", "create it first")
+		for _, location := range []string{"vault", "s3://", "s3://key:hunter2@vault", "s3://key:1/hunter2@vault", "s3://vault?x=1"} {
+			refused(location, "write the bucket as")
+		}
+		t.Setenv("AWS_SECRET_ACCESS_KEY", "hunter2")
+		refused("s3://vault", "open bucket vault at")
+		for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"} {
+			t.Setenv(name, "")
+		}
+		refused("s3://vault", "set AWS_ACCESS_KEY_ID")
+	})
+	t.Run("a lost bucket is not a lost blob", func(t *testing.T) {
+		lost := *s
+		lost.bucket = "other"
+		if _, err := lost.Open(t.Context(), storagetest.Name()); err == nil || errors.Is(err, storage.ErrNotFound) {
+			t.Errorf("Open: %v", err)
+		}
+	})
+}
+
+// memory counts all that is allocated on the way up and down, which is more than is ever held.
+func memory(t *testing.T, s *Store) {
+	size, name := int64(96<<20), storagetest.Name()
+	if os.Getenv("CI") == "true" {
+		size = 2 << 30
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	must(t, s.Put(t.Context(), name, io.LimitReader(rand.NewChaCha8([32]byte{}), size)))
+	f, err := s.Open(t.Context(), name)
+	must(t, err)
+	defer f.Close()
+	n, err := io.Copy(io.Discard, f)
+	runtime.ReadMemStats(&after)
+	used := (after.TotalAlloc - before.TotalAlloc) >> 20
+	t.Logf("%d MiB allocated for %d MiB", used, size>>20)
+	if err != nil || n != size || used > 64 {
+		t.Errorf("read %d of %d bytes (%v) with %d MiB, want at most 64", n, size, err, used)
+	}
+}
+
+func TestMetadataServiceOnlyOnRequest(t *testing.T) {
+	for _, asked := range []bool{false, true} {
+		listed := slices.ContainsFunc(sources(Options{InstanceCredentials: asked}), func(p credentials.Provider) bool {
+			_, is := p.(*credentials.IAM)
+			return is
+		})
+		if listed != asked {
+			t.Errorf("InstanceCredentials is %v, and the metadata service is a source: %v", asked, listed)
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package bucket
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+)
+
+// object reads a blob. Seek alone sends no request, since http.ServeContent seeks to the end and back for each
+// answer. The S3 client's own reader takes two requests and a goroutine for that.
+type object struct {
+	fetch func(from int64) (body io.ReadCloser, length int64, err error)
+	size  int64
+	at    int64 // where the next Read begins
+
+	body   io.ReadCloser // nil once closed
+	bodyAt int64
+}
+
+func (o *object) Read(p []byte) (int, error) {
+	if o.body == nil {
+		return 0, fs.ErrClosed
+	}
+	if o.at >= o.size {
+		return 0, io.EOF
+	}
+	if o.at != o.bodyAt {
+		body, length, err := o.fetch(o.at)
+		if err != nil {
+			return 0, err
+		}
+		if length != o.size-o.at {
+			return 0, errors.Join(fmt.Errorf("the bucket sent %d bytes for a range of %d", length, o.size-o.at), body.Close())
+		}
+		_ = o.body.Close()
+		o.body, o.bodyAt = body, o.at
+	}
+	n, err := o.body.Read(p)
+	o.at += int64(n)
+	o.bodyAt = o.at
+	return n, err
+}
+
+func (o *object) Seek(offset int64, whence int) (int64, error) {
+	switch whence {
+	case io.SeekCurrent:
+		offset += o.at
+	case io.SeekEnd:
+		offset += o.size
+	}
+	if offset < 0 {
+		return 0, errors.New("seek before the start of a blob")
+	}
+	o.at = offset
+	return offset, nil
+}
+
+func (o *object) Close() error {
+	body := o.body
+	if body == nil {
+		return fs.ErrClosed
+	}
+	o.body = nil
+	return body.Close()
+}

@@ -1,0 +1,49 @@
+package upstream
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strconv"
+	"testing"
+)
+
+// BenchmarkForward reads through Forward, and through Go's reverse proxy with as many idle connections.
+func BenchmarkForward(b *testing.B) {
+	for _, size := range []int{1 << 10, 10 << 20} {
+		content := make([]byte, size)
+		base := serve(b, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Length", strconv.Itoa(size))
+			_, _ = w.Write(content)
+		})
+		target, err := url.Parse(base)
+		must(b, err)
+		proxy, v := httputil.NewSingleHostReverseProxy(target), vault(b, base, Options{})
+		proxy.Transport = &http.Transport{MaxIdleConnsPerHost: 256}
+		b.Run(fmt.Sprint(size, "/ReverseProxy"), func(b *testing.B) { read(b, serve(b, proxy.ServeHTTP), size) })
+		b.Run(fmt.Sprint(size, "/Forward"), func(b *testing.B) {
+			read(b, serve(b, func(w http.ResponseWriter, r *http.Request) { _ = v.Forward(w, r, "s/k/file") }), size)
+		})
+	}
+}
+
+func read(b *testing.B, url string, size int) {
+	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}}
+	b.SetBytes(int64(size))
+	b.SetParallelism(8)
+	b.RunParallel(func(pb *testing.PB) {
+		for pb.Next() {
+			resp, err := client.Get(url)
+			if err != nil {
+				b.Error(err)
+				return
+			}
+			if n, err := io.Copy(io.Discard, resp.Body); err != nil || n != int64(size) {
+				b.Errorf("%d bytes, %v", n, err)
+			}
+			resp.Body.Close()
+		}
+	})
+}

@@ -1,0 +1,108 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxListing bounds the bytes of a vault's listing. That is enough for some 50,000 files in one folder.
+const maxListing = 32 << 20
+
+// Item is a file or a folder. Size and Modified are zero if the vault does not tell them.
+type Item struct {
+	Name     string // a folder's ends in a slash
+	Size     int64
+	Modified time.Time
+}
+
+// entry is an item as the vault lists it: Name is a URL, which may be relative.
+type entry struct {
+	Item
+	folder bool
+}
+
+// List returns what is directly in a folder, sorted by name, without the names that CheckPath refuses. It asks by
+// WebDAV, and else for a Solid container. A folder that does not exist is empty.
+func (v *Vault) List(ctx context.Context, dir string) ([]Item, error) {
+	dir = strings.TrimSuffix(dir, "/") + "/"
+	if err := CheckPath(dir); err != nil {
+		return nil, err
+	}
+	resp, err := v.send(ctx, request{
+		method: "PROPFIND", path: dir, header: http.Header{"Depth": {"1"}, "Content-Type": {"application/xml"}},
+		body: strings.NewReader(propfind), length: int64(len(propfind)),
+	})
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode == http.StatusMultiStatus {
+		return v.read(resp, dir, parseMultistatus)
+	}
+	discard(resp)
+	if status := resp.StatusCode; status/100 == 5 && status != http.StatusNotImplemented {
+		return nil, unexpected("PROPFIND", status)
+	}
+	resp, err = v.send(ctx, request{method: http.MethodGet, path: dir, header: http.Header{"Accept": {"application/ld+json"}}})
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode == http.StatusOK && strings.HasPrefix(resp.Header.Get("Content-Type"), "application/ld+json") {
+		return v.read(resp, dir, parseContainer)
+	}
+	discard(resp)
+	switch {
+	case absent(resp.StatusCode):
+		return nil, nil
+	case done(resp.StatusCode):
+		return nil, fmt.Errorf("%w: the upstream lists folders neither by WebDAV nor as Solid containers", errors.ErrUnsupported)
+	}
+	return nil, unexpected("a request for a listing", resp.StatusCode)
+}
+
+func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
+	defer resp.Body.Close()
+	body := &io.LimitedReader{R: resp.Body, N: maxListing}
+	entries, err := parse(body)
+	if body.N == 0 {
+		err = fmt.Errorf("it has more than %d MiB: spread the files over several folders", maxListing>>20)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the upstream's listing: %w", err)
+	}
+	return children(v.locate(dir), dir, entries)
+}
+
+// children compares only paths, since a vault behind a proxy may know itself under another host.
+func children(folder *url.URL, dir string, entries []entry) ([]Item, error) {
+	var items []Item
+	for _, e := range entries {
+		u, err := folder.Parse(strings.TrimSpace(e.Name))
+		if err != nil {
+			return nil, fmt.Errorf("the upstream lists %.80q, which is not a URL", e.Name)
+		}
+		name, inside := strings.CutPrefix(strings.TrimSuffix(u.Path, "/")+"/", folder.Path)
+		if !inside {
+			return nil, fmt.Errorf("the upstream lists %.80q in another folder: give the gate the URL that the vault itself uses", u.Path)
+		}
+		if strings.Count(name, "/") != 1 {
+			continue // the folder itself, or what lies deeper
+		}
+		if e.folder || isFolder(u.Path) {
+			e.Size = 0
+		} else {
+			name = strings.TrimSuffix(name, "/")
+		}
+		if CheckPath(dir+name) == nil {
+			items = append(items, Item{name, max(e.Size, 0), e.Modified.UTC()})
+		}
+	}
+	slices.SortStableFunc(items, func(a, b Item) int { return strings.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(items, func(a, b Item) bool { return a.Name == b.Name }), nil
+}

@@ -1,0 +1,119 @@
+package upstream
+
+import (
+	"cmp"
+	"encoding/json"
+	"encoding/xml"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const propfind = xml.Header + `<propfind xmlns="DAV:"><prop><resourcetype/><getcontentlength/><getlastmodified/></prop></propfind>`
+
+// parseMultistatus reads the answer to a PROPFIND (RFC 4918, section 9.1).
+func parseMultistatus(r io.Reader) ([]entry, error) {
+	var answer struct {
+		XMLName   xml.Name `xml:"DAV: multistatus"`
+		Responses []struct {
+			Href  string `xml:"href"`
+			Props []struct {
+				Collection *struct{} `xml:"resourcetype>collection"`
+				Length     string    `xml:"getcontentlength"`
+				Modified   string    `xml:"getlastmodified"`
+			} `xml:"propstat>prop"`
+		} `xml:"response"`
+	}
+	if err := xml.NewDecoder(r).Decode(&answer); err != nil {
+		return nil, err
+	}
+	var entries []entry
+	for _, response := range answer.Responses {
+		e := entry{Item: Item{Name: response.Href}}
+		for _, prop := range response.Props { // what a resource lacks is listed too, but empty
+			e.folder = e.folder || prop.Collection != nil
+			if size, err := strconv.ParseInt(strings.TrimSpace(prop.Length), 10, 64); err == nil {
+				e.Size = size
+			}
+			if modified, err := http.ParseTime(strings.TrimSpace(prop.Modified)); err == nil {
+				e.Modified = modified
+			}
+		}
+		entries = append(entries, e)
+	}
+	return entries, nil
+}
+
+// parseContainer reads a Solid container in JSON-LD (Solid Protocol, section 4.2). It fetches no context, and knows
+// ldp:contains, stat:size and dcterms:modified by the last word of their names, in the expanded and in compact forms.
+func parseContainer(r io.Reader) ([]entry, error) {
+	var document any
+	if err := json.NewDecoder(r).Decode(&document); err != nil {
+		return nil, err
+	}
+	g := graph{items: map[string]Item{}}
+	g.add(document)
+	var entries []entry
+	for _, id := range g.contained {
+		item := g.items[id]
+		item.Name = id
+		entries = append(entries, entry{Item: item})
+	}
+	return entries, nil
+}
+
+type graph struct {
+	contained []string
+	items     map[string]Item // by @id, which several objects may share
+}
+
+func (g *graph) add(nodes any) {
+	for _, node := range several(nodes) {
+		object, _ := node.(map[string]any)
+		id := text(object)
+		for key, values := range object {
+			for _, value := range several(values) {
+				g.addProperty(id, key[strings.LastIndexAny(key, "#/:")+1:], value)
+			}
+		}
+	}
+}
+
+func (g *graph) addProperty(id, property string, value any) {
+	item := g.items[id]
+	switch property {
+	case "contains":
+		g.contained = append(g.contained, text(value))
+		g.add(value)
+	case "@graph":
+		g.add(value)
+	case "size":
+		item.Size, _ = strconv.ParseInt(text(value), 10, 64)
+		g.items[id] = item
+	case "modified":
+		item.Modified, _ = time.Parse(time.RFC3339, text(value))
+		g.items[id] = item
+	}
+}
+
+func several(value any) []any {
+	if list, ok := value.([]any); ok {
+		return list
+	}
+	return []any{value}
+}
+
+// text returns a literal, or the name of a node.
+func text(value any) string {
+	switch value := value.(type) {
+	case string:
+		return value
+	case float64:
+		return strconv.FormatFloat(value, 'f', -1, 64)
+	case map[string]any:
+		return cmp.Or(text(value["@value"]), text(value["@id"]), text(value["id"]))
+	}
+	return ""
+}

@@ -1,0 +1,133 @@
+package upstream
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"golang.org/x/net/webdav"
+
+	"github.com/dcann/dcann/resolver/gate/internal/storagetest"
+)
+
+var must = storagetest.Must
+
+func serve(t testing.TB, h http.HandlerFunc) string {
+	server := httptest.NewServer(h)
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func vault(t testing.TB, base string, o Options) *Vault {
+	v, err := New(base, o)
+	must(t, err)
+	return v
+}
+
+// forward takes headers as pairs of name and value.
+func forward(v *Vault, method, path, body string, headers ...string) (*httptest.ResponseRecorder, error) {
+	w, r := httptest.NewRecorder(), httptest.NewRequest(method, "/ignored?query=1", strings.NewReader(body))
+	for pair := range slices.Chunk(headers, 2) {
+		r.Header.Add(pair[0], pair[1])
+	}
+	return w, v.Forward(w, r, path)
+}
+
+func expect(t *testing.T, v *Vault, status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+	t.Helper()
+	w, err := forward(v, method, path, body, headers...)
+	if err != nil || w.Code != status {
+		t.Fatalf("%s %s: %d, %v; want %d", method, path, w.Code, err, status)
+	}
+	return w
+}
+
+func TestWebDAV(t *testing.T) {
+	dav := &webdav.Handler{Prefix: "/my dav", FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()}
+	base := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer gate" {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		dav.ServeHTTP(w, r)
+	})
+	works(t, vault(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
+	if _, err := vault(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
+		t.Errorf("List without the credential: %v", err)
+	}
+}
+
+func TestSolid(t *testing.T) { works(t, vault(t, storagetest.Solid(t), Options{})) }
+
+// works does all that a gate does with a vault.
+func works(t *testing.T, v *Vault) {
+	list := func(dir string, want ...string) {
+		t.Helper()
+		items, err := v.List(t.Context(), dir)
+		var got []string
+		for _, item := range items {
+			got = append(got, fmt.Sprint(item.Name, " ", item.Size))
+			if time.Since(item.Modified).Abs() > time.Hour {
+				t.Errorf("%s was modified at %v", item.Name, item.Modified)
+			}
+		}
+		if err != nil || !slices.Equal(got, want) {
+			t.Fatalf("List(%q) = %q, %v; want %q", dir, got, err, want)
+		}
+	}
+	const odd = "a b;c?d#e%2Ff+ü&:.txt"
+	list("s/k/")
+	expect(t, v, 404, "GET", "s/k/"+odd, "")
+	expect(t, v, 201, "PUT", "s/k/"+odd, "0123456789", "Content-Type", "text/plain")
+	expect(t, v, 201, "PUT", "s/k/x y/z/empty", "")
+	expect(t, v, 201, "PUT", "s/other/kept", "1")
+	list("s/k/", odd+" 10", "x y/ 0")
+	list("s/k/x y/z", "empty 0")
+
+	w := expect(t, v, 200, "GET", "s/k/"+odd, "")
+	if w.Body.String() != "0123456789" || !strings.HasPrefix(w.Header().Get("Content-Type"), "text/plain") {
+		t.Errorf("GET: %q, %v", w.Body, w.Header())
+	}
+	expect(t, v, 304, "GET", "s/k/"+odd, "", "If-None-Match", w.Header().Get("ETag"))
+	expect(t, v, 200, "HEAD", "s/k/"+odd, "")
+	w = expect(t, v, 206, "GET", "s/k/"+odd, "", "Range", "bytes=2-4")
+	if w.Body.String() != "234" || w.Header().Get("Content-Range") != "bytes 2-4/10" {
+		t.Errorf("GET of a range: %q, %v", w.Body, w.Header())
+	}
+	if err := v.Create(t.Context(), "s/k/"+odd, "", strings.NewReader("other")); !errors.Is(err, ErrExists) {
+		t.Errorf("Create of a file that exists: %v", err)
+	}
+	list("s/k/", odd+" 10", "x y/ 0")
+	expect(t, v, 204, "DELETE", "s/k/"+odd, "")
+
+	var wg sync.WaitGroup
+	for _, name := range []string{"a", "b", "c", "d"} {
+		wg.Go(func() {
+			if err := v.Create(t.Context(), "s/k/new/deep/"+name, "text/plain", strings.NewReader(name)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	wg.Wait()
+	tooLarge := errors.New("too large")
+	broken := io.MultiReader(strings.NewReader(strings.Repeat("x", 100_000)), iotest.ErrReader(tooLarge))
+	if err := v.Create(t.Context(), "s/k/broken/e", "", broken); !errors.Is(err, tooLarge) {
+		t.Errorf("Create with a body that fails: %v", err)
+	}
+	list("s/k/new/deep/", "a 1", "b 1", "c 1", "d 1")
+
+	must(t, v.RemoveAll(t.Context(), "s/k/new/"))
+	must(t, v.RemoveAll(t.Context(), "s/k/new/"))
+	list("s/k/new/")
+	must(t, v.RemoveAll(t.Context(), "s/k/x y"))
+	expect(t, v, 404, "GET", "s/k/x y/z/empty", "")
+	list("s/other/", "kept 1")
+}

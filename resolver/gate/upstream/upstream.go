@@ -1,0 +1,197 @@
+// Package upstream reaches a vault that exists behind a gate: a WebDAV server, a Solid server, or any store that
+// speaks GET, PUT and DELETE. The gate decides who may do what. This package sees to it that the vault gets
+// nothing of the caller but the request itself, and the caller nothing of the vault but the file.
+//
+// A path is decoded, clean and relative, such as "s/k3v/a b.json". That of a folder ends in a slash.
+package upstream
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// DefaultTimeout is the default of Options.Timeout.
+const DefaultTimeout = time.Minute
+
+const maxPath = 2048
+
+var (
+	// ErrPath says that a path is not clean, or has a name that means something to the vault's server. It is the
+	// caller's fault, and nothing was sent.
+	ErrPath = errors.New("this name cannot be used in the vault")
+	// ErrExists says that Create found a file.
+	ErrExists = errors.New("the file exists")
+	// ErrTimeout says that the vault was silent for too long.
+	ErrTimeout = errors.New("the vault does not answer")
+)
+
+// Options may be empty.
+type Options struct {
+	// Authorization is the gate's own credential, as the value of that header.
+	Authorization string
+	// Transport is by default one that keeps many connections and uses no proxy.
+	Transport http.RoundTripper
+	// Timeout is how long the vault may be silent. A transfer that moves may take any time.
+	Timeout time.Duration
+}
+
+// Vault is safe for concurrent use. An error of its methods wraps storage.ErrFull if the vault has no space. Errors
+// are for the provider's log: they never show the credential, but may show the vault's address.
+type Vault struct {
+	base    url.URL // its path ends in a slash
+	options Options
+}
+
+// New returns the vault whose root is the URL base. It sends no request.
+func New(base string, o Options) (*Vault, error) {
+	u, err := url.Parse(strings.TrimSpace(base))
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(base, "?#") {
+		return nil, errors.New("write the upstream as https://HOST/PATH/, without user, password, query or fragment")
+	}
+	if !strings.HasSuffix(u.Path, "/") {
+		u = u.JoinPath("/")
+	}
+	u.Path = "/" + strings.TrimPrefix(u.Path, "/")
+	u.RawPath = u.EscapedPath()
+	o.Authorization = strings.TrimSpace(strings.TrimPrefix(o.Authorization, "\ufeff"))
+	if strings.ContainsFunc(o.Authorization, unicode.IsControl) {
+		return nil, errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
+	}
+	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
+	if o.Transport == nil {
+		o.Transport = &http.Transport{
+			ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, IdleConnTimeout: 90 * time.Second,
+			TLSHandshakeTimeout: o.Timeout, MaxResponseHeaderBytes: 64 << 10,
+		}
+	}
+	return &Vault{base: *u, options: o}, nil
+}
+
+// CheckPath returns ErrPath for a path that the other methods refuse.
+func CheckPath(path string) error {
+	trimmed := strings.TrimSuffix(path, "/")
+	ok := len(path) <= maxPath && fs.ValidPath(trimmed)
+	for name := range strings.SplitSeq(trimmed, "/") {
+		ok = ok && !reserved(name)
+	}
+	if !ok {
+		return fmt.Errorf("%w: %.80q", ErrPath, path)
+	}
+	return nil
+}
+
+// reserved knows the names that would change who may read (Solid's auxiliary resources, Apache's .htaccess), and
+// other ways to write them: Windows ignores case, final dots and spaces, and "::$DATA", and Solid servers store
+// "x" as "x$.ttl".
+func reserved(name string) bool {
+	name = strings.ToLower(strings.TrimRight(name, ". "))
+	return name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") ||
+		strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }) ||
+		slices.ContainsFunc(reservedEndings, func(ending string) bool { return strings.HasSuffix(name, ending) })
+}
+
+var reservedEndings = []string{".acl", ".acr", ".meta", ".htaccess"}
+
+// locate escapes each name by itself, so that a semicolon is escaped too: some servers cut a name there.
+func (v *Vault) locate(path string) *url.URL {
+	names := strings.Split(path, "/")
+	for i, name := range names {
+		names[i] = url.PathEscape(name)
+	}
+	u := v.base
+	u.Path += path
+	u.RawPath += strings.Join(names, "/")
+	return &u
+}
+
+// request is what goes to the vault.
+type request struct {
+	method, path string
+	header       http.Header // send adds to it
+	body         io.Reader   // nil for none
+	length       int64       // of body; -1 if unknown
+}
+
+// send makes one request, and follows no redirect. The caller closes the answer's body, after which r.body is
+// no longer read.
+func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
+	if r.header == nil {
+		r.header = http.Header{}
+	}
+	r.header["Accept-Encoding"] = []string{"identity"} // or else the transport would ask for gzip, and unpack it
+	r.header["User-Agent"] = []string{"dcann-gate"}
+	if v.options.Authorization != "" {
+		r.header["Authorization"] = []string{v.options.Authorization}
+	}
+	ctx, x := newExchange(ctx, v.options.Timeout)
+	req := &http.Request{Method: r.method, URL: v.locate(r.path), Header: r.header}
+	if r.body != nil && r.length != 0 {
+		x.upload = &upload{exchange: x, from: r.body}
+		req.Body, req.ContentLength = x.upload, r.length
+	}
+	resp, err := v.options.Transport.RoundTrip(req.WithContext(ctx))
+	if err != nil {
+		if ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
+		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(x.end(), err))
+	}
+	x.timer.Stop()
+	resp.Body = &download{exchange: x, from: resp.Body}
+	return resp, nil
+}
+
+// status makes a request of which only the status counts. A request without a body is repeated for a while if it
+// meets a WebDAV lock, as when two uploads make the same folder.
+func (v *Vault) status(ctx context.Context, r request) (int, error) {
+	for pause := 5 * time.Millisecond; ; pause *= 2 {
+		resp, err := v.send(ctx, r)
+		if err != nil {
+			return 0, err
+		}
+		discard(resp)
+		if resp.StatusCode != http.StatusLocked || r.body != nil || pause > 3*time.Second {
+			return resp.StatusCode, nil
+		}
+		select {
+		case <-ctx.Done():
+			return 0, ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+// discard reads a short body to its end, which keeps the connection.
+func discard(resp *http.Response) {
+	_, _ = io.CopyN(io.Discard, resp.Body, 16<<10)
+	_ = resp.Body.Close()
+}
+
+// unexpected describes a status that is not the caller's fault.
+func unexpected(method string, status int) error {
+	err := fmt.Errorf("the upstream answered %s with %d %s", method, status, http.StatusText(status))
+	switch {
+	case status == http.StatusInsufficientStorage:
+		return fmt.Errorf("%w: %w", storage.ErrFull, err)
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		return fmt.Errorf("%w: check the gate's credential and its rights there", err)
+	case status/100 == 3:
+		return fmt.Errorf("%w: the gate follows no redirect, so give it the vault's final URL", err)
+	}
+	return err
+}
+
+// done reports whether a write has succeeded. 207 lists the parts of it that failed.
+func done(status int) bool { return status/100 == 2 && status != http.StatusMultiStatus }

@@ -1,0 +1,242 @@
+package upstream
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+func TestOnlyListedHeadersPass(t *testing.T) {
+	seen := make(chan *http.Request, 1)
+	v := vault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		seen <- r
+		for _, name := range []string{
+			"Set-Cookie", "Access-Control-Allow-Origin", "WWW-Authenticate", "Link", "Location", "Content-Location", "Refresh",
+			"Content-Security-Policy", "Cache-Control", "X-Accel-Redirect", "Wac-Allow", "ETag",
+		} {
+			w.Header().Set(name, "vault")
+		}
+		w.Header()["Content-Type"] = nil
+		fmt.Fprint(w, "<html>")
+	})+"/root/", Options{Authorization: "Bearer gate"})
+	headers := []string{"If-Match", "caller"}
+	for _, name := range []string{
+		"Authorization", "Proxy-Authorization", "DPoP", "Cookie", "Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "Origin",
+		"X-HTTP-Method-Override", "X-Original-URL", "Destination", "Link", "Slug", "Depth", "If", "Upgrade", "User-Agent",
+	} {
+		headers = append(headers, name, "caller")
+	}
+	w := expect(t, v, 200, "GET", "s/%2e%2e/a b;c", "a body", append(headers, "Connection", "Authorization")...)
+	r := <-seen
+	want := "map[Accept-Encoding:[identity] Authorization:[Bearer gate] If-Match:[caller] User-Agent:[dcann-gate]]"
+	if got := fmt.Sprint(r.Header); got != want || r.RequestURI != "/root/s/%252e%252e/a%20b%3Bc" || r.ContentLength != 0 {
+		t.Errorf("the vault got %s with %d bytes and %s", r.RequestURI, r.ContentLength, got)
+	}
+	if got := fmt.Sprint(w.Header()); got != "map[Content-Length:[6] Content-Type:[application/octet-stream] Etag:[vault]]" {
+		t.Errorf("the caller got %s", got)
+	}
+}
+
+func TestRefusedPaths(t *testing.T) {
+	v := vault(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
+	for _, path := range []string{
+		"", "/", ".", "/s", "s//a", "s/..", "s/../a", "s/./a", "s/.. /a", `s/..\a`, "s/a\x00", "s/a\r\nX: y", "s/\xc0\xae",
+		"s/.acl", "s/a.acl", "s/a.ACL", "s/a.acr", "s/.meta", "s/a.meta/b", "s/.acl/", "s/a.acl. ", "s/a.acl$.ttl", "s/.acl::$DATA",
+		"s/.htaccess", strings.Repeat("a/", 2000) + "a",
+	} {
+		_, get := forward(v, "GET", path, "")
+		_, put := forward(v, "PUT", path, "x")
+		_, list := v.List(t.Context(), path)
+		for _, err := range []error{get, put, list, v.Create(t.Context(), path, "", http.NoBody), v.RemoveAll(t.Context(), path)} {
+			if !errors.Is(err, ErrPath) {
+				t.Errorf("%.30q: %v", path, err)
+			}
+		}
+	}
+	if _, err := forward(v, "PUT", "s/folder/", "x"); !errors.Is(err, ErrPath) {
+		t.Errorf("PUT of a folder: %v", err)
+	}
+	if _, err := forward(v, "MOVE", "s/a", ""); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("MOVE: %v", err)
+	}
+}
+
+func TestRefusedSettings(t *testing.T) {
+	for _, base := range []string{"", "vault.example", "ftp://vault.example", "https://a:hunter2@vault.example", "https://v/?hunter2"} {
+		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("New(%q): %v", base, err)
+		}
+	}
+	if _, err := New("https://v", Options{Authorization: "a\nhunter2"}); err == nil || strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("a credential of two lines: %v", err)
+	}
+}
+
+func TestStatuses(t *testing.T) {
+	var status atomic.Int64
+	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
+	v := vault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Location", elsewhere)
+		http.Error(w, "a stack trace", int(status.Load()))
+	}), Options{})
+	passed := []int{404, 409, 412, 416}
+	for _, code := range append([]int{207, 301, 302, 307, 308, 401, 403, 407, 500, 503, 507}, passed...) {
+		status.Store(int64(code))
+		for _, method := range []string{"GET", "PUT", "DELETE"} {
+			w, err := forward(v, method, "s/a", "x")
+			if slices.Contains(passed, code) != (err == nil) || err == nil && w.Code != code || w.Body.Len()+len(w.Header()) > 0 ||
+				errors.Is(err, storage.ErrFull) != (code == 507) {
+				t.Errorf("%s answered with %d: %d %q %v, %v", method, code, w.Code, w.Body, w.Header(), err)
+			}
+		}
+		if _, err := v.List(t.Context(), "s/"); (err == nil) != (code == 404) {
+			t.Errorf("List answered with %d: %v", code, err)
+		}
+	}
+}
+
+func TestBrokenAnswerIsNotWhole(t *testing.T) {
+	v := vault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no length shows what is missing
+		panic(http.ErrAbortHandler)
+	}), Options{})
+	resp, err := http.Get(serve(t, func(w http.ResponseWriter, r *http.Request) { _ = v.Forward(w, r, "s/a") }))
+	must(t, err)
+	defer resp.Body.Close()
+	if body, err := io.ReadAll(resp.Body); err == nil {
+		t.Errorf("%d bytes arrived as if they were the whole file", len(body))
+	}
+}
+
+type transport func(*http.Request) (*http.Response, error)
+
+func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+func TestCreateRemovesItsBeginning(t *testing.T) {
+	var methods []string
+	v := vault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
+		methods = append(methods, r.Method+r.Header.Get("If-None-Match"))
+		if r.Body != nil {
+			_, _ = io.ReadAll(r.Body)
+			return nil, errors.New("connection closed")
+		}
+		return &http.Response{StatusCode: 404, Body: http.NoBody}, nil
+	})})
+	err := v.Create(t.Context(), "a", "", iotest.ErrReader(io.ErrUnexpectedEOF))
+	if !errors.Is(err, io.ErrUnexpectedEOF) || fmt.Sprint(methods) != "[HEAD PUT* DELETE]" {
+		t.Errorf("Create sent %v, and returned %v", methods, err)
+	}
+}
+
+// The clock in this test is synctest's.
+func TestTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slowly := func(text string, pause time.Duration, r *http.Request) io.Reader {
+			source := iotest.OneByteReader(strings.NewReader(text))
+			return readerFunc(func(p []byte) (int, error) {
+				select {
+				case <-time.After(pause):
+					return source.Read(p)
+				case <-r.Context().Done():
+					return 0, r.Context().Err()
+				}
+			})
+		}
+		v := vault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
+			if r.Body != nil {
+				_, _ = io.ReadAll(r.Body)
+			}
+			if r.URL.Path == "/silent" {
+				<-r.Context().Done()
+			}
+			pause := map[string]time.Duration{"/slow": DefaultTimeout / 2, "/stalled": time.Hour}[r.URL.Path]
+			return &http.Response{StatusCode: 200, Body: io.NopCloser(slowly("0123456789", pause, r))}, r.Context().Err()
+		})})
+		began := time.Now()
+		if _, err := forward(v, "GET", "silent", ""); !errors.Is(err, ErrTimeout) || time.Since(began) != DefaultTimeout {
+			t.Errorf("a silent vault: %v after %v", err, time.Since(began))
+		}
+		if w, err := forward(v, "GET", "stalled", ""); err == nil || len(w.Header()) > 0 {
+			t.Errorf("a vault that stalls after its headers: %v, %v", err, w.Header())
+		}
+		if w := expect(t, v, 200, "GET", "slow", ""); w.Body.Len() != 10 {
+			t.Errorf("a slow vault: %q", w.Body)
+		}
+		r := httptest.NewRequest("PUT", "/", nil)
+		r.Body, r.ContentLength = io.NopCloser(slowly("abc", time.Hour, r)), 3
+		if err := v.Forward(httptest.NewRecorder(), r, "file"); err != nil {
+			t.Errorf("a slow caller: %v", err)
+		}
+	})
+}
+
+var listings = map[string]string{
+	"WebDAV with full URLs and properties that are missing": `<?xml version="1.0"?><d:multistatus xmlns:d="DAV:">
+		<d:response><d:href>http://inner/s/k</d:href></d:response>
+		<d:response><d:href>http://inner/s/k/sub</d:href>
+			<d:propstat><d:prop><d:resourcetype><d:collection/></d:resourcetype></d:prop></d:propstat></d:response>
+		<d:response><d:href>/s/k/a%20b</d:href>
+			<d:propstat><d:prop><d:getcontentlength>7</d:getcontentlength>
+				<d:getlastmodified>Fri, 02 Jan 2026 03:04:05 GMT</d:getlastmodified></d:prop></d:propstat>
+			<d:propstat><d:prop><d:getcontentlength/></d:prop></d:propstat></d:response>
+		<d:response><d:href>/s/k/.acl</d:href></d:response>
+		<d:response><d:href>/s/k/sub/deeper</d:href></d:response></d:multistatus>`,
+	"compact JSON-LD": `{"@context":{"size":"stat:size"},"@graph":[{"@id":"","ldp:contains":[{"@id":"sub/"},"a%20b",".meta"]},
+		{"@id":"a%20b","size":7,"dct:modified":{"@value":"2026-01-02T04:04:05+01:00"}}]}`,
+}
+
+func parseListing(text string) ([]Item, error) {
+	parse := parseContainer
+	if strings.HasPrefix(text, "<") {
+		parse = parseMultistatus
+	}
+	v, _ := New("https://vault.invalid", Options{})
+	return v.read(&http.Response{Body: io.NopCloser(strings.NewReader(text))}, "s/k/", parse)
+}
+
+func TestListings(t *testing.T) {
+	want := []Item{{"a b", 7, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, {Name: "sub/"}}
+	for name, text := range listings {
+		if got, err := parseListing(text); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: %v, %v", name, got, err)
+		}
+	}
+	for text, want := range map[string]string{
+		`{"contains":"../other/a"}`: "another folder", `<html></html>`: "multistatus", `{"contains":[`: "EOF",
+		`"` + strings.Repeat("x", maxListing): "more than 32 MiB",
+	} {
+		if got, err := parseListing(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.30s: %v, %v; want %q", text, got, err, want)
+		}
+	}
+}
+
+func FuzzListing(f *testing.F) {
+	for text := range maps.Values(listings) {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		items, _ := parseListing(text)
+		for i, item := range items {
+			if CheckPath(item.Name) != nil || parent(item.Name) != "" || item.Size < 0 || i > 0 && items[i-1].Name >= item.Name {
+				t.Errorf("item %d of %v", i, items)
+			}
+		}
+	})
+}
