@@ -67,7 +67,7 @@ func (v *Vault) List(ctx context.Context, dir string) ([]Item, error) {
 }
 
 func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
-	defer resp.Body.Close()
+	defer discard(resp)
 	body := &io.LimitedReader{R: resp.Body, N: maxListing}
 	entries, err := parse(body)
 	if body.N == 0 {

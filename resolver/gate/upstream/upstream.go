@@ -72,8 +72,9 @@ func New(base string, o Options) (*Vault, error) {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Transport == nil {
 		o.Transport = &http.Transport{
-			ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, IdleConnTimeout: 90 * time.Second,
-			TLSHandshakeTimeout: o.Timeout, MaxResponseHeaderBytes: 64 << 10,
+			ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, TLSHandshakeTimeout: o.Timeout, MaxResponseHeaderBytes: 64 << 10,
+			// Apache and Node close an idle connection after 5 s, and an upload that meets that cannot be sent again.
+			IdleConnTimeout: 4 * time.Second,
 		}
 	}
 	return &Vault{base: *u, options: o}, nil
@@ -140,6 +141,8 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	if r.body != nil && r.length != 0 {
 		x.upload = &upload{exchange: x, from: r.body}
 		req.Body, req.ContentLength = x.upload, r.length
+	} else {
+		r.header["Idempotency-Key"] = nil // is not sent; lets the transport try again if a kept connection was closed
 	}
 	resp, err := v.options.Transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {

@@ -33,6 +33,10 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(stop)
 		<-done
+		if t.Failed() {
+			out, _ := os.ReadFile(log.Name())
+			t.Logf("%s ended with %v. The end of its log:\n%s", cmd.Path, cmd.ProcessState, out[max(0, len(out)-4000):])
+		}
 	})
 	for tick := time.Tick(50 * time.Millisecond); ; <-tick {
 		attempt, cancel := context.WithTimeout(running, 20*time.Second)
@@ -42,8 +46,7 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 			return
 		}
 		if running.Err() != nil {
-			out, _ := os.ReadFile(log.Name())
-			t.Fatalf("%s did not start: %v\n%s", cmd.Path, err, out[max(0, len(out)-4000):])
+			t.Fatalf("%s did not start: %v", cmd.Path, err)
 		}
 	}
 }
