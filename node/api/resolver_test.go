@@ -132,9 +132,11 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	path := wire.RecordPath(alice.id)
 	warm := func() {
 		b.failure.Store(resolver.Kind(""))
-		for kept := false; !kept; _, kept = b.resolver.cached(alice.id, asRecord, false) {
+		eventually(t, "the rendered answer is kept", func() bool {
 			b.ask(t, path).want(t, http.StatusOK)
-		}
+			_, kept := b.resolver.cached(alice.id, asRecord, false)
+			return kept
+		})
 	}
 	warm()
 	vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -358,17 +359,28 @@ func TestMachinesThatArePausedInTurnGoOn(t *testing.T) {
 
 // Former bug: a registry that wrote more than a thousand entries a second let registry time run ahead of the
 // clock. Then it doubted the clock.
+//
+// In a synctest bubble, time passes only while everything waits. So the entries take no time, however slow the
+// machine is.
 func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
 	t.Parallel()
-	ops := make([]*registry.Operation, 1500)
-	sign(ops)
-	n := start(t, t.TempDir(), unsynced)
-	inParallel(4, len(ops), func(i int) {
-		if _, err := n.Submit(t.Context(), ops[i]); err != nil {
-			t.Error(err)
+	synctest.Test(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), func(c *Config) { unsynced(c); c.Clock = bubbleClock{boot: time.Now()} })
+		for range 200 {
+			_, op := create()
+			if _, err := n.Submit(t.Context(), op); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if ahead := time.Until(n.st.LastTime().Time()); ahead > 50*time.Millisecond {
+			t.Errorf("registry time is %s ahead of the clock", ahead)
 		}
 	})
-	if ahead := time.Until(n.st.LastTime().Time()); ahead > 50*time.Millisecond {
-		t.Errorf("registry time is %s ahead of the clock", ahead)
-	}
 }
+
+// bubbleClock has the clocks of a machine in a synctest bubble.
+type bubbleClock struct{ boot time.Time }
+
+func (bubbleClock) Now() time.Time             { return time.Now() }
+func (c bubbleClock) SinceBoot() time.Duration { return time.Since(c.boot) }
+func (bubbleClock) Boot() string               { return "bubble" }
