@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -123,6 +124,9 @@ const MaxCountries = 4 << 20
 func ParseCountries(text []byte) (cs Countries, err error) {
 	if len(text) > MaxCountries {
 		return cs, invalid("countries.json has %d bytes: expected at most %d", len(text), MaxCountries)
+	}
+	if err := newer.CheckJSON("countries.json", text, 1); err != nil {
+		return cs, invalid("%v", err)
 	}
 	if err := json.Unmarshal(text, &cs, json.RejectUnknownMembers(true)); err != nil {
 		return cs, invalid("countries.json: %v", err)

@@ -3,6 +3,7 @@ package registry
 import (
 	"strings"
 
+	"github.com/dcann/dcann/internal/newer"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -36,6 +37,11 @@ func parseStatement(raw []byte, typ string, content any) (Statement, error) {
 	}
 	if got := msg.Header().Typ; got != typ {
 		return Statement{}, invalid("header.typ %.40q: expected %s", got, typ)
+	}
+	if typ == TypPolicy { // operators keep policies as files
+		if err := newer.CheckJSON("the policy", msg.Payload(), 1); err != nil {
+			return Statement{}, invalid("%v", err)
+		}
 	}
 	if err := jws.DecodeJSON(msg.Payload(), content); err != nil {
 		return Statement{}, invalid("payload: %v", err)

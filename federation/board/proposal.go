@@ -19,6 +19,7 @@ import (
 	"github.com/theupdateframework/go-tuf/v2/metadata"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -56,6 +57,13 @@ const MaxProposal = 2 * federation.MaxCountries
 
 // ParseProposal reads what JSON returns. It does not Check it. The error's kind is Invalid.
 func ParseProposal(text []byte) (*Proposal, error) {
+	var parts struct {
+		Countries jsontext.Value `json:"countries"` // its version is that of the proposal's format
+	}
+	_ = json.Unmarshal(text, &parts) // the strict reading below reports the error
+	if err := newer.CheckJSON("the proposal", parts.Countries, 1); err != nil {
+		return nil, invalid("%v", err)
+	}
 	p := new(Proposal)
 	if err := json.Unmarshal(text, p, json.RejectUnknownMembers(true)); err != nil {
 		return nil, invalid("expected a proposal, as dcann zone propose writes it: %v", err)

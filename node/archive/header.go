@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/newer"
 )
 
 // The limits of the format, for writers and readers.
@@ -153,6 +155,11 @@ func (h *Header) json() ([]byte, error) {
 // decodePrefix reads magic, version and the length of the header.
 func decodePrefix(b []byte) (headerLen int, err error) {
 	if string(b[:len(magic)]) != magic {
+		var version int
+		_, _ = fmt.Sscanf(string(b[:len(magic)]), "dcann archive %d", &version) // 0 for any other text
+		if err := newer.Check("the archive", version, 1); err != nil {
+			return 0, newerError{&DamagedError{Detail: err.Error()}}
+		}
 		return 0, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", b[:len(magic)], magic)}
 	}
 	n := binary.BigEndian.Uint32(b[len(magic):])
@@ -170,6 +177,10 @@ func decodeHeader(text, sum []byte) (Header, error) {
 	}
 	var h Header
 	err := json.Unmarshal(text, &h, json.RejectUnknownMembers(true))
+	if errors.Is(err, json.ErrUnknownName) { // the checksum is right, so the member was written on purpose
+		detail := fmt.Sprintf("the archive is from a newer release, so upgrade dcann: its header: %v", err)
+		return Header{}, newerError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
+	}
 	if err == nil {
 		err = h.check()
 	}
@@ -200,6 +211,13 @@ func (e *DamagedError) Error() string {
 	}
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
+
+// newerError refuses an archive of a newer release. To callers it is a *DamagedError, like any stream that this
+// release cannot read. Its message does not speak of damage.
+type newerError struct{ cause *DamagedError }
+
+func (e newerError) Error() string { return e.cause.Detail }
+func (e newerError) Unwrap() error { return e.cause }
 
 func truncated(offset int64, file string, got, want int64) error {
 	return &DamagedError{Offset: offset, File: file,

@@ -57,8 +57,8 @@ func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
 	if l.file.Close(); ctx.Err() != nil {
 		return registry.Errorf(registry.Unavailable, "the auditor reads its own leaves: try again")
 	}
-	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, or of a key that the trust file lacks: %v: "+
-		"to audit from the first leaf again, delete %s", err, l.dir.File(auditedFile))
+	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, of a newer release, or of a key that the "+
+		"trust file lacks: %v: to audit from the first leaf again, delete %s", err, l.dir.File(auditedFile))
 }
 
 func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (err error) {

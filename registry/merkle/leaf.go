@@ -6,6 +6,8 @@ import (
 	"math"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dcann/dcann/internal/newer"
 )
 
 // Hash is a SHA-256 hash. String returns it in base64, as checkpoints write it.
@@ -101,6 +103,8 @@ func ParseLeaf(b []byte) (Leaf, error) {
 	}
 	l := Leaf{[LeafSize]byte(b)}
 	switch {
+	case b[0] > leafVersion:
+		return Leaf{}, errorf(Invalid, "%v", newer.Check("the leaf", int(b[0]), leafVersion))
 	case b[0] != leafVersion:
 		return Leaf{}, errorf(Invalid, "leaf of version %d: expected %d", b[0], leafVersion)
 	case !l.Type().known():

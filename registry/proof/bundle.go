@@ -7,6 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/internal/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -98,7 +99,13 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 		return nil, wrong("the bundle has %d bytes: expected at most %d", len(raw), MaxBundle)
 	}
 	b := new(Bundle)
-	if err := jws.DecodeJSON(raw, b); err != nil {
+	err := jws.DecodeJSON(raw, b)
+	if err != nil || b.V != 1 { // a good bundle is read only once
+		if err := newer.CheckJSON("the bundle", raw, 1); err != nil {
+			return nil, wrong("%v", err)
+		}
+	}
+	if err != nil {
 		return nil, wrong("the bundle is not in the form of a bundle: %v", err)
 	}
 	if b.V != 1 {

@@ -267,6 +267,8 @@ func decodeRow(value []byte, row any) error {
 		err := modes.dec.Unmarshal(value[1:], &moved)
 		rec.Lineage.Moves = moved.Moves
 		return err
+	case value[0] > movedVersion:
+		return &UnknownVersionError{"row version", uint64(value[0]), movedVersion}
 	case value[0] != rowVersion:
 		return fmt.Errorf("row has version %d: expected %d", value[0], rowVersion)
 	}

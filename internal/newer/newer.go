@@ -1,0 +1,31 @@
+// Package newer words the refusal of data that a newer release wrote. Such data is not damaged: whoever is told
+// so might delete it.
+package newer
+
+import (
+	"fmt"
+
+	"github.com/go-json-experiment/json"
+)
+
+// Check returns an error if version is above known, the newest version of the format that this release reads.
+// what names the data, such as "the bundle".
+func Check(what string, version, known int) error {
+	if version <= known {
+		return nil
+	}
+	return fmt.Errorf("%s has format version %d, and this release reads up to %d: it is from a newer release, so upgrade dcann",
+		what, version, known)
+}
+
+// CheckJSON is Check for a JSON object whose member v is its version. It ignores all other members, since a newer
+// version may have changed them. It returns nil for text that is no such object.
+func CheckJSON(what string, text []byte, known int) error {
+	var object struct {
+		V int `json:"v"`
+	}
+	if json.Unmarshal(text, &object) != nil {
+		return nil
+	}
+	return Check(what, object.V, known)
+}

@@ -1,0 +1,62 @@
+package newer_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+func refusal[T any](_ T, err error) error { return err }
+
+// A newer release raises the version, and may add members. Neither is damage, and damage is no newer release.
+func TestFormatsNameANewerRelease(t *testing.T) {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, read := range map[string]func(text string) error{
+		"bundle":   func(text string) error { return refusal(proof.ParseBundle([]byte(text))) },
+		"zone":     func(text string) error { return refusal(federation.ParseCountries([]byte(text))) },
+		"proposal": func(text string) error { return refusal(board.ParseProposal([]byte(`{"countries":` + text + `}`))) },
+		"policy": func(text string) error {
+			signed, err := jws.Sign(key, string(key.Public().Multikey()), registry.TypPolicy, []byte(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return refusal(registry.ParseSignedPolicy([]byte(signed.Compact())))
+		},
+	} {
+		for text, newer := range map[string]bool{`{"v":2}`: true, `{"more":[1],"v":2}`: true, `{"v":1,"more":1}`: false, `{"v":"2"}`: false} {
+			expect(t, name+" "+text, read(text), newer)
+		}
+	}
+	for version, newer := range map[byte]bool{2: true, 0: false} {
+		expect(t, "leaf", refusal(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
+	}
+	backup := func(magic, header string) error {
+		sum := sha256.Sum256([]byte(header))
+		b := append(binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header))), header...)
+		return refusal(archive.Verify(bytes.NewReader(append(b, sum[:]...))))
+	}
+	expect(t, "backup 2", backup("dcann archive 2\n", "{}"), true)
+	expect(t, "backup 10", backup("dcann archive 10\n", "{}"), true)
+	expect(t, "backup with a new member", backup("dcann archive 1\n", `{"more":1}`), true)
+	expect(t, "no backup", backup("dcann archive x\n", "{}"), false)
+}
+
+func expect(t *testing.T, name string, err error, newer bool) {
+	t.Helper()
+	if err == nil || strings.Contains(err.Error(), "newer release") != newer || newer && strings.Contains(err.Error(), "damaged") {
+		t.Errorf("%s: %v: expected a refusal that names a newer release: %t", name, err, newer)
+	}
+}
