@@ -23,6 +23,10 @@ type Query struct {
 	// Fresh forbids answers from the cache.
 	Fresh bool
 
+	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. Their
+	// strands have no endpoints then.
+	RecordOnly bool
+
 	// Miss is called before a registry is asked. If it returns an error, Find returns that as it is. It may
 	// be nil.
 	Miss func(registry.Country) error
@@ -46,7 +50,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	if m, ok := errors.AsType[mismatch](err); ok {
 		return nil, m.error
 	}
-	if err == nil {
+	if err == nil && !q.RecordOnly {
 		err = r.placeAbroad(ctx, a, q)
 	}
 	if err != nil {

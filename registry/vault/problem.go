@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"net/http"
 	"time"
 
@@ -21,6 +22,7 @@ const (
 	Conflict         grant.Reason = "conflict"
 	Precondition     grant.Reason = "precondition" // If-Match or If-None-Match
 	TooLarge         grant.Reason = "too-large"
+	BadRange         grant.Reason = "range"
 	RateLimited      grant.Reason = "rate"
 	Quota            grant.Reason = "quota" // of a passport or of a grant
 	Internal         grant.Reason = "internal"
@@ -41,6 +43,7 @@ var statuses = map[grant.Reason]int{
 	Conflict:                 http.StatusConflict,
 	Precondition:             http.StatusPreconditionFailed,
 	TooLarge:                 http.StatusRequestEntityTooLarge,
+	BadRange:                 http.StatusRequestedRangeNotSatisfiable,
 	RateLimited:              http.StatusTooManyRequests,
 	grant.TooFrequent:        http.StatusTooManyRequests,
 	Internal:                 http.StatusInternalServerError,
@@ -61,6 +64,17 @@ func StatusOf(r grant.Reason) int {
 		return status
 	}
 	return http.StatusForbidden
+}
+
+// ReasonOf returns the reason that a status has at any web server, or "".
+func ReasonOf(status int) grant.Reason {
+	for _, r := range []grant.Reason{Invalid, Unauthorised, NotFound, WrongMethod, Conflict, Precondition, TooLarge, BadRange,
+		RateLimited, Full} {
+		if statuses[r] == status {
+			return r
+		}
+	}
+	return ""
 }
 
 // Temporary reports whether the same request may succeed later without anybody's consent.
@@ -91,13 +105,7 @@ func (p Problem) err(status int) *grant.Error {
 	e := &grant.Error{Reason: p.Reason, Detail: plain(p.Detail + p.Description), Provider: p.Provider, Successor: p.Successor,
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), 1<<31)) * time.Second}
 	if !registry.ValidLabel(string(e.Reason)) {
-		e.Reason = Unreachable
-		for _, r := range []grant.Reason{Invalid, Unauthorised, NotFound, WrongMethod, Conflict, Precondition, TooLarge,
-			RateLimited, Full} {
-			if statuses[r] == status {
-				e.Reason = r
-			}
-		}
+		e.Reason = cmp.Or(ReasonOf(status), Unreachable)
 	}
 	if e.Detail == "" {
 		e.Detail = "the vault answered: " + http.StatusText(status)

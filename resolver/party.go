@@ -1,0 +1,33 @@
+package resolver
+
+import (
+	"errors"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Party turns what Resolve or Find has returned into what the checks of package grant need. It takes a stale
+// result like any other.
+func Party(r *Result, err error) grant.Party {
+	if err == nil {
+		p := grant.Party{Record: r.Content(), Uses: r.AccreditedUses}
+		if r.Organisation != nil {
+			p.Standing, p.Epoch = r.Organisation.Status, r.Organisation.Epoch
+		}
+		return p
+	}
+	unproved := &grant.Error{Reason: grant.CountryUnreachable, Detail: err.Error()}
+	if e, ok := errors.AsType[*Error](err); ok {
+		switch unproved.RetryAfter = e.RetryAfter; e.Kind {
+		case Invalid, Absent, Gone:
+			return grant.Party{}
+		case Moved:
+			return grant.Party{Moving: true}
+		case Suspended, Untrusted:
+			unproved.Reason = grant.CountrySuspended
+		case Unverifiable:
+			unproved.Reason = grant.Unverifiable
+		}
+	}
+	return grant.Party{Unproved: unproved}
+}
