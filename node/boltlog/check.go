@@ -12,33 +12,68 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 )
 
-// checkFile checks the whole file before Bolt opens it for writing. The error is a *DamageError if the file
-// is damaged. A missing or empty file is the beginning of a log, and no error.
-func checkFile(path string) (err error) {
+// The buckets of a BoltStore.
+var (
+	bucketLogs   = []byte("logs")
+	bucketValues = []byte("conf")
+)
+
+// checkFile checks the whole file before Bolt opens it for writing, and returns its record. current is false if
+// the file does not hold that record yet. The error is a *DamageError if the file is damaged. A missing or
+// empty file is the beginning of a log, and no error.
+func checkFile(path string) (r *record, current bool, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
-		return nil
+		return new(record), false, nil
 	}
 	if err != nil {
-		return err
+		return nil, false, err
 	}
 	defer recoverDamage(path, &err)()
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
 	if errors.Is(err, berrors.ErrTimeout) {
-		return fmt.Errorf("%s is in use, is another node running on it?: %w", path, err)
+		return nil, false, fmt.Errorf("%s is in use, is another node running on it?: %w", path, err)
 	}
 	if errors.Is(err, fs.ErrPermission) {
-		return err
+		return nil, false, err
 	}
 	if err != nil {
-		return damaged(path, err)
+		return nil, false, damaged(path, err)
 	}
-	if err = checkPages(path); err != nil {
-		err = damaged(path, err)
-	} else {
-		err = db.View(func(tx *bbolt.Tx) error { _, err := checkAccount(tx); return err })
+	defer db.Close()
+	hasFreelist, err := checkPages(path)
+	if err == nil {
+		err = db.View(func(tx *bbolt.Tx) (err error) {
+			r, current, err = readRecord(tx, hasFreelist)
+			return err
+		})
 	}
-	return errors.Join(err, db.Close())
+	if errors.Is(err, errNewer) {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	if err != nil {
+		return nil, false, damaged(path, err)
+	}
+	return r, current, nil
+}
+
+// readRecord is checkFile for a file whose pages are in order.
+func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err error) {
+	logs, values := tx.Bucket(bucketLogs), tx.Bucket(bucketValues)
+	switch {
+	case logs == nil && values == nil && tx.ID() <= 1: // Bolt has just made the file
+		return new(record), false, nil
+	case logs == nil || values == nil:
+		return nil, false, errors.New("the entries, or the values beside them, are missing")
+	}
+	// If a flipped bit hides the record's key, the copies of the values are whole, and take its place.
+	if b := values.Get([]byte(keyRecord)); b != nil {
+		if r, err = decodeRecord(b); err != nil || hasFreelist {
+			return r, true, err
+		}
+	}
+	r, err = earlierRecord(tx)
+	return r, false, err
 }
 
 // recoverDamage turns a panic, or a memory fault in the mapped file, into a *DamageError in err. The caller

@@ -26,7 +26,7 @@ type holding struct {
 
 // read opens the log at path and reads everything in it.
 func (h *holding) read(path string) error {
-	db, err := Open(path, Options(0))
+	db, err := Open(path, unsynced(0))
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (h *holding) read(path string) error {
 	if h.First, h.Last, err = db.Bounds(); err != nil {
 		return err
 	}
-	for i := h.First; i <= h.Last; i++ {
+	for i := h.First; h.Last > 0 && i <= h.Last; i++ {
 		var l raft.Log
 		if err := db.GetLog(i, &l); err != nil {
 			return err
@@ -55,163 +55,235 @@ func (h *holding) read(path string) error {
 	return nil
 }
 
-// logToFlip makes a log with entries of all sizes, a term and a vote.
-func logToFlip(t *testing.T) (path string) {
+// logToFlip makes a log with entries of all sizes, a term and a vote. Its free pages hold what it held before:
+// fewer entries, entries that were overwritten, and earlier votes. restored is the size of one more value.
+func logToFlip(t *testing.T, restored int) (path string) {
 	t.Helper()
-	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), Options(1<<20))
-	if err != nil {
-		t.Fatal(err)
+	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
+	must(t, err)
+	must(t, db.Set([]byte("Restored"), bytes.Repeat([]byte("r"), restored)))
+	vote := func(term uint64, candidate string) {
+		must(t, db.SetUint64([]byte("CurrentTerm"), term))
+		must(t, db.SetUint64([]byte("LastVoteTerm"), term))
+		must(t, db.Set([]byte("LastVoteCand"), []byte(candidate)))
 	}
-	var logs []*raft.Log
-	for i, size := range []int{90, 0, 700, 3, 5000, 1200, 80, 20_000, 400, 900, 600, 2500, 1} {
-		l := &raft.Log{Index: uint64(i + 1), Term: uint64(1 + i/4), Type: raft.LogCommand, Data: bytes.Repeat([]byte("signed "), size/7+1)[:size], AppendedAt: time.Now()}
-		if size < 100 {
-			l.Type = raft.LogConfiguration
-		}
-		logs = append(logs, l)
-	}
-	if err := db.StoreLogs(logs); err != nil {
-		t.Fatal(err)
-	}
-	for key, value := range map[string][]byte{"CurrentTerm": bigEndian(4), "LastVoteTerm": bigEndian(4), "LastVoteCand": []byte("n2"), "Restored": []byte("life")} {
-		if err := db.Set([]byte(key), value); err != nil {
-			t.Fatal(err)
+	store := func(index, term uint64, sizes ...int) {
+		for i, size := range sizes {
+			data := bytes.Repeat([]byte("signed "), size/7+1)[:size]
+			l := &raft.Log{Index: index + uint64(i), Term: term, Type: raft.LogCommand, Data: data, AppendedAt: time.Now()}
+			if size < 100 {
+				l.Type = raft.LogConfiguration
+			}
+			must(t, db.StoreLog(l))
 		}
 	}
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
+	vote(3, "n1")
+	store(1, 3, 90, 0, 700, 3, 5000, 1200, 80, 20_000, 400, 900, 600, 30)
+	must(t, db.DeleteRange(11, 12))
+	must(t, db.DeleteRange(1, 1))
+	vote(4, "n2")
+	store(11, 4, 600, 2500, 1)
+	must(t, db.Close())
 	return db.Path()
 }
 
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// trials reads changed copies of a log's file. Each must read as the file does, or be refused as damaged.
+type trials struct {
+	t            *testing.T
+	dir          string
+	whole        []byte // the file
+	page         int    // size of its pages
+	want         holding
+	count, found int
+}
+
+func newTrials(t *testing.T, path string) *trials {
+	t.Helper()
+	tr := &trials{t: t, dir: t.TempDir(), whole: contentOf(t, path)}
+	head, err := readHead(bytes.NewReader(tr.whole), 0)
+	must(t, err)
+	tr.page = int(head.pageSize)
+	must(t, tr.want.read(path))
+	return tr
+}
+
+// used returns the part of the file that was ever written.
+func (tr *trials) used() int { return len(bytes.TrimRight(tr.whole, "\x00")) }
+
+// try changes one byte.
+func (tr *trials) try(at int, to byte) {
+	tr.count++
+	spoilt := filepath.Join(tr.dir, fmt.Sprint(tr.count)) // a new file each time: Bolt may keep one open
+	defer os.Remove(spoilt)
+	b := bytes.Clone(tr.whole)
+	b[at] = to
+	must(tr.t, os.WriteFile(spoilt, b, 0o600))
+	what := fmt.Sprintf("byte %d of page %d is %#x instead of %#x", at%tr.page, at/tr.page, to, tr.whole[at])
+	var got holding
+	switch err := got.read(spoilt); {
+	case err == nil && !reflect.DeepEqual(got, tr.want):
+		tr.t.Errorf("%s: it reads other than was written, with entries %d to %d and %.40q", what, got.First, got.Last, got.Values)
+	case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), Wipe)):
+		tr.t.Errorf("%s: %v: expected to be told that the log is damaged, and what to do", what, err)
+	case err != nil:
+		tr.found++
+	}
+}
+
+func (tr *trials) flip(at, bit int) { tr.try(at, tr.whole[at]^1<<bit) }
+
 // Former bug: one flipped bit in an entry that was not applied yet made a node serve a wrong record, or none.
-// Bolt does not protect its own pages either. One flipped bit in a page's number of elements removes the end
-// of the log.
+// Bolt does not protect its own pages either.
 func TestAFlippedBitIsFoundOrDoesNothing(t *testing.T) {
 	t.Parallel()
-	path := logToFlip(t)
-	var want holding
-	if err := want.read(path); err != nil || want.Last != 13 {
-		t.Fatalf("%d entries, %v", want.Last, err)
+	for name, path := range map[string]string{"this release": logToFlip(t, 4), "2f6334b": releasedLog(t)} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			tr, rng := newTrials(t, path), rand.New(rand.NewPCG(1, 2))
+			const heads = 48 // the header of a page, and the positions of its first elements
+			var written []int
+			for at := range tr.used() {
+				if at%tr.page < heads {
+					tr.flip(at, rng.IntN(8))
+				} else if tr.whole[at] != 0 {
+					written = append(written, at)
+				}
+			}
+			for range 400 {
+				tr.flip(written[rng.IntN(len(written))], rng.IntN(8))
+			}
+			if tr.found < tr.count/5 {
+				t.Errorf("%d of %d flips were found: expected more", tr.found, tr.count)
+			}
+			t.Logf("%d of %d flips were found, the others hit what nobody reads", tr.found, tr.count)
+		})
 	}
-	whole, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	found, trials := 0, 0
-	try := func(at int, bit byte) {
-		trials++
-		spoilt := filepath.Join(dir, fmt.Sprint(trials)) // a new file each time: Bolt may keep one open
-		defer os.Remove(spoilt)
-		b := bytes.Clone(whole)
-		b[at] ^= 1 << bit
-		if err := os.WriteFile(spoilt, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		var got holding
-		switch err := got.read(spoilt); {
-		case err == nil && !reflect.DeepEqual(got, want):
-			t.Errorf("bit %d of byte %d of page %d: it reads other than was written, with %d entries: expected %d", bit, at%4096, at/4096, len(got.Entries), len(want.Entries))
-		case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), Wipe)):
-			t.Errorf("bit %d of byte %d of page %d: %v: expected to be told that the log is damaged, and what to do", bit, at%4096, at/4096, err)
-		case err != nil:
-			found++
-		}
-	}
-	const page, heads = 4096, 80 // heads: the header of a page, and the positions of its first elements
-	used := len(bytes.TrimRight(whole, "\x00"))
-	for at := range used {
-		if at%page < heads {
-			try(at, byte(rand.IntN(8)))
-		}
-	}
-	for range 500 {
-		try(rand.IntN(used), byte(rand.IntN(8)))
-	}
-	if found < trials/4 {
-		t.Errorf("%d of %d flips were found: expected more, as the file is mostly entries", found, trials)
-	}
-	t.Logf("%d of %d flips were found, the others hit what nobody reads", found, trials)
 }
 
-// A log of an earlier release has no checksums and no account. It is accepted as it is, but only once.
-func TestALogOfAnEarlierReleaseIsTakenOnce(t *testing.T) {
+// A vote is in the record and in its copy, each under a key. No flip in any of them changes it.
+func TestAFlippedBitChangesNoVote(t *testing.T) {
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "raft.db")
-	earlier := func(from, to uint64) {
-		t.Helper()
-		db, err := raftboltdb.New(raftboltdb.Options{Path: path})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var logs []*raft.Log
-		for i := from; i <= to; i++ {
-			logs = append(logs, &raft.Log{Index: i, Term: 3, Data: []byte("of an earlier release")})
-		}
-		if err := errors.Join(db.StoreLogs(logs), db.SetUint64([]byte("CurrentTerm"), 3), db.Close()); err != nil {
-			t.Fatal(err)
-		}
+	tr, rng := newTrials(t, logToFlip(t, 4)), rand.New(rand.NewPCG(1, 2))
+	root := int(tr.head().root) * tr.page // few values are inside the root page
+	page := bytes.TrimRight(tr.whole[root:root+tr.page], "\x00")
+	if bytes.Count(page, []byte("LastVoteCand")) != 2 {
+		t.Fatal("the vote and its copy are not in the root page")
 	}
-	now := func(from, to uint64) {
-		t.Helper()
-		db, err := Open(path, Options(0))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i := from; i <= to; i++ {
-			if err := db.StoreLog(&raft.Log{Index: i, Term: 3, Data: []byte("of this release")}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := db.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	mustHold := func(last, sealed int) {
-		t.Helper()
-		var h holding
-		if err := h.read(path); err != nil || len(h.Entries) != last {
-			t.Fatalf("%d entries, %v: expected %d", len(h.Entries), err, last)
-		}
-		for _, l := range h.Entries {
-			if len(l.Extensions) > 0 {
-				sealed--
-			}
-		}
-		if sealed != 0 {
-			t.Errorf("%d more entries than expected are without a checksum", sealed)
-		}
-	}
-	earlier(1, 4)
-	mustHold(4, 0)
-	now(5, 7)
-	mustHold(7, 3)
-	earlier(8, 9) // the operator went back for a while
-	mustHold(9, 3)
-	now(10, 10)
-	mustHold(10, 4)
-
-	// From here on an entry without a checksum is a damaged one.
-	db, err := Open(path, Options(0))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	err = db.update(func(logs, _ *bbolt.Bucket, _ *account) error {
-		text := bytes.Replace(logs.Get(bigEndian(10)), []byte("Extensions"), []byte("Extensionr"), 1)
-		return logs.Put(bigEndian(10), text)
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := db.GetLog(10, new(raft.Log)); !IsDamage(err) {
-		t.Errorf("an entry that has lost its checksum: %v", err)
+	for i := range page {
+		tr.flip(root+i, rng.IntN(8))
 	}
 }
 
-// BenchmarkLogWrite says what checksums and the account cost an append, beside raft-boltdb, which has
-// neither. Nothing is synced: a disk takes far longer than all of this.
+// head returns the newer of the file's two first pages.
+func (tr *trials) head() logHead {
+	first, err := readHead(bytes.NewReader(tr.whole), 0)
+	must(tr.t, err)
+	second, err := readHead(bytes.NewReader(tr.whole), int64(tr.page))
+	must(tr.t, err)
+	if second.transaction > first.transaction {
+		return second
+	}
+	return first
+}
+
+// One flipped bit makes 0 of a page's count of 1, 2 or 4 elements. Nothing else in the page contradicts that
+// count, and the first or the last entries are gone.
+func TestAPageThatSeemsEmptyIsFound(t *testing.T) {
+	t.Parallel()
+	tr := newTrials(t, logToFlip(t, 4))
+	for at := 2 * tr.page; at < tr.used(); at += tr.page {
+		tr.try(at+10, 0)
+	}
+	if tr.found < 3 {
+		t.Errorf("%d were found: expected one for each page in use", tr.found)
+	}
+}
+
+// One flipped bit in a reference to a page can lead to an older version of that page, whose entries and values
+// all have the right checksums. Which page has which number is chance, so the test tries every page.
+func TestAReferenceToAnOlderPageIsFound(t *testing.T) {
+	t.Parallel()
+	tr := newTrials(t, logToFlip(t, 1500)) // so many values have a page of their own
+	head := tr.head()
+	var follow func(number int)
+	follow = func(number int) {
+		page := number * tr.page
+		kind, count := native.Uint16(tr.whole[page+8:]), int(native.Uint16(tr.whole[page+10:]))
+		for i := range count {
+			element := page + pageHeader + i*elementSize
+			at := element + 8
+			if e := tr.whole[element:]; kind == leafPage && native.Uint32(e) == 0 {
+				continue
+			} else if kind == leafPage { // a bucket, whose value begins with the number of its root
+				at = element + int(native.Uint32(e[4:])+native.Uint32(e[8:]))
+			}
+			for other := range byte(head.pages) {
+				tr.try(at, other)
+			}
+			follow(int(native.Uint64(tr.whole[at:])))
+		}
+	}
+	follow(int(head.root))
+	if tr.found < 100 {
+		t.Errorf("%d of %d wrong references were found: expected more", tr.found, tr.count)
+	}
+}
+
+// The keys of a small log are in one page, so nothing limits the first and the last of them.
+func TestAFlippedKeyAtEitherEndIsFound(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ first, last, from, to uint64 }{{1, 1, 1, 0}, {5, 6, 5, 4}, {5, 6, 6, 7}} {
+		db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
+		must(t, err)
+		for i := tt.first; i <= tt.last; i++ {
+			must(t, db.StoreLog(&raft.Log{Index: i, Term: 1}))
+		}
+		must(t, db.Close())
+		const entry = "\x86\xaaAppendedAt" // how each entry begins, right behind its key
+		replaceIn(t, db.Path(), string(bigEndian(tt.from))+entry, string(bigEndian(tt.to))+entry)
+		if _, err := Open(db.Path(), unsynced(0)); !IsDamage(err) {
+			t.Errorf("%+v: %v: expected damage", tt, err)
+		}
+	}
+}
+
+// replaceIn overwrites each old in a file, which may be open, with text of the same length.
+func replaceIn(t *testing.T, path, old, text string) {
+	t.Helper()
+	content := contentOf(t, path)
+	if !bytes.Contains(content, []byte(old)) {
+		t.Fatalf("%q is not in the file", old)
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	must(t, err)
+	_, err = f.Write(bytes.ReplaceAll(content, []byte(old), []byte(text)))
+	must(t, errors.Join(err, f.Close()))
+}
+
+// An open log loses its last entry. A write would copy the damaged page into one that passes every check.
+func TestALogThatLostItsEndIsNotWritten(t *testing.T) {
+	t.Parallel()
+	db, err := Open(logToFlip(t, 4), unsynced(0))
+	must(t, err)
+	defer db.Close()
+	must(t, db.store.DeleteRange(13, 13))
+	if err := db.GetLog(13, new(raft.Log)); !IsDamage(err) {
+		t.Errorf("reading the last entry: %v: expected damage", err)
+	}
+	if err := db.StoreLog(&raft.Log{Index: 14, Term: 4}); !IsDamage(err) {
+		t.Errorf("an append: %v: expected damage", err)
+	}
+}
+
+// BenchmarkLogWrite says what the checks cost an append, beside a bare BoltStore that writes no
+// freelist. Nothing is synced: a disk takes far longer than all of this.
 func BenchmarkLogWrite(b *testing.B) {
 	type file interface {
 		raft.LogStore
@@ -237,8 +309,8 @@ func BenchmarkLogWrite(b *testing.B) {
 					if err := db.StoreLogs([]*raft.Log{{Index: index, Term: 1, Data: data, AppendedAt: time.Now()}}); err != nil {
 						b.Fatal(err)
 					}
-					if index%1000 == 0 { // as a log that is cut
-						if err := db.DeleteRange(index-999, index-1); err != nil {
+					if index%400 == 0 { // as a log that is cut: 400 large entries are 16 MB
+						if err := db.DeleteRange(index-400, index-1); err != nil {
 							b.Fatal(err)
 						}
 					}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"math"
 	"os"
 	"slices"
 )
@@ -31,46 +32,81 @@ type pages struct {
 }
 
 const (
-	pageHeader = 16
-	branchPage = 1
-	leafPage   = 2
+	pageHeader   = 16
+	branchPage   = 1
+	leafPage     = 2
+	freelistPage = 16
+
+	noFreelist = math.MaxUint64 // in place of the number of the freelist's page
 )
 
 var native = binary.NativeEndian // Bolt maps its structs in native byte order
 
-// checkPages checks every page of the file at path that Bolt can reach.
-func checkPages(path string) error {
+// checkPages checks every page of the file at path that Bolt can reach. hasFreelist reports whether the last
+// transaction wrote a list of the free pages.
+func checkPages(path string) (hasFreelist bool, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return err
+		return false, err
 	}
 	first, err := readHead(f, 0)
 	if err != nil {
-		return err
+		return false, err
 	}
 	second, err := readHead(f, int64(first.pageSize))
 	if err != nil {
-		return err
+		return false, err
 	}
 	head := first
 	if second.transaction > first.transaction {
 		head = second
 	}
 	if uint64(info.Size())/head.pageSize < head.pages {
-		return fmt.Errorf("it has %d bytes: expected at least %d", info.Size(), head.pages*head.pageSize)
+		return false, fmt.Errorf("it has %d bytes: expected at least %d", info.Size(), head.pages*head.pageSize)
 	}
 	p := &pages{file: f, size: head.pageSize, seen: make([]bool, head.pages)}
-	return p.tree(head.root, nil, nil)
+	if err := p.tree(head.root, nil, nil); err != nil || head.freelist == noFreelist {
+		return false, err
+	}
+	return true, p.freelist(head.freelist)
+}
+
+// freelist checks that each page is either in use or free, after all pages in use were seen. A free page often
+// holds an older version of a page in use, and passes every other check. One flipped bit in a reference can
+// lead to it and undo the last writes, or lead past a part of the tree.
+func (p *pages) freelist(number uint64) error {
+	b, err := p.read(number, make([]byte, p.size))
+	if err != nil {
+		return err
+	}
+	kind, count, list := native.Uint16(b[8:]), uint64(native.Uint16(b[10:])), b[pageHeader:]
+	if count == math.MaxUint16 { // the count of a long list is its first element
+		count, list = native.Uint64(list), list[8:]
+	}
+	if kind != freelistPage || count > uint64(len(list)/8) {
+		return fmt.Errorf("page %d is not the list of free pages", number)
+	}
+	for i := range count {
+		free := native.Uint64(list[8*i:])
+		if free < 2 || free >= uint64(len(p.seen)) || p.seen[free] {
+			return fmt.Errorf("page %d is listed as free, and is in use or does not exist", free)
+		}
+		p.seen[free] = true
+	}
+	if lost := slices.Index(p.seen[2:], false); lost >= 0 {
+		return fmt.Errorf("page %d is neither in use nor free", 2+lost)
+	}
+	return nil
 }
 
 // logHead is one of the two first pages, which describe all others. Transactions write them in turn, and the
 // one with the higher number counts.
-type logHead struct{ pageSize, root, pages, transaction uint64 }
+type logHead struct{ pageSize, root, freelist, pages, transaction uint64 }
 
 // readHead reads one of the two first pages and verifies its checksum. Both must be right. When the newer one
 // is damaged, Bolt uses the older one, and so loses the last write. A crash does not cause that: the part
@@ -86,7 +122,8 @@ func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
 	if native.Uint64(b[summed:]) != sum.Sum64() {
 		return h, errors.New("the checksum of one of its first pages does not fit, and the last write may be missing")
 	}
-	return logHead{uint64(native.Uint32(b[8:])), native.Uint64(b[16:]), native.Uint64(b[40:]), native.Uint64(b[48:])}, nil
+	number := native.Uint64
+	return logHead{uint64(native.Uint32(b[8:])), number(b[16:]), number(b[32:]), number(b[40:]), number(b[48:])}, nil
 }
 
 // tree checks a page and all pages below it. No key may be less than from. If to is not nil, all keys must be
@@ -153,6 +190,10 @@ func (p *pages) page(b, from, to []byte) error {
 	}
 	if at > len(b) {
 		return errElements
+	}
+	// The position of the first key confirms every count but 0. Bolt leaves the rest of a page zero.
+	if count == 0 && len(bytes.Trim(b[at:min(at+elementSize, len(b))], "\x00")) > 0 {
+		return errors.New("it has elements, and says that it has none")
 	}
 	before := from
 	for i := range count {

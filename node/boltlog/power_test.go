@@ -82,7 +82,12 @@ func anyTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, uint6
 		from := next - 1 - uint64(rng.IntN(4))
 		return first, from, db.DeleteRange(from, next-1)
 	}
-	return first, next, db.Set([]byte{byte('a' + rng.IntN(5))}, bytes.Repeat([]byte("v"), 1+rng.IntN(50)))
+	// Set makes these two transactions.
+	key, value := []byte{byte('a' + rng.IntN(5))}, bytes.Repeat([]byte("v"), 1+rng.IntN(50))
+	if rng.IntN(2) == 0 {
+		return first, next, db.store.Set(key, value)
+	}
+	return first, next, db.setInRecord(key, value)
 }
 
 // torn returns what a power failure may leave while a file changes from before to after. The first two pages

@@ -3,7 +3,6 @@ package cluster
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"io/fs"
 	"os"
@@ -13,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"go.etcd.io/bbolt"
+	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/registry"
@@ -104,18 +103,29 @@ func TestWithoutAMajorityNobodyEnds(t *testing.T) {
 	}
 }
 
-// alter changes entries in the file of a log without the log noticing, as a disk fault does.
-func alter(log *boltlog.File, do func(logs *bbolt.Bucket) error) error {
-	return log.DB().Update(func(tx *bbolt.Tx) error { return do(tx.Bucket([]byte("logs"))) })
-}
-
-// spoilEntry flips a bit of an entry in the log of a running node.
+// spoilEntry flips a bit of an entry's checksum in the file of a running node, as a disk fault does.
 func (n *node) spoilEntry(t *testing.T, index uint64) {
 	t.Helper()
-	err := alter(n.disk.file.Load(), func(logs *bbolt.Bucket) error {
-		text := slices.Clone(logs.Get(binary.BigEndian.AppendUint64(nil, index)))
-		text[len(text)/2] ^= 1
-		return logs.Put(binary.BigEndian.AppendUint64(nil, index), text)
+	var entry raft.Log
+	if err := n.data.Log.GetLog(index, &entry); err != nil {
+		t.Fatal(err)
+	}
+	checksum := append([]byte("Extensions\xa4"), entry.Extensions...) // as MessagePack has it
+	err := n.data.Log.Exclusively(func() error {
+		text, err := os.ReadFile(n.data.Log.Path())
+		if err != nil {
+			return err
+		}
+		f, err := os.OpenFile(n.data.Log.Path(), os.O_WRONLY, 0)
+		if err != nil {
+			return err
+		}
+		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) { // free pages too
+			at += len(checksum) - 1
+			text[at] ^= 1
+			_, err = f.WriteAt(text[at:at+1], int64(at))
+		}
+		return errors.Join(err, f.Close())
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
@@ -205,7 +206,8 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	old, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, "raft", raftlog.FileName)})
+	path := filepath.Join(dir, "raft", raftlog.FileName)
+	old, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
 	if err != nil {
 		t.Fatal(err)
 	}

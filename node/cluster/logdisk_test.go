@@ -10,17 +10,16 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
 // logDisk is the disk of a Raft log, whose faults the test chooses.
 type logDisk struct {
-	hangs   sync.RWMutex                 // held for writing while appends hang, in their last step
-	ending  atomic.Int64                 // appends that have come to this step
-	full    atomic.Bool                  // appends find no space
-	deleted atomic.Pointer[func()]       // called after entries were deleted; may be nil
-	file    atomic.Pointer[boltlog.File] // the file of the log
+	hangs   sync.RWMutex           // held for writing while appends hang, in their last step
+	ending  atomic.Int64           // appends that have come to this step
+	full    atomic.Bool            // appends find no space
+	deleted atomic.Pointer[func()] // called after entries were deleted; may be nil
+	sparse  atomic.Bool            // the next look at the file finds a GiB of free pages
 }
 
 // attach makes a node keep its log on this disk.
@@ -30,9 +29,6 @@ func (d *logDisk) attach(c *Config) {
 		f, err := open(path)
 		if err != nil {
 			return nil, err
-		}
-		if bolt, ok := f.(*boltlog.File); ok {
-			d.file.Store(bolt)
 		}
 		return &diskFile{f, d}, nil
 	}
@@ -62,6 +58,13 @@ func (f *diskFile) DeleteRange(first, last uint64) error {
 		(*after)()
 	}
 	return err
+}
+
+func (f *diskFile) FreeBytes() int64 {
+	if f.disk.sparse.Swap(false) {
+		return 1 << 30
+	}
+	return 0
 }
 
 // hold makes appends to the log of a node hang, until release is called or the test ends. The node still

@@ -167,6 +167,27 @@ func TestTheLogIsTrimmedByBytes(t *testing.T) {
 	n.mustKeepTheRule(t)
 }
 
+// After a state was sent, the log may have been far longer than its bound. The file is then mostly free pages.
+func TestALogThatIsMostlyFreeIsWrittenAnew(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), nil)
+	p, op := create()
+	n.mustSubmit(t, op)
+	for _, sparse := range []bool{false, true} {
+		before, err := os.Stat(n.data.Log.Path())
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.disk.sparse.Store(sparse)
+		n.upkeep.trim()
+		if after, err := os.Stat(n.data.Log.Path()); err != nil || os.SameFile(before, after) == sparse {
+			t.Errorf("mostly free is %v: %v: expected a new file then, and only then", sparse, err)
+		}
+	}
+	n.restart(t, nil)
+	n.mustHold(t, p)
+}
+
 func TestDataThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

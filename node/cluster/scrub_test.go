@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -10,6 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 )
@@ -94,22 +96,7 @@ func TestAScrubKeepsWhatIsBesideTheLog(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	values := func() map[string]string {
-		found := make(map[string]string)
-		err := n.disk.file.Load().DB().View(func(tx *bbolt.Tx) error {
-			return tx.Bucket([]byte("conf")).ForEach(func(k, v []byte) error {
-				if string(k) != "Account" { // each file has its own
-					found[string(k)] = string(v)
-				}
-				return nil
-			})
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return found
-	}
-	before := values()
+	before := n.valuesInFile(t)
 	if err := n.data.Log.Rewrite(); err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +105,43 @@ func TestAScrubKeepsWhatIsBesideTheLog(t *testing.T) {
 			t.Errorf("there is no %s: the test shows nothing", key)
 		}
 	}
-	if after := values(); !maps.Equal(before, after) {
+	if after := n.valuesInFile(t); !maps.Equal(before, after) {
 		t.Errorf("the new file holds %q: expected %q", after, before)
 	}
+}
+
+// valuesInFile returns the values beside the log, as a start would find them under the keys that the file has.
+func (n *node) valuesInFile(t *testing.T) map[string]string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), raftlog.FileName)
+	err := n.data.Log.Exclusively(func() error {
+		text, err := os.ReadFile(n.data.Log.Path())
+		return errors.Join(err, os.WriteFile(path, text, 0o600))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	log, err := boltlog.Open(path, &bbolt.Options{ReadOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	found := make(map[string]string)
+	err = db.View(func(tx *bbolt.Tx) error {
+		return tx.Bucket([]byte("conf")).ForEach(func(key, _ []byte) error {
+			if value, err := log.Get(key); err == nil {
+				found[string(key)] = string(value)
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found
 }

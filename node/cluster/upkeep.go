@@ -89,12 +89,26 @@ func (u *upkeep) flushDue(last time.Time) bool {
 	return pending >= u.cfg.FlushBytes || pending > 0 && time.Since(last) >= u.cfg.FlushInterval
 }
 
-// trim cuts the log well below its bound, so that the next cut is not due at once. If it fails, the next tick
-// tries again.
+// Every append writes the list of the free pages in the log's file, 2 KiB for each MiB. These bounds keep the
+// list short.
+const (
+	trimAtMost = 16 << 20  // how far below its bound the log is cut
+	freeAtMost = 128 << 20 // with more free bytes, the file is written anew
+)
+
+// trim cuts the log below its bound, so that the next cut is not due at once. If it fails, the next tick tries
+// again. After the log has held much more than its bound, trim also shrinks the file, if the copy leaves the
+// disk its reserve.
 func (u *upkeep) trim() {
 	u.compacting.Lock()
 	defer u.compacting.Unlock()
-	_ = u.cutLog(u.data.Log.Trailing(u.cfg.TrailingBytes * 3 / 4))
+	log := u.data.Log
+	if u.cutLog(log.Trailing(u.cfg.TrailingBytes-min(u.cfg.TrailingBytes/4, trimAtMost))) != nil {
+		return
+	}
+	if log.FreeBytes() > freeAtMost && u.writes.space.measure() > u.cfg.MinFree+uint64(log.Bytes()) {
+		_ = log.Rewrite() // tried again at the next cut
+	}
 }
 
 // cutLog makes Raft take a snapshot, which flushes the state, and then delete old entries. trailing is how

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/dcann/dcann/node/boltlog"
 )
 
 // received makes the log of a node right after another node's state was put in force. That state is as of
@@ -29,14 +27,13 @@ func TestALogWithAGapIsSettledAtOnce(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
 	l := received(t, term, append(entries(1, 10, 1), entries(index+1, index+5, term)...)...)
-	stats := l.file.(*boltlog.File).DB().Stats
-	before := stats().TxStats
+	file := &countingFile{File: l.file}
+	l.file = file
 	if err := l.FitTo(index, term); err != nil {
 		t.Fatal(err)
 	}
-	after := stats().TxStats
-	if written := after.Sub(&before); written.GetWrite() > 100 {
-		t.Errorf("%d writes to delete ten entries", written.GetWrite())
+	if file.deletions != 1 {
+		t.Errorf("%d transactions to delete ten entries: expected 1", file.deletions)
 	}
 	if first, last := bounds(t, l); first != index+1 || last != index+5 {
 		t.Errorf("the log holds %d to %d: expected what follows upon the state at %d", first, last, index)
@@ -44,6 +41,17 @@ func TestALogWithAGapIsSettledAtOnce(t *testing.T) {
 	if err := l.CheckFits(index, term); err != nil {
 		t.Error(err)
 	}
+}
+
+// countingFile counts the transactions that delete entries.
+type countingFile struct {
+	File
+	deletions int
+}
+
+func (f *countingFile) DeleteRange(first, last uint64) error {
+	f.deletions++
+	return f.File.DeleteRange(first, last)
 }
 
 // Former bug: entries that contradict an installed state were deleted from the first one on. After a crash in

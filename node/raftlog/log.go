@@ -273,6 +273,16 @@ func (l *Log) Full() bool { return l.full.Load() }
 // Bytes is about how many bytes the entries take.
 func (l *Log) Bytes() int64 { return l.size.retained() }
 
+// FreeBytes is how much of the file is free; 0 if the file does not say. Only Rewrite gives it back.
+func (l *Log) FreeBytes() int64 {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	if f, ok := l.file.(interface{ FreeBytes() int64 }); ok {
+		return f.FreeBytes()
+	}
+	return 0
+}
+
 // Trailing is how many of the last entries fit into limit bytes; at least 1.
 func (l *Log) Trailing(limit int64) uint64 { return l.size.trailing(limit) }
 

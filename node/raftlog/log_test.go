@@ -184,7 +184,7 @@ func TestIsFull(t *testing.T) {
 func TestAWriteThatFailsForGoodStopsTheLog(t *testing.T) {
 	t.Parallel()
 	var failed error
-	s := newLog(t, 3, 0)
+	s := newLog(t, 3, 3)
 	s.fail = func(err error) { failed = err }
 	if err := s.file.Close(); err != nil { // stands for any error of Bolt but a full disk
 		t.Fatal(err)
@@ -194,6 +194,23 @@ func TestAWriteThatFailsForGoodStopsTheLog(t *testing.T) {
 	}
 	if err := s.DeleteRange(1, 2); err == nil {
 		t.Error("the log is still written after a failure")
+	}
+}
+
+func TestRewriteGivesFreePagesBack(t *testing.T) {
+	t.Parallel()
+	const size = 1 << 20
+	s := newLog(t, 0, 1)
+	err := s.StoreLogs([]*raft.Log{{Index: 1, Data: make([]byte, size)}, {Index: 2}})
+	if err := errors.Join(err, s.DeleteRange(1, 1)); err != nil {
+		t.Fatal(err)
+	}
+	before := s.FreeBytes()
+	if err := s.Rewrite(); err != nil {
+		t.Fatal(err)
+	}
+	if after := s.FreeBytes(); before < size || after > size/2 {
+		t.Errorf("%d bytes were free, and %d are: expected the deleted entry's %d, then few", before, after, size)
 	}
 }
 
@@ -295,17 +312,24 @@ func TestRewriteThatCannotRename(t *testing.T) {
 // Raft sees the entry.
 func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 	t.Parallel()
-	s := newLog(t, 5, 0)
-	var failed error
-	s.fail = func(err error) { failed = err }
-	s.node = fakeNode{committed: 2}
-	err := s.file.(*boltlog.File).DB().Update(func(tx *bbolt.Tx) error { // as a disk fault does
-		logs := tx.Bucket([]byte("logs"))
-		return errors.Join(logs.Put(bigEndian(3), []byte{0x80}), logs.Delete(bigEndian(2)))
-	})
+	l := newLog(t, 5, 0)
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	db, err := bbolt.Open(l.path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+	err = db.Update(func(tx *bbolt.Tx) error { // as a disk fault does
+		logs := tx.Bucket([]byte("logs"))
+		return errors.Join(logs.Put(bigEndian(3), []byte{0x80}), logs.Delete(bigEndian(2)))
+	})
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	s := openLog(t, l.path).Guard(fakeNode{committed: 2})
+	var failed error
+	s.fail = func(err error) { failed = err }
 	if err := s.GetLog(2, new(raft.Log)); err != raft.ErrLogNotFound || failed != nil {
 		t.Errorf("an entry that is missing below an installed state: %v, %v: expected Raft's own error", err, failed)
 	}

@@ -1,0 +1,171 @@
+package boltlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
+)
+
+// releasedLog returns a copy of a file that package boltlog of release 2f6334b wrote. It holds the entries 3 to
+// 6, and a vote for n2 in term 4.
+func releasedLog(t *testing.T) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "raft.db")
+	must(t, os.WriteFile(path, contentOf(t, "testdata/2f6334b.db"), 0o600))
+	return path
+}
+
+// asEarlier opens a file as release 2bd6f12 does, and runs do.
+func asEarlier(t *testing.T, path string, do func(*raftboltdb.BoltStore) error) {
+	t.Helper()
+	db, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: true, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
+	must(t, err)
+	must(t, errors.Join(do(db), db.Close()))
+}
+
+// asNow opens a file, and runs do.
+func asNow(t *testing.T, path string, do func(*File) error) {
+	t.Helper()
+	db, err := Open(path, unsynced(0))
+	must(t, err)
+	must(t, errors.Join(do(db), db.Close()))
+}
+
+func TestALogWithAnAccountOpensWhole(t *testing.T) {
+	t.Parallel()
+	path := releasedLog(t)
+	want := []string{"CurrentTerm 0000000000000004 <nil>", "LastVoteTerm 0000000000000004 <nil>", "LastVoteCand 6e32 <nil>"}
+	for range 2 { // before and after it was taken over
+		var h holding
+		must(t, h.read(path))
+		if h.First != 3 || h.Last != 6 || string(h.Entries[3].Data) != "of an earlier release" || !slices.Equal(h.Values[:3], want) {
+			t.Errorf("it holds %+v", h)
+		}
+	}
+	replaceIn(t, path, "Extensions", "Extensionr")
+	if err := new(holding).read(path); !IsDamage(err) {
+		t.Errorf("entries that have lost their checksums: %v: expected damage", err)
+	}
+
+	path = releasedLog(t)
+	replaceIn(t, path, "LastVoteCandn2", "LastVoteCandn3")
+	if err := new(holding).read(path); !IsDamage(err) {
+		t.Errorf("a vote that the account contradicts: %v: expected damage", err)
+	}
+}
+
+// A log of release 2bd6f12 has no checksums. It is accepted as it is, but only once. An operator can go back and
+// forth, and each release finds the term that the other wrote.
+func TestALogOfAnEarlierReleaseIsTakenOnce(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "raft.db")
+	type store interface {
+		raft.LogStore
+		raft.StableStore
+	}
+	// add appends entries. The term is the index of the last one.
+	add := func(db store, from, to uint64) error {
+		if term, _ := db.GetUint64([]byte("CurrentTerm")); term != from-1 {
+			return fmt.Errorf("the term is %d: expected %d", term, from-1)
+		}
+		for i := from; i <= to; i++ {
+			must(t, db.StoreLog(&raft.Log{Index: i, Term: 3, Data: []byte("entry")}))
+		}
+		return db.SetUint64([]byte("CurrentTerm"), to)
+	}
+	earlier := func(from, to uint64) {
+		asEarlier(t, path, func(db *raftboltdb.BoltStore) error { return add(db, from, to) })
+	}
+	now := func(from, to uint64) { asNow(t, path, func(db *File) error { return add(db, from, to) }) }
+	mustHold := func(last, sealed int) {
+		t.Helper()
+		var h holding
+		if err := h.read(path); err != nil || len(h.Entries) != last {
+			t.Fatalf("%d entries, %v: expected %d", len(h.Entries), err, last)
+		}
+		for _, l := range h.Entries {
+			if len(l.Extensions) > 0 {
+				sealed--
+			}
+		}
+		if sealed != 0 {
+			t.Errorf("%d more entries than expected are without a checksum", sealed)
+		}
+	}
+	earlier(1, 4)
+	mustHold(4, 0)
+	now(5, 7)
+	mustHold(7, 3)
+	earlier(8, 9)
+	mustHold(9, 3)
+	now(10, 10)
+	mustHold(10, 4)
+
+	// From here on an entry without a checksum is a damaged one.
+	replaceIn(t, path, "Extensions", "Extensionr")
+	asNow(t, path, func(db *File) error {
+		if err := db.GetLog(10, new(raft.Log)); !IsDamage(err) {
+			t.Errorf("an entry that has lost its checksum: %v", err)
+		}
+		return nil
+	})
+}
+
+// A crash in Set leaves a copy that differs from the record. An earlier release must not take it for the vote.
+func TestTheCopyOfAVoteIsRepaired(t *testing.T) {
+	t.Parallel()
+	path, key := logToFlip(t, 4), []byte("LastVoteCand")
+	asNow(t, path, func(db *File) error { return db.store.Set(key, []byte("n3")) })
+	asNow(t, path, func(*File) error { return nil })
+	asEarlier(t, path, func(db *raftboltdb.BoltStore) error {
+		vote, err := db.Get(key)
+		if string(vote) != "n2" {
+			t.Errorf("the vote is for %q: expected n2", vote)
+		}
+		return err
+	})
+}
+
+func TestALogOfANewerReleaseIsRefused(t *testing.T) {
+	t.Parallel()
+	path := logToFlip(t, 4)
+	asNow(t, path, func(db *File) error {
+		b := append([]byte{version + 1}, "anything"...)
+		return db.store.Set([]byte(keyRecord), binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)))
+	})
+	before := contentOf(t, path)
+	_, err := Open(path, Options(0))
+	if err == nil || IsDamage(err) || !strings.Contains(err.Error(), path+": a newer release") || !strings.Contains(err.Error(), "format 2") {
+		t.Errorf("got %v: expected the file, its format and the newer release, and no damage", err)
+	}
+	if !slices.Equal(contentOf(t, path), before) {
+		t.Error("the file was changed")
+	}
+}
+
+// Programs call DB, and pass no options or read-only ones.
+func TestWhatProgramsDoWithALog(t *testing.T) {
+	t.Parallel()
+	path := releasedLog(t)
+	for _, o := range []*bbolt.Options{{ReadOnly: true}, nil, {ReadOnly: true}} {
+		db, err := Open(path, o)
+		must(t, err)
+		if term, err := db.GetUint64([]byte("CurrentTerm")); term != 4 {
+			t.Errorf("the term is %d, %v: expected 4", term, err)
+		}
+		if got := db.DB().Path(); got != path {
+			t.Errorf("DB is of %s: expected %s", got, path)
+		}
+		must(t, db.Close())
+	}
+}

@@ -1,0 +1,146 @@
+package boltlog
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+
+	"github.com/hashicorp/raft"
+	berrors "go.etcd.io/bbolt/errors"
+)
+
+// bounds are the indexes of the first and the last entry; 0 and 0 if there is none.
+type bounds struct{ first, last uint64 }
+
+func (b bounds) expect(want bounds) error {
+	if b != want {
+		return fmt.Errorf("it holds entries %d to %d: expected %d to %d", b.first, b.last, want.first, want.last)
+	}
+	return nil
+}
+
+// readBounds asks the store. No write may be under way.
+func (f *File) readBounds() (b bounds, err error) {
+	if b.first, err = f.store.FirstIndex(); err == nil {
+		b.last, err = f.store.LastIndex()
+	}
+	return b, err
+}
+
+func (f *File) loadBounds() error {
+	b, err := f.readBounds()
+	if err == nil {
+		f.bounds.Store(&b)
+	}
+	return err
+}
+
+// checkEnds checks the keys of the first and the last entry. A flipped bit in any other key breaks the order
+// of the keys, which checkPages sees. Other damage to these entries is left to GetLog: the node may never
+// need them.
+func (f *File) checkEnds() error {
+	b := f.bounds.Load()
+	for _, index := range []uint64{b.first, b.last} {
+		var l raft.Log
+		if f.store.GetLog(index, &l) == nil && l.Index != index {
+			return damaged(f.path, fmt.Errorf("entry %d says that it is entry %d", index, l.Index))
+		}
+	}
+	return nil
+}
+
+// Bounds returns the indexes of the first and the last entry; 0 and 0 if there is none.
+func (f *File) Bounds() (first, last uint64, err error) {
+	b := f.bounds.Load()
+	return b.first, b.last, nil
+}
+
+// FirstIndex returns the index of the first entry; 0 if there is none.
+func (f *File) FirstIndex() (uint64, error) { return f.bounds.Load().first, nil }
+
+// LastIndex returns the index of the last entry; 0 if there is none.
+func (f *File) LastIndex() (uint64, error) { return f.bounds.Load().last, nil }
+
+// GetLog reads an entry into l. The error is raft.ErrLogNotFound if index is outside of the log. It is a
+// *DamageError if the entry is not as it was written, or is missing between others.
+func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
+	if !f.spans(index) {
+		return raft.ErrLogNotFound
+	}
+	defer recoverDamage(f.path, &err)()
+	*l = raft.Log{}
+	err = f.store.GetLog(index, l)
+	if errors.Is(err, raft.ErrLogNotFound) { // a write may just have deleted it: look again when that has ended
+		f.writing.Lock()
+		defer f.writing.Unlock()
+		if !f.spans(index) {
+			return raft.ErrLogNotFound
+		}
+		err = f.store.GetLog(index, l)
+	}
+	switch {
+	case errors.Is(err, berrors.ErrDatabaseNotOpen), errors.Is(err, berrors.ErrInvalidMapping):
+		return err
+	case errors.Is(err, raft.ErrLogNotFound):
+		err = errMissing
+	case err == nil && (len(l.Extensions) > 0 || index >= f.record.Load().Sealed || l.Index != index):
+		err = checkSeal(l, index)
+	}
+	if err != nil {
+		return damaged(f.path, fmt.Errorf("entry %d: %w", index, err))
+	}
+	return nil
+}
+
+// spans reports whether index is within the bounds of the log.
+func (f *File) spans(index uint64) bool {
+	b := f.bounds.Load()
+	return b.last > 0 && b.first <= index && index <= b.last
+}
+
+// errMissing is the error for an entry that is missing between others. It wraps raft.ErrLogNotFound, because
+// for a while that is no damage: when a state was installed past the log's end, the log has a gap.
+var errMissing = fmt.Errorf("it is missing: %w", raft.ErrLogNotFound)
+
+// StoreLogs durably writes entries to the log. An entry without a checksum gets one: it is new, or comes from
+// a leader of an earlier release. If the checksum of an entry is wrong, StoreLogs writes nothing and returns
+// an error that wraps ErrAltered.
+func (f *File) StoreLogs(logs []*raft.Log) error {
+	for _, l := range logs {
+		if len(l.Extensions) == 0 {
+			l.Extensions = sealOf(l)
+		} else if err := checkSeal(l, l.Index); err != nil {
+			return fmt.Errorf("%w: entry %d: %w", ErrAltered, l.Index, err)
+		}
+	}
+	return f.write(func() error { return f.store.StoreLogs(logs) })
+}
+
+// StoreLog is StoreLogs for one entry.
+func (f *File) StoreLog(l *raft.Log) error { return f.StoreLogs([]*raft.Log{l}) }
+
+// ErrAltered is the error for an entry that arrives with a wrong checksum.
+var ErrAltered = errors.New("what was sent for the Raft log is not what its sender wrote, and was not stored")
+
+// DeleteRange deletes the entries from first to last, both included.
+func (f *File) DeleteRange(first, last uint64) error {
+	return f.write(func() error { return f.store.DeleteRange(first, last) })
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// sealOf returns the checksum of an entry, over index, term, type and data.
+func sealOf(l *raft.Log) []byte {
+	head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, 0, 17), l.Index), l.Term)
+	sum := crc32.Update(crc32.Checksum(append(head, byte(l.Type)), castagnoli), castagnoli, l.Data)
+	return binary.BigEndian.AppendUint32(nil, sum)
+}
+
+func checkSeal(l *raft.Log, index uint64) error {
+	if l.Index != index || !bytes.Equal(l.Extensions, sealOf(l)) {
+		return errors.New("its checksum does not fit")
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+package boltlog
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"maps"
+
+	"github.com/fxamacker/cbor/v2"
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+)
+
+// record is all that the file holds beside the entries. It is stored as one value: the version of the file's
+// format (1 byte), the record in CBOR, and the CRC-32C of both (4 bytes, big-endian). Later formats keep the
+// key, the first byte and the checksum, so that this release can refuse them.
+//
+// Each of Values also has a copy under its own key. Only earlier releases read the copies, and need them to
+// know term and vote when an operator goes back.
+type record struct {
+	Sealed uint64                     `cbor:"1,keyasint"` // from this index on, every entry has a checksum
+	Values map[cbor.ByteString][]byte `cbor:"2,keyasint"`
+}
+
+const (
+	keyRecord = "dcann-record"
+	version   = 1
+)
+
+var errNewer = errors.New("a newer release of dcann wrote it")
+
+func (r *record) encode() ([]byte, error) {
+	body, err := cbor.Marshal(r)
+	if err != nil {
+		return nil, err
+	}
+	b := append([]byte{version}, body...)
+	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)), nil
+}
+
+// decodeRecord reads a record. The error wraps errNewer if the record is whole and of a later format.
+func decodeRecord(b []byte) (*record, error) {
+	b, ok := withoutChecksum(b)
+	if !ok {
+		return nil, errValues
+	}
+	if b[0] > version {
+		return nil, fmt.Errorf("%w, in format %d, and this release reads formats up to %d: start the node with the newer release", errNewer, b[0], version)
+	}
+	r := new(record)
+	return r, cbor.Unmarshal(b[1:], r)
+}
+
+var errValues = errors.New("the term, the vote or another value beside the entries has changed: their checksum does not fit")
+
+// withoutChecksum returns what precedes the CRC-32C at the end of b. ok is false if that is nothing, or if the
+// checksum does not fit.
+func withoutChecksum(b []byte) (_ []byte, ok bool) {
+	end := len(b) - crc32.Size
+	if end < 1 || crc32.Checksum(b[:end], castagnoli) != binary.BigEndian.Uint32(b[end:]) {
+		return nil, false
+	}
+	return b[:end], true
+}
+
+// ErrNoValue is the error for a missing key. It is raft-boltdb's, by whose text Raft recognises it.
+var ErrNoValue = raftboltdb.ErrKeyNotFound
+
+// Get reads a value. The error is ErrNoValue if there is none.
+func (f *File) Get(key []byte) ([]byte, error) {
+	value, ok := f.record.Load().Values[cbor.ByteString(key)]
+	if !ok {
+		return nil, ErrNoValue
+	}
+	return bytes.Clone(value), nil
+}
+
+// GetUint64 reads a value that SetUint64 wrote. The error is ErrNoValue if there is none.
+func (f *File) GetUint64(key []byte) (uint64, error) {
+	value, err := f.Get(key)
+	if err == nil && len(value) != 8 {
+		err = damaged(f.path, fmt.Errorf("%s has %d bytes: expected 8", key, len(value)))
+	}
+	if err != nil {
+		return 0, err
+	}
+	return binary.BigEndian.Uint64(value), nil
+}
+
+// Set durably writes a value. The key "dcann-record" is reserved.
+func (f *File) Set(key, value []byte) error {
+	if string(key) == keyRecord {
+		return fmt.Errorf("the key %s is reserved: choose another", key)
+	}
+	return f.write(func() error {
+		if err := f.store.Set(key, value); err != nil {
+			return err
+		}
+		return f.setInRecord(key, value)
+	})
+}
+
+// setInRecord writes the record with one value changed. The caller holds writing.
+func (f *File) setInRecord(key, value []byte) error {
+	old := f.record.Load()
+	r := &record{old.Sealed, make(map[cbor.ByteString][]byte)}
+	maps.Copy(r.Values, old.Values)
+	r.Values[cbor.ByteString(key)] = bytes.Clone(value)
+	b, err := r.encode()
+	if err == nil {
+		err = f.store.Set([]byte(keyRecord), b)
+	}
+	if err == nil {
+		f.record.Store(r)
+	}
+	return err
+}
+
+// SetUint64 durably writes value as 8 bytes, big-endian.
+func (f *File) SetUint64(key []byte, value uint64) error { return f.Set(key, bigEndian(value)) }
+
+// CopyValues writes all values to another file, each durably.
+func (f *File) CopyValues(to raft.StableStore) error {
+	for key, value := range f.record.Load().Values {
+		if err := to.Set(key.Bytes(), bytes.Clone(value)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// repairCopies writes the copies that differ from the record, after a crash in Set or a flipped bit.
+func (f *File) repairCopies() error {
+	for key, value := range f.record.Load().Values {
+		if copied, err := f.store.Get(key.Bytes()); err == nil && bytes.Equal(copied, value) {
+			continue
+		}
+		if err := f.store.Set(key.Bytes(), value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func bigEndian(v uint64) []byte { return binary.BigEndian.AppendUint64(nil, v) }
