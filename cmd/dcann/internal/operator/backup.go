@@ -5,21 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
-	"path/filepath"
-	"syscall"
 	"time"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -54,22 +49,16 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 	c.Flags().StringVar(&to, "to", "", "new file to write, or - for standard output")
 	c.Flags().BoolVar(&stale, "stale", false, "also from a node that cannot confirm that it has all that was acknowledged")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if to != "-" {
-			if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
-				return cli.Usagef("--to: %s exists: expected a new file's name", to)
-			}
-		}
 		address, err := from.address(a, c)
 		if err != nil {
 			return err
 		}
 		op := dial(a, address, long(a, c))
 		var h archive.Header
-		if to == "-" {
-			h, err = op.backup(c.Context(), a.Stdout, stale)
-		} else {
-			h, err = op.backupFile(c.Context(), to, stale)
-		}
+		err = a.WriteBackup(to, func(w io.Writer) (err error) {
+			h, err = op.backup(c.Context(), w, stale)
+			return err
+		})
 		if err != nil {
 			return err
 		}
@@ -129,55 +118,6 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.He
 	}
 	return h, nil
 }
-
-// backupFile writes a backup to path. The file appears there only when it is whole and on disk.
-func (o *admin) backupFile(ctx context.Context, path string, stale bool) (h archive.Header, err error) {
-	dir := filepath.Dir(path)
-	tmp, err := os.CreateTemp(dir, filepath.Base(path)+PartialBackup+"*") // mode 0600
-	if err != nil {
-		return h, cli.Usage(fmt.Errorf("--to: %w", err))
-	}
-	_ = lock(tmp) // may fail on a file system without locks: clearPartial then removes nothing
-	clearPartial(o.app, dir)
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(tmp.Name()))
-		}
-	}()
-	h, err = o.backup(ctx, tmp, stale)
-	if err == nil {
-		err = tmp.Sync()
-	}
-	if err == nil {
-		err = os.Rename(tmp.Name(), path) // before the lock is released
-	}
-	if err := errors.Join(err, tmp.Close()); err != nil {
-		return h, err
-	}
-	return h, files.SyncDir(vfs.Default, dir)
-}
-
-// PartialBackup is part of the name of an unfinished backup. Its file is locked while it is written.
-const PartialBackup = ".dcann-partial-"
-
-// clearPartial removes the unfinished files of killed backups from dir.
-func clearPartial(a *cli.Session, dir string) {
-	left, _ := filepath.Glob(filepath.Join(dir, "*"+PartialBackup+"*")) // the pattern is valid
-	for _, path := range left {
-		f, err := os.OpenFile(path, os.O_RDWR, 0)
-		if err != nil {
-			continue // probably another user's file
-		}
-		if lock(f) == nil && os.Remove(path) == nil {
-			a.Say("removed %s: a backup that was killed had left it", path)
-		}
-		_ = f.Close()
-	}
-}
-
-// lock locks a file until it is closed. It does not wait: it returns an error if another process has the
-// lock.
-func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
 
 // counted is a writer that reports how many bytes it has written, and keeps the last error.
 type counted struct {

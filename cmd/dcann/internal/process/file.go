@@ -73,10 +73,12 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	return nil
 }
 
-// IsPath marks a flag whose value is a path. IsSocket marks a flag whose value may be unix:PATH.
+// IsPath marks a flag whose value is a path. IsSocket marks a flag whose value may be unix:PATH, and IsKey
+// one whose value is [ID=]PATH.
 const (
 	IsPath   = "dcann_path"
 	IsSocket = "dcann_socket"
+	IsKey    = "dcann_key"
 )
 
 // Mark annotates the flags with these names.
@@ -91,6 +93,12 @@ func Mark(flags *pflag.FlagSet, as string, names ...string) {
 // located returns a flag's value from a file in dir, with a relative path resolved from dir.
 func located(f *pflag.Flag, dir, value string) string {
 	if _, ok := f.Annotations[IsPath]; ok {
+		return pathFrom(dir, value)
+	}
+	if _, ok := f.Annotations[IsKey]; ok {
+		if id, path, named := strings.Cut(value, "="); named {
+			return id + "=" + pathFrom(dir, path)
+		}
 		return pathFrom(dir, value)
 	}
 	if f.Name == "zone" { // URLs and directories

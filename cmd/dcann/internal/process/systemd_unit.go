@@ -59,7 +59,11 @@ func LimitsOf(dirs []string, addresses ...string) map[string]any {
 }
 
 // UnitLimits is how all units end.
-const UnitLimits = `LimitNOFILE=65536
+const UnitLimits = `# Go ends with status 2 after a panic or the watchdog's SIGABRT, which would forbid a restart.
+# With this setting it ends by the signal. A core dump would hold the keys.
+Environment=GOTRACEBACK=crash
+LimitCORE=0
+LimitNOFILE=65536
 UMask=0077
 
 ProtectSystem=strict

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// PartialBackup is part of the name of an unfinished backup. Its file is locked while it is written.
+const PartialBackup = ".dcann-partial-"
+
+// WriteBackup calls write with the destination that --to names: a new file, or - for standard output. The file
+// appears only when write has succeeded, and it is whole and on disk.
+func (s *Session) WriteBackup(to string, write func(io.Writer) error) (err error) {
+	if to == "-" {
+		return write(s.Stdout)
+	}
+	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
+		return Usagef("--to: %s exists: expected a new file's name", to)
+	}
+	dir := filepath.Dir(to)
+	tmp, err := os.CreateTemp(dir, filepath.Base(to)+PartialBackup+"*") // mode 0600
+	if err != nil {
+		return Usage(fmt.Errorf("--to: %w", err))
+	}
+	_ = lock(tmp) // may fail on a file system without locks: clearPartial then removes nothing
+	clearPartial(s, dir)
+	if err = write(tmp); err == nil {
+		err = tmp.Sync()
+	}
+	if err == nil {
+		err = durable.Rename(tmp.Name(), to) // before the lock is released
+	}
+	if err != nil {
+		_ = os.Remove(tmp.Name()) // or the next backup does
+	}
+	return errors.Join(err, tmp.Close())
+}
+
+// clearPartial removes the unfinished files of killed backups from dir.
+func clearPartial(a *Session, dir string) {
+	left, _ := filepath.Glob(filepath.Join(dir, "*"+PartialBackup+"*")) // the pattern is valid
+	for _, path := range left {
+		f, err := os.OpenFile(path, os.O_RDWR, 0)
+		if err != nil {
+			continue // probably another user's file
+		}
+		if lock(f) == nil && os.Remove(path) == nil {
+			a.Say("removed %s: a backup that was killed had left it", path)
+		}
+		_ = f.Close()
+	}
+}
+
+// lock locks a file until it is closed. It does not wait: it returns an error if another process has the
+// lock.
+func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
