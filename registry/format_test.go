@@ -143,12 +143,13 @@ func TestFormatMembers(t *testing.T) {
 	text, _ := formatFile(t)
 	row := regexp.MustCompile("(?m)^\\| `([a-zA-Z]+)` \\|")
 	for heading, types := range map[string][]any{
-		"Operations": {payloadJSON{}},
-		"Records":    {recordJSON{}, keyJSON{}},
-		"Strands":    {Strand{}},
-		"Status":     {StatusContent{}},
-		"Acceptance": {AcceptanceContent{}},
-		"Policy":     {Policy{}},
+		"Operations":            {payloadJSON{}},
+		"Records":               {recordJSON{}, keyJSON{}, Bounds{}},
+		"Strands":               {Strand{}},
+		"The holder's own read": {AskContent{}},
+		"Status":                {StatusContent{}},
+		"Acceptance":            {AcceptanceContent{}},
+		"Policy":                {Policy{}},
 	} {
 		var told, want []string
 		for _, table := range strings.Split(strings.TrimSpace(section(text, heading)), "\n\n") {

@@ -21,7 +21,8 @@ var update = flag.Bool("update", false, "write testdata/histories anew")
 // begins with valid has no text that is refused.
 type history struct {
 	Rule   string `json:"rule"`
-	Policy string `json:"policy"` // the signed policy, in force from the beginning
+	Policy string `json:"policy"`         // the signed policy, in force from the beginning
+	Level  uint32 `json:"level,omitzero"` // the lowest of a registry that plays it so
 	Steps  []step `json:"steps"`
 	End    []end  `json:"end,omitempty"` // how the records stand after the last step
 }
@@ -54,6 +55,7 @@ type end struct {
 	Held       []Digest  `json:"held,omitempty"`
 	Standing   OrgStatus `json:"standing,omitempty"` // of organisations
 	Epoch      uint64    `json:"epoch,omitempty"`
+	Accredited []Purpose `json:"accredited,omitempty"`
 	Accepted   []Digest  `json:"accepted,omitempty"`
 	Retired    []string  `json:"retired,omitempty"`
 	Withdrawn  []Digest  `json:"withdrawn,omitempty"`
@@ -82,7 +84,7 @@ func endOf(h *book, id ID) end {
 	}
 	if l.Kind == Organisation {
 		a, standing := h.Accreditation(id)
-		e.Standing, e.Epoch = standing, a.Epoch
+		e.Standing, e.Epoch, e.Accredited = standing, a.Epoch, h.at(id).AccreditedUses()
 	}
 	if r := h.InForce(id); r != nil {
 		for _, k := range r.Keys {

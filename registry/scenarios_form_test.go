@@ -28,7 +28,7 @@ func scenarios() map[string]scenario {
 	for _, m := range []map[string]scenario{
 		jsonScenarios, signatureScenarios, sizeScenarios, recordScenarios, strandScenarios,
 		placeScenarios, recoverScenarios, endScenarios, quotaScenarios, orderScenarios,
-		organisationScenarios, acceptanceScenarios,
+		organisationScenarios, grantScenarios, acceptanceScenarios,
 	} {
 		maps.Copy(all, m)
 	}

@@ -27,9 +27,15 @@ func newScene(t *testing.T) *scene {
 	return &scene{T: t, h: newBook(p), now: start, file: history{Policy: msg.Compact()}}
 }
 
+// in moves a scene that has no steps yet to the registry of another country.
+func (s *scene) in(c Country) {
+	p := policy(s, c)
+	s.h, s.file.Policy = newBook(p), must(p.Sign(key(s, "registry")))(s).Compact()
+}
+
 // draft returns the content of the next operation of the scene's record, at the scene's time.
 func (s *scene) draft(act Act, r *Record) Content {
-	content := Content{Act: act, Country: "fr", Iat: s.now.Unix(), Record: r}
+	content := Content{Act: act, Country: s.h.policy.Country, Iat: s.now.Unix(), Record: r}
 	if l := s.h.Lineage(s.id); l != nil && act != Create {
 		content.ID, content.Prev, content.Seq = s.id, l.Head, l.Seq+1
 	}

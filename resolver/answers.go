@@ -22,6 +22,7 @@ import (
 // keys ‖ its compressed JSON, the numbers as varints.
 type answer struct {
 	Result
+	Format   int                                 `json:"v,omitzero"` // answerFormat, of an organisation
 	Foreign  []foreign                           `json:"foreign,omitempty"`
 	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // in the countries that a passport has left
 
@@ -29,6 +30,18 @@ type answer struct {
 	fetched time.Time
 	strands []merkle.Key
 	counts  uint64 // sum over restsOn; since no count falls, it changes if any does
+}
+
+// answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses.
+const answerFormat = 1
+
+// complete reports whether a stored answer says all that this release would have stored.
+func (a *answer) complete() bool {
+	if a.Format == 0 && a.Organisation != nil && a.Organisation.Status == registry.OrgActive {
+		record := a.Content()
+		return record == nil || len(record.Uses) == 0
+	}
+	return a.Format <= answerFormat
 }
 
 // restsOn returns the subjects that other answers may prove more of: the record, its strands, and their
@@ -70,7 +83,7 @@ func (s shelves) answer(id registry.ID, signers *proof.Trust) *answer {
 	}
 	_, decoder := coders()
 	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
-	if err != nil || json.Unmarshal(text, a) != nil || !s.stillHolds(a, signers) {
+	if err != nil || json.Unmarshal(text, a) != nil || !a.complete() || !s.stillHolds(a, signers) {
 		return nil
 	}
 	return a
@@ -93,6 +106,9 @@ func (s shelves) stillHolds(a *answer, signers *proof.Trust) bool {
 func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
 	result := *a
 	result.ID = ""
+	if a.Organisation != nil {
+		result.Format = answerFormat
+	}
 	text, err := json.Marshal(&result, jsontext.PreserveRawStrings(true))
 	if err != nil {
 		return
@@ -148,6 +164,7 @@ func (a *answer) clone() *answer {
 	}
 	if a.Organisation != nil {
 		c.Organisation = new(*a.Organisation)
+		c.AccreditedUses = cloneUses(a.AccreditedUses)
 	}
 	return &c
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -37,10 +36,12 @@ func (o *orgFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&o.name, "name", "", "legal name")
 	f.StringVar(&o.jurisdiction, "jurisdiction", "", "country of its law, two letters")
 	f.StringSliceVar(&o.roles, "role", nil, "provider, recipient, attestor")
-	f.StringVar(&o.domain, "domain", "", "host name, to be confirmed")
+	f.StringVar(&o.domain, "domain", "", "host name, to be confirmed; in a test country also localhost:PORT")
 	f.StringVar(&o.lei, "lei", "", "legal entity identifier, 20 characters (ISO 17442)")
-	f.StringSliceVar(&o.endpoints, "endpoint", nil, "of a provider: [PROTOCOL=]https://host/path/ (protocol: a URI, default "+registry.ProtocolHTTP+")")
-	f.StringArrayVar(&o.uses, "use", nil, "of a recipient: PURPOSE[+PURPOSE…]:CLASS[+CLASS…], what data is wanted for")
+	f.StringSliceVar(&o.endpoints, "endpoint", nil, "of a provider: [PROTOCOL=]https://host/path/ (protocol: a URI, default "+
+		registry.ProtocolHTTP+"); in a test country also http://localhost:PORT/")
+	f.StringArrayVar(&o.uses, "use", nil, "of a recipient: PURPOSE[+PURPOSE…]:CLASS[+CLASS…], what data is wanted for; "+
+		"then any of the bounds ,life=P397D ,frequency=4/P30D ,retention=P90D")
 	f.StringSliceVar(&o.signKeys, "sign-key", nil, "keys that sign for it: [ID=]FILE or [ID=]MULTIKEY")
 }
 
@@ -88,25 +89,13 @@ func (o *orgFlags) apply(a *app, r *registry.Record, f *pflag.FlagSet) error {
 	return a.addKeys(r, registry.UseSign, o.signKeys)
 }
 
-// parseEndpoint reads [PROTOCOL=]URL. It splits at the last "=https://", because a protocol is a URI and may
-// itself contain "=".
+// parseEndpoint reads [PROTOCOL=]URL. It splits at the last "=https://" or "=http://", because a protocol is a
+// URI and may itself contain "=".
 func parseEndpoint(s string) registry.Endpoint {
-	if at := strings.LastIndex(s, "=https://"); at > 0 {
+	if at := max(strings.LastIndex(s, "=https://"), strings.LastIndex(s, "=http://")); at > 0 {
 		return registry.Endpoint{Protocol: s[:at], URL: s[at+1:]}
 	}
 	return registry.Endpoint{Protocol: registry.ProtocolHTTP, URL: s}
-}
-
-// parseUse reads PURPOSE+…:CLASS+…. It completes terms that come without the address of their vocabulary.
-func parseUse(s string) (registry.Purpose, error) {
-	purposes, classes, ok := strings.Cut(s, ":")
-	if !ok || purposes == "" || classes == "" {
-		return registry.Purpose{}, cli.Usagef("--use %q: expected PURPOSE:CLASS, such as ServicePersonalisation:PurchasesAndSpendingHabit", s)
-	}
-	return registry.Purpose{
-		Purpose: expand(dpv.PurposePrefix, strings.Split(purposes, "+")),
-		Class:   expand(dpv.PersonalDataPrefix, strings.Split(classes, "+")),
-	}, nil
 }
 
 func newOrgCreateCommand(a *app) *cobra.Command {
@@ -121,7 +110,7 @@ pending until the registry's operator accredits it.`,
 		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
       --role provider --endpoint https://vault.example/
   dcann org create --rotation shop.pem --name Shop --role recipient \
-      --use ServicePersonalisation:PurchasesAndSpendingHabit`,
+      --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
 		Args: cli.Exactly(),
 	}
 	f := c.Flags()
@@ -153,7 +142,8 @@ func newOrgUpdateCommand(a *app) *cobra.Command {
 		Short: "change an organisation's record",
 		Long: `Changes what is named and keeps the rest. A new endpoint moves every strand that was placed
 with the provider, at once. A change of name, LEI, jurisdiction, roles or domain makes the
-organisation pending until it is accredited again.
+organisation pending until it is accredited again. --use replaces all uses. A new or changed
+use waits for accreditation, and those that stay as they are remain accredited.
 
 To replace a key that has accepted strands, --retire it. After --remove, its acceptances can
 no longer be proved, and each of these strands must be accepted again.`,

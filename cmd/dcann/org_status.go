@@ -29,7 +29,7 @@ func newOrgStatusCommand(a *app) *cobra.Command {
 		Use:   "status --accreditation-key FILE --status active|suspended|revoked DID",
 		Short: "accredit, suspend or revoke an organisation, as the registry's operator",
 		Long: `Signs how the registry sees an organisation. Active confirms the name, LEI, jurisdiction,
-roles and domain that the record has now, which are shown. Revoked is final.
+roles, domain and uses that the record has now, which are shown. Revoked is final.
 
 --epoch rises when the legal identity changes (a merger, a sale): permissions that people
 gave to the old one do not pass to the new.`,
@@ -94,6 +94,9 @@ func (a *app) signStatus(ctx context.Context, at desk, id registry.ID, o orgStat
 	}
 	a.Say("signing %q for %q, jurisdiction %s, roles %v, domain %s, LEI %s",
 		o.status, r.Name, r.Jurisdiction, r.Roles, orNone(r.Domain), orNone(r.LEI))
+	for _, u := range r.Uses {
+		a.Say("with the use %s", formatUse(u))
+	}
 	statement, err := registry.StatusContent{
 		Sub: id, Head: history.Lineage().Head, Status: registry.OrgStatus(o.status), Epoch: o.epoch, Reason: o.reason, Iat: at.iat,
 	}.Sign(at.key)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -25,6 +26,7 @@ type shownRecord struct {
 	Roles        []string            `json:"roles"`
 	Domain       string              `json:"domain"`
 	Endpoints    []registry.Endpoint `json:"endpoints"`
+	Uses         []registry.Purpose  `json:"uses"`
 }
 
 func shown(r wire.Record) (s shownRecord) {
@@ -79,6 +81,13 @@ func writeRecord(w io.Writer, r wire.Record) {
 	}
 	for _, e := range s.Endpoints {
 		line("endpoint", "%s (%s)", e.URL, e.Protocol)
+	}
+	for i, u := range s.Uses {
+		standing := "not accredited"
+		if slices.ContainsFunc(r.AccreditedUses, u.Equal) {
+			standing = "accredited"
+		}
+		line(cli.First(i, "uses"), "%s (%s)", formatUse(u), standing)
 	}
 	for i, k := range s.Rotation {
 		line(cli.First(i, "rotation"), "%d %s", i+1, k)

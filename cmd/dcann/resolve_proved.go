@@ -209,6 +209,6 @@ func recordOf(r *resolver.Result) wire.Record {
 	return wire.Record{
 		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To,
 		Head: r.Head, Seq: r.Seq, Created: r.Created, Updated: r.Updated,
-		FinalAt: r.FinalAt, Record: r.Record, Strands: r.Strands, Organisation: r.Organisation,
+		FinalAt: r.FinalAt, Record: r.Record, Strands: r.Strands, Organisation: r.Organisation, AccreditedUses: r.AccreditedUses,
 	}
 }

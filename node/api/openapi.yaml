@@ -243,6 +243,47 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/records/{did}/private:
+    post:
+      tags: [reading]
+      operationId: getPrivateRecord
+      summary: The record with all its stored strands, for its holder
+      description: |
+        Also for a record that is deactivated, or has moved and is not purged. Nothing is logged, and nothing
+        proves that the list is complete.
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      requestBody:
+        required: true
+        description: A compact JWS of type dcann-ask+jwt by a rotation key in force, at most 8 KiB
+        content:
+          application/jwt: {schema: {$ref: "#/components/schemas/SignedAsk"}}
+      responses:
+        "200":
+          description: The record
+          headers:
+            Cache-Control: {required: true, description: Nobody may keep it, schema: {type: string, const: "private, no-store"}}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/PrivateRecord"}}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /v1/records/{did}/bundle:
     get:
       tags: [proofs]
@@ -1051,7 +1092,7 @@ components:
     Location:
       description: A URL below the service's endpoint
       required: true
-      schema: {type: string, pattern: "^https://"}
+      schema: {type: string, pattern: "^(https://|http://localhost:)"}
   responses:
     Proved:
       description: A page of a bundle, at most 1 MiB
@@ -1541,8 +1582,8 @@ components:
     Endpoints:
       description: A URL, or several
       anyOf:
-        - {type: string, pattern: "^https://.*/$"}
-        - {type: array, minItems: 2, items: {type: string, pattern: "^https://.*/$"}}
+        - {type: string, pattern: "^(https://|http://localhost:).*/$"}
+        - {type: array, minItems: 2, items: {type: string, pattern: "^(https://|http://localhost:).*/$"}}
     Problem:
       type: object
       description: |
@@ -1605,6 +1646,7 @@ components:
           maxItems: 64
           items: {$ref: "#/components/schemas/ShownStrand"}
         organisation: {$ref: "#/components/schemas/Standing"}
+        accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}
         proof: {$ref: "#/components/schemas/Proof"}
       allOf:
         - if: {required: [proof], properties: {proof: true}}
@@ -1718,7 +1760,11 @@ components:
           minItems: 1
           uniqueItems: true
           items: {$ref: "#/components/schemas/Role"}
-        domain: {type: string, maxLength: 253, pattern: "^([a-z0-9-]{1,63}\\.)+[a-z][a-z0-9-]{0,62}$"}
+        domain:
+          type: string
+          description: A host name; localhost:PORT only in a test country
+          maxLength: 253
+          pattern: "^(([a-z0-9-]{1,63}\\.)+[a-z][a-z0-9-]{0,62}|localhost:[1-9][0-9]{0,4})$"
         endpoints:
           type: array
           description: At least one of a provider, none of others
@@ -1732,30 +1778,41 @@ components:
               protocol: {type: string, description: An absolute URI, pattern: "^[a-z][a-z0-9+.-]{0,63}:[!-~]{1,255}$"}
               url:
                 type: string
-                description: "Without userinfo, query or fragment"
+                description: "Without userinfo, query or fragment; http://localhost:PORT/ only in a test country"
                 maxLength: 512
-                pattern: "^https://[^?#@]+/$"
+                pattern: "^(https://|http://localhost:)[^?#@]+/$"
         uses:
           type: array
           description: What a recipient says it wants data for
           maxItems: 32
-          items:
-            type: object
-            additionalProperties: false
-            required: [purpose, class]
-            properties:
-              purpose:
-                type: array
-                minItems: 1
-                maxItems: 16
-                uniqueItems: true
-                items: {type: string, pattern: "^https://w3id\\.org/dpv#[A-Za-z0-9-]+$"}
-              class:
-                type: array
-                minItems: 1
-                maxItems: 16
-                uniqueItems: true
-                items: {$ref: "#/components/schemas/Class"}
+          items: {$ref: "#/components/schemas/Use"}
+    Use:
+      type: object
+      additionalProperties: false
+      required: [purpose, class]
+      properties:
+        purpose:
+          type: array
+          minItems: 1
+          maxItems: 16
+          uniqueItems: true
+          items: {type: string, pattern: "^https://w3id\\.org/dpv#[A-Za-z0-9-]+$"}
+        class:
+          type: array
+          minItems: 1
+          maxItems: 16
+          uniqueItems: true
+          items: {$ref: "#/components/schemas/Class"}
+        max:
+          type: object
+          description: The most that a grant under this use may allow
+          additionalProperties: false
+          minProperties: 1
+          properties:
+            life: {$ref: "#/components/schemas/Days"}
+            frequency: {type: string, description: "1 to 1000 accesses in so many days", pattern: "^[1-9][0-9]{0,3}/P[1-9][0-9]{0,4}D$"}
+            retention: {$ref: "#/components/schemas/Days"}
+    Days: {type: string, description: 1 to 36500 days, pattern: "^P[1-9][0-9]{0,4}D$"}
     SignedOperation:
       type: string
       description: |
@@ -1976,23 +2033,92 @@ components:
         tags: {$ref: "#/components/schemas/Tags"}
         accepted: {type: boolean}
         endpoint: {$ref: "#/components/schemas/Endpoints"}
-        withheld:
-          type: string
-          enum:
-            - not-accepted
-            - withdrawn
-            - provider-unknown
-            - provider-pending
-            - provider-suspended
-            - provider-revoked
-            - provider-deactivated
-            - provider-foreign
-            - country-unreachable # these three only at a resolver
-            - country-suspended
-            - country-unverifiable
+        withheld: {$ref: "#/components/schemas/Withheld"}
       oneOf:
         - {required: [endpoint], properties: {endpoint: true}}
         - {required: [withheld], properties: {withheld: true}}
+    Withheld:
+      type: string
+      enum:
+        - not-accepted
+        - withdrawn
+        - provider-unknown
+        - provider-pending
+        - provider-suspended
+        - provider-revoked
+        - provider-deactivated
+        - provider-foreign
+        - country-unreachable # these three only at a resolver
+        - country-suspended
+        - country-unverifiable
+    SignedAsk:
+      type: string
+      description: A compact JWS. Decoded it is an array of the header and the payload
+      maxLength: 8192
+      pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
+      contentMediaType: application/jwt
+      contentSchema:
+        type: array
+        minItems: 2
+        maxItems: 2
+        prefixItems:
+          - type: object
+            additionalProperties: false
+            required: [alg, kid, typ]
+            properties:
+              alg: {type: string, enum: [Ed25519, ES256]}
+              kid: {$ref: "#/components/schemas/Multikey", description: A rotation key in force}
+              typ: {type: string, const: dcann-ask+jwt}
+          - type: object
+            additionalProperties: false
+            required: [v, iss, aud, iat]
+            properties:
+              v: {type: integer, const: 1}
+              iss: {$ref: "#/components/schemas/DID", description: The identifier in the path}
+              aud: {$ref: "#/components/schemas/Country", description: Of this registry}
+              iat: {$ref: "#/components/schemas/UnixTime", description: At most 60 s from the node's clock}
+    PrivateRecord:
+      type: object
+      description: As Record, but with granted strands and disclosures, also if it is not active
+      additionalProperties: false
+      required: [id, kind, status, head, seq, created, updated, position, record]
+      properties:
+        id: {$ref: "#/components/schemas/DID"}
+        kind: {type: string, enum: [passport, organisation]}
+        status: {type: string, enum: [active, deactivated, moved]}
+        to: {$ref: "#/components/schemas/Country"}
+        head: {$ref: "#/components/schemas/OpID"}
+        seq: {$ref: "#/components/schemas/Count"}
+        created: {$ref: "#/components/schemas/Time"}
+        updated: {$ref: "#/components/schemas/Time"}
+        finalAt: {$ref: "#/components/schemas/Time"}
+        position: {$ref: "#/components/schemas/Count"}
+        record: {$ref: "#/components/schemas/SignedRecord"}
+        strands: {type: array, minItems: 1, maxItems: 64, items: {$ref: "#/components/schemas/PrivateStrand"}}
+        organisation: {$ref: "#/components/schemas/Standing"}
+        accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}
+    PrivateStrand:
+      type: object
+      additionalProperties: false
+      required: [id, digest, provider, path, visibility, accepted, disclosure]
+      properties:
+        id: {$ref: "#/components/schemas/Name"}
+        digest: {$ref: "#/components/schemas/Digest"}
+        provider: {$ref: "#/components/schemas/DID"}
+        path: {$ref: "#/components/schemas/StrandPath"}
+        visibility: {type: string, enum: [public, granted]}
+        class: {$ref: "#/components/schemas/Classes"}
+        tags: {$ref: "#/components/schemas/Tags"}
+        accepted: {type: boolean}
+        endpoint: {$ref: "#/components/schemas/Endpoints"}
+        withheld: {$ref: "#/components/schemas/Withheld"}
+        disclosure: {type: string, description: As it was sent, pattern: "^[A-Za-z0-9_-]+$"}
+    AccreditedUses:
+      type: array
+      description: Of an active organisation, the uses that also stand in the operation that its status names
+      minItems: 1
+      maxItems: 32
+      items: {$ref: "#/components/schemas/Use"}
     Standing:
       type: object
       description: How the registry sees an organisation

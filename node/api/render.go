@@ -1,13 +1,27 @@
 package api
 
 import (
+	"github.com/go-json-experiment/json"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// audience says who reads a rendered record.
+type audience int
+
+const (
+	everybody audience = iota
+	holder             // also sees disclosures, and the content of a record that is not active
+)
+
 // appendRecord writes v as wire.Record. It leaves finalAt out if that time is before now.
 func appendRecord(dst []byte, v *state.View, now registry.Millis) []byte {
+	return appendRecordFor(everybody, dst, v, now)
+}
+
+func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Millis) []byte {
 	dst = append(dst, `{"id":`...)
 	dst = appendString(dst, v.ID)
 	dst = appendMember(dst, "kind", v.Kind)
@@ -28,12 +42,16 @@ func appendRecord(dst []byte, v *state.View, now registry.Millis) []byte {
 	if v.Proof == nil {
 		dst = appendUint(dst, "position", v.Position)
 	}
-	if v.Status == registry.Active {
+	if v.Status == registry.Active || who == holder {
 		dst = append(appendName(dst, "record"), oneLine(v.RecordJSON)...)
-		dst = appendStrands(dst, v.Strands)
+		dst = appendStrands(who, dst, v.Strands)
 	}
 	if v.Organisation != nil {
 		dst = appendStanding(appendName(dst, "organisation"), v.Organisation)
+	}
+	if len(v.AccreditedUses) > 0 {
+		uses, _ := json.Marshal(v.AccreditedUses) // they were read from JSON
+		dst = append(appendName(dst, "accreditedUses"), uses...)
 	}
 	return closeProved(dst, "proof", v)
 }
@@ -51,15 +69,15 @@ func appendTime(dst []byte, name string, at registry.Millis) []byte {
 	return append(wire.AppendTime(dst, at), '"')
 }
 
-// appendStrands writes the public strands. It does not even tell how many other strands there are.
-func appendStrands(dst []byte, strands []state.StrandView) []byte {
+// appendStrands writes the strands of a view. It does not even tell how many other strands there are.
+func appendStrands(who audience, dst []byte, strands []state.StrandView) []byte {
 	for i := range strands {
 		if i == 0 {
 			dst = append(appendName(dst, "strands"), '[')
 		} else {
 			dst = append(dst, ',')
 		}
-		dst = appendStrand(dst, &strands[i])
+		dst = appendStrand(who, dst, &strands[i])
 	}
 	if len(strands) > 0 {
 		dst = append(dst, ']')
@@ -67,7 +85,7 @@ func appendStrands(dst []byte, strands []state.StrandView) []byte {
 	return dst
 }
 
-func appendStrand(dst []byte, v *state.StrandView) []byte {
+func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 	s := &v.Strand
 	dst = append(dst, `{"id":`...)
 	dst = appendString(dst, s.ID)
@@ -90,6 +108,9 @@ func appendStrand(dst []byte, v *state.StrandView) []byte {
 		dst = appendMember(dst, "withheld", v.Withheld)
 	} else {
 		dst = appendEndpoints(appendName(dst, "endpoint"), s, v.Endpoints)
+	}
+	if who == holder {
+		dst = appendMember(dst, "disclosure", v.Text)
 	}
 	return append(dst, '}')
 }

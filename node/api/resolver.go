@@ -141,6 +141,7 @@ func viewOf(r *resolver.Result) *state.View {
 		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To, Head: r.Head, Seq: r.Seq,
 		Created: r.Created.Millis(), Updated: r.Updated.Millis(), FinalAt: r.FinalAt.Millis(),
 		Version: r.Head, VersionSeq: r.Seq, VersionTime: r.Updated.Millis(), Keys: r.Keys(), RecordJSON: r.Record,
+		AccreditedUses: r.AccreditedUses,
 	}
 	if old := r.Version; old != nil {
 		v.Version, v.VersionSeq, v.VersionTime, v.Undone = old.Op, old.Seq, old.Time.Millis(), old.Undone

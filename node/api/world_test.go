@@ -151,6 +151,9 @@ func (w *world) genuine(t *rand.Rand, p *party, typ string, schema *jsonschema.S
 	case registry.TypStatus:
 		payload = map[string]any{"v": 1, "sub": p.id, "head": p.head, "status": "active", "epoch": 1, "iat": now}
 		return payload, w.f.accreditation, string(w.f.accreditation.Public().Multikey())
+	case registry.TypAsk:
+		payload = map[string]any{"v": 1, "iss": p.id, "aud": country, "iat": now}
+		return payload, p.rotation[0], string(p.rotation[0].Public().Multikey())
 	case registry.TypOperation:
 	default: // a provider's statement
 		said := map[string]any{"v": 1, "iss": w.provider.id, "sub": w.holder.id, "strand": w.strand, "accepted": true, "iat": now}

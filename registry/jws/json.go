@@ -2,7 +2,6 @@ package jws
 
 import (
 	"bytes"
-	"encoding"
 	"errors"
 	"fmt"
 	"io"
@@ -177,9 +176,6 @@ func found(k jsontext.Kind) string {
 func expected(t reflect.Type) string {
 	if t == nil {
 		return "another value"
-	}
-	if reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
-		return "a string"
 	}
 	switch t.Kind() {
 	case reflect.String:

@@ -35,6 +35,9 @@ func TestHistories(t *testing.T) {
 			w := emptyWorld(t)
 			policy, err := registry.ParsePolicy([]byte(h.Policy), nil)
 			check(t, err)
+			if policy.Country != "fr" {
+				return // the world has the log of one country
+			}
 			w.enterPolicy(policy, h.Policy)
 			for _, step := range h.Steps {
 				w.now = step.Time

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"sync"
 	"testing"
@@ -21,6 +22,7 @@ import (
 // history is a file of registry/testdata/histories; its README says what the members mean.
 type history struct {
 	Policy string
+	Level  uint32
 	Steps  []historyStep
 	End    []struct {
 		ID       registry.ID
@@ -31,6 +33,8 @@ type history struct {
 		Held     []registry.Digest
 		Standing registry.OrgStatus
 		Epoch    uint64
+
+		Accredited []registry.Purpose
 	}
 }
 
@@ -95,7 +99,7 @@ func (p *player) step(st historyStep) (Result, error) {
 }
 
 // TestHistories plays the histories that prove the rules of package registry through the whole replicated
-// state, at each level below the newest. The state must accept, know and refuse the same.
+// state, at each level. The state must accept, know and refuse the same.
 func TestHistories(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join("..", "testdata", "histories", "*.json"))
@@ -103,24 +107,23 @@ func TestHistories(t *testing.T) {
 		t.Fatalf("%d histories, %v", len(files), err)
 	}
 	for level := uint32(firstLevel); level <= MaxLevel; level++ {
-		var written *written // nil: only this release writes at the newest level
-		if level < MaxLevel {
-			written = readWritten(t, level)
-		}
+		written := readWritten(t, level)
 		for _, path := range files {
+			h := readHistory(t, path)
+			if level < h.Level {
+				continue
+			}
 			t.Run(fmt.Sprintf("level %d, %s", level, filepath.Base(path)), func(t *testing.T) {
 				t.Parallel()
-				if hash := playHistory(t, path, level); written != nil {
-					written.compare(t, filepath.Base(path), hash)
-				}
+				written.compare(t, filepath.Base(path), playHistory(t, h, level))
 			})
 		}
 	}
 }
 
-var update = flag.Bool("update", false, "write testdata/level-*.json anew")
+var update = flag.Bool("update", false, "add the hashes that testdata/level-*.json lack")
 
-// written is what every release writes at a level below the newest. For each history it holds the state hash
+// written is what every release writes at a level. For each history it holds the state hash
 // after the last step.
 type written struct {
 	mu     sync.Mutex
@@ -137,9 +140,11 @@ func readWritten(t *testing.T, level uint32) *written {
 			must(t, err)
 			must(t, os.WriteFile(writtenFile, append(text, '\n'), 0o600))
 		})
-		return w
 	}
 	text, err := os.ReadFile(writtenFile)
+	if *update && errors.Is(err, os.ErrNotExist) {
+		return w
+	}
 	must(t, err)
 	must(t, json.Unmarshal(text, &w.hashes))
 	return w
@@ -150,23 +155,22 @@ func readWritten(t *testing.T, level uint32) *written {
 func (w *written) compare(t *testing.T, history, hash string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if *update {
+	if *update && w.hashes[history] == "" {
 		w.hashes[history] = hash
 	} else if w.hashes[history] != hash {
-		t.Errorf("the state hash at level %d is %s: expected %q, as of the releases before. A changed rule belongs to a new level (DESIGN.md, Levels); -update is for a history that is new or has changed", w.level, hash, w.hashes[history])
+		t.Errorf("the state hash at level %d is %s: expected %q, as of the releases before. A changed rule belongs to a new level (DESIGN.md, Levels); -update adds the hash of a new history", w.level, hash, w.hashes[history])
 	}
 }
 
-// playHistory plays a history, and returns the state hash at its end.
-func playHistory(t *testing.T, path string, level uint32) string {
+func readHistory(t *testing.T, path string) (h history) {
 	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var h history
-	if err := json.Unmarshal(text, &h); err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, json.Unmarshal(text, &h))
+	return h
+}
+
+// playHistory plays a history, and returns the state hash at its end.
+func playHistory(t *testing.T, h history, level uint32) string {
 	s, err := Open("state", Options{FS: vfs.NewMem(), CacheBytes: 4 << 20, MemTableBytes: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
@@ -219,6 +223,9 @@ func playHistory(t *testing.T, path string, level uint32) string {
 		if want.Standing != "" && (v.Organisation.Standing != want.Standing || v.Organisation.Epoch != want.Epoch) {
 			t.Errorf("stands as %s, epoch %d: expected %+v", v.Organisation.Standing, v.Organisation.Epoch, want)
 		}
+		if !reflect.DeepEqual(v.AccreditedUses, want.Accredited) {
+			t.Errorf("accredited uses %+v: expected %+v", v.AccreditedUses, want.Accredited)
+		}
 		for _, sv := range v.Strands {
 			if !slices.Contains(want.Held, sv.Digest) {
 				t.Errorf("shows strand %s, which is not held", sv.Strand.ID)
@@ -227,4 +234,19 @@ func playHistory(t *testing.T, path string, level uint32) string {
 	}
 	_, hash := s.StateHash()
 	return hex.EncodeToString(hash[:])
+}
+
+// A release that knows only level 6 cannot read these records, and would stop if one were committed.
+func TestBoundsAndLocalhostWaitForTheirLevel(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {
+		h := readHistory(t, filepath.Join("..", "testdata", "histories", name))
+		for i, st := range h.Steps {
+			op, err := registry.ParseOperation([]byte(st.Operation))
+			must(t, err)
+			if err := allow(additions, op, grantsLevel-1); !errors.Is(err, registry.Invalid) {
+				t.Errorf("%s, step %d: %v: expected it to be refused at level %d", name, i, err, grantsLevel-1)
+			}
+		}
+	}
 }

@@ -37,6 +37,15 @@ func (w *world) signArrival(p *person, b *proof.Bundle) string {
 	return m.Compact()
 }
 
+// private asks for all strands of p.
+func (w *world) private(p *person) (*View, error) {
+	m, err := registry.AskContent{Iss: p.id, Aud: w.country, Iat: w.now.Unix()}.Sign(p.keys[1])
+	must(w.t, err)
+	ask, err := registry.ParseAsk([]byte(m.Compact()))
+	must(w.t, err)
+	return w.s.Private(ask, w.now)
+}
+
 func (n *network) close(p *person, from, to *world) {
 	n.t.Helper()
 	from.do(p, from.transferOf(p, to.country))
@@ -133,7 +142,13 @@ func TestAMoveWithACrashAtEachStep(t *testing.T) {
 	if n.pass(keptAfterArrival - time.Hour); n.prove(from, alice.id).Record(alice.id).History() == nil {
 		t.Error("the donor has purged too early")
 	}
+	if v, err := from.private(alice); err != nil || v.Status != registry.Moved || len(v.Strands) != 2 || v.RecordJSON == nil {
+		t.Errorf("before the purge, the holder reads %+v, %v", v, err)
+	}
 	n.pass(2 * time.Hour)
+	if _, err := from.private(alice); !errors.Is(err, registry.Misdirected) {
+		t.Errorf("after the purge, the holder reads: %v", err)
+	}
 	crash(to)
 	if from.traces(alice) > 0 || n.prove(from, alice.id).Record(alice.id).Status() != registry.Moved ||
 		from.record(alice.id).To != "xb" {
@@ -143,6 +158,9 @@ func TestAMoveWithACrashAtEachStep(t *testing.T) {
 	n.pass(untilFinal)
 	if to.do(alice, to.op(alice, registry.Erase, 0, "", nil)); to.traces(alice) > 0 {
 		t.Errorf("the erasure has left %d rows", to.traces(alice))
+	}
+	if _, err := to.private(alice); !errors.Is(err, registry.Gone) {
+		t.Errorf("after the erasure, the holder reads: %v", err)
 	}
 	n.prove(to, alice.id)
 	b, _ := to.pages(alice.id, proof.Query{})

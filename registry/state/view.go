@@ -36,8 +36,10 @@ type View struct {
 	Rotation     []jws.Multikey
 	Keys         []registry.Key
 	RecordJSON   []byte            // as signed
-	Strands      []StrandView      // public strands only
+	Strands      []StrandView      // public strands only, except from Store.Private
 	Organisation *OrganisationView // only of an organisation
+
+	AccreditedUses []registry.Purpose // of an active organisation, as they are now
 
 	Position uint64 // of the last operation, status, or acceptance of a public strand
 	Stamp    Stamp  // covers this record and the providers of its public strands
@@ -119,7 +121,7 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	v.Version, v.VersionSeq, v.VersionTime = l.Head, l.Seq, l.Updated
 	v.Rotation, v.Keys, v.RecordJSON = rec.Rotation, keysOf(rec.Keys), rec.Op.recordJSON()
 	if l.Kind == registry.Organisation {
-		return v, v.organisation(rec, rec.Op)
+		return v, v.organisation(committed{s.db}, rec, rec.Op)
 	}
 	for i := range rec.Strands {
 		if err := s.showStrand(v, &rec.Strands[i]); err != nil {
@@ -129,14 +131,24 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	return v, nil
 }
 
-func (v *View) organisation(rec *record, row *operationRow) error {
+func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 	op, err := row.operation()
 	if err != nil {
 		return fmt.Errorf("%s: %w", rec.id, err)
 	}
 	st := rec.Standing
 	v.Organisation = &OrganisationView{Standing: st.Standing, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record}
-	return nil
+	if st.Standing != registry.OrgActive || rec.lineage.Status != registry.Active || row == rec.Op && len(op.Record.Uses) == 0 {
+		return nil
+	}
+	// Rows of operations stay as they are while an organisation exists, so r may be newer than rec.
+	inForce, err := rec.inForce()
+	if err != nil {
+		return err
+	}
+	named, err := recordAt(r, rec, st.Seq)
+	v.AccreditedUses = registry.AccreditedUses(inForce, named)
+	return err
 }
 
 // showStrand adds a public strand with its provider's endpoints. It skips other strands: looking up their
@@ -145,6 +157,10 @@ func (s *Store) showStrand(v *View, row *strandRow) error {
 	if !row.public() {
 		return nil
 	}
+	return s.addStrand(v, row)
+}
+
+func (s *Store) addStrand(v *View, row *strandRow) error {
 	p, err := s.provider(row.Strand.Provider, &v.Stamp)
 	if err != nil {
 		return err
@@ -256,7 +272,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 		return nil, err
 	}
 	if l.Kind == registry.Organisation {
-		return v, v.organisation(rec, carrier)
+		return v, v.organisation(r, rec, carrier)
 	}
 	strands, err := publicStrands(r, rec)
 	if err != nil {

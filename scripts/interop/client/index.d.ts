@@ -37,7 +37,13 @@ export interface Organisation {
   lei?: string
   domain?: string
   endpoints?: { protocol: string; url: string }[]
-  uses?: { purpose: string[]; class: string[] }[]
+  uses?: Use[]
+}
+export interface Use {
+  purpose: string[]
+  class: string[]
+  /** The most that a grant may allow, such as { life: 'P397D', frequency: '4/P30D', retention: 'P90D' }. */
+  max?: { life?: string; frequency?: string; retention?: string }
 }
 export type RecordContent = Passport | Organisation
 
@@ -161,6 +167,8 @@ export interface ShownRecord extends Head {
     since?: string
     reason?: string
   }
+  /** The uses in record that the accreditation covers. Only an active organisation has any. */
+  accreditedUses?: Use[]
 }
 export interface Submitted {
   id: string

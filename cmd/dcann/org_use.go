@@ -1,0 +1,64 @@
+package main
+
+import (
+	"encoding"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+)
+
+// parseUse reads PURPOSE+…:CLASS+…,BOUND=VALUE,…. It completes terms that come without the address of their
+// vocabulary.
+func parseUse(s string) (registry.Purpose, error) {
+	parts := strings.Split(s, ",")
+	purposes, classes, ok := strings.Cut(strings.TrimSpace(parts[0]), ":")
+	if !ok || purposes == "" || classes == "" {
+		return registry.Purpose{}, cli.Usagef(
+			"--use %q: expected PURPOSE:CLASS, such as ServicePersonalisation:PurchasesAndSpendingHabit", s)
+	}
+	use := registry.Purpose{
+		Purpose: expand(dpv.PurposePrefix, strings.Split(purposes, "+")),
+		Class:   expand(dpv.PersonalDataPrefix, strings.Split(classes, "+")),
+	}
+	if len(parts) == 1 {
+		return use, nil
+	}
+	use.Max = new(registry.Bounds)
+	unset := map[string]encoding.TextUnmarshaler{
+		"life": &use.Max.Life, "frequency": &use.Max.Frequency, "retention": &use.Max.Retention,
+	}
+	for _, part := range parts[1:] {
+		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		bound, ok := unset[name]
+		if !ok {
+			return use, cli.Usagef("--use %q: after a comma, expected life=, frequency= or retention=, each once; "+
+				"join classes with +, and give each use a --use of its own", s)
+		}
+		delete(unset, name)
+		if err := bound.UnmarshalText([]byte(value)); err != nil {
+			return use, cli.Usagef("--use: %s %v", name, err)
+		}
+	}
+	return use, nil
+}
+
+// formatUse returns a use as --use takes it.
+func formatUse(u registry.Purpose) string {
+	text := strings.ReplaceAll(strings.Join(u.Purpose, "+"), dpv.PurposePrefix, "") + ":" +
+		strings.ReplaceAll(strings.Join(u.Class, "+"), dpv.PersonalDataPrefix, "")
+	if u.Max == nil {
+		return text
+	}
+	if u.Max.Life != 0 {
+		text += ",life=" + u.Max.Life.String()
+	}
+	if !u.Max.Frequency.IsZero() {
+		text += ",frequency=" + u.Max.Frequency.String()
+	}
+	if u.Max.Retention != 0 {
+		text += ",retention=" + u.Max.Retention.String()
+	}
+	return text
+}

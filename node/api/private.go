@@ -1,0 +1,57 @@
+package api
+
+import (
+	"net/http"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// private answers POST /v1/records/{did}/private: a holder reads all her strands. The answer passes no cache.
+func (s *Server) private(c echo.Context) error {
+	id, err := idParam(c)
+	if err != nil {
+		return err
+	}
+	_, fresh, err := readQuery(c.Request())
+	if err != nil {
+		return err
+	}
+	ask, err := s.readAsk(c)
+	if err != nil {
+		return err
+	}
+	if ask.Iss != id {
+		return invalid("iss is %s: expected the identifier in the path, %s", ask.Iss, id)
+	}
+	at, err := s.readBarrier(c.Request().Context(), fresh)
+	if err != nil {
+		return err
+	}
+	if s.state.Policy() == nil {
+		return s.noPolicy()
+	}
+	// Not registry time: that can be far ahead, and the holder signs by her clock.
+	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
+	if err != nil {
+		return at.failed(c, err)
+	}
+	h := c.Response().Header()
+	common(h)
+	at.put(h)
+	h.Set("Cache-Control", "private, no-store")
+	return c.Blob(http.StatusOK, wire.TypeJSON, appendRecordFor(holder, nil, v, s.now()))
+}
+
+// readAsk reads the body and verifies its signature, as many at a time as there are processors.
+func (s *Server) readAsk(c echo.Context) (*registry.Ask, error) {
+	body, err := s.readSigned(c, wire.TypeStatement, wire.MaxStatement, nil)
+	if err != nil {
+		return nil, err
+	}
+	s.parsing <- struct{}{}
+	defer func() { <-s.parsing }()
+	return registry.ParseAsk(body)
+}

@@ -1,0 +1,55 @@
+package registry
+
+import (
+	"math"
+	"testing"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func TestAskIsGoodForAMinuteEitherWay(t *testing.T) {
+	t.Parallel()
+	now := start.Unix()
+	for iat, good := range map[int64]bool{now - 61: false, now - 60: true, now + 60: true, now + 61: false, math.MaxInt64: false} {
+		text := must(AskContent{Iss: provider(), Aud: "de", Iat: iat}.Sign(key(t, "b")))(t).Compact()
+		err := must(ParseAsk([]byte(text)))(t).Check("de", start+999, passport(t, "a b"))
+		if good != (err == nil) {
+			t.Errorf("iat %d s from now: %v", iat-now, err)
+		}
+	}
+}
+
+// FuzzAsk signs any payload. What is accepted has all its members.
+func FuzzAsk(f *testing.F) {
+	f.Add([]byte(`{"v":1,"iss":"` + provider() + `","aud":"de","iat":1}`))
+	f.Add([]byte(`{"v":1,"iss":"` + provider() + `","aud":["de"],"iat":1}`))
+	f.Add([]byte(`{"v":2,"iss":"` + provider() + `","aud":"de","iat":1}`))
+	f.Add([]byte(`{"v":1,"aud":"de","iat":1}`))
+	f.Fuzz(func(t *testing.T, payload []byte) {
+		msg, err := jws.Sign(key(t, "a"), string(key(t, "a").multikey()), TypAsk, payload)
+		if err != nil {
+			return
+		}
+		a, err := ParseAsk([]byte(msg.Compact()))
+		if err != nil {
+			wantForm(t, err)
+		} else if a.V != 1 || a.Iss.Country() == "" || len(a.Aud) != 2 || a.Iat <= 0 {
+			t.Errorf("accepted %+v", a.AskContent)
+		}
+	})
+}
+
+// FuzzBounds checks that days and frequencies have one spelling.
+func FuzzBounds(f *testing.F) {
+	for _, seed := range []string{"P90D", "4/P30D", "P090D", "+4/P30D", "P36501D"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if d, err := ParseDays(text); err == nil && (d.String() != text || d.Duration() <= 0) {
+			t.Errorf("%q is read as %s", text, d)
+		}
+		if n, err := ParseFrequency(text); err == nil && (n.String() != text || n.IsZero()) {
+			t.Errorf("%q is read as %s", text, n)
+		}
+	})
+}

@@ -1,0 +1,81 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Private fetches a passport with all strands that this registry stores of it, each with its Disclosure.
+// rotation is a rotation key in force. The registry also answers for a passport that is deactivated, or has
+// moved away and is not purged yet. No other registry is asked: Home finds the one where the passport lives.
+//
+// country is the one that the caller means to ask. Take it from the identifier or a verified history, never from
+// the registry: one that claims to be another country could show the request there, and read the strands.
+//
+// The other members of a strand are checked against its disclosure. Nothing proves that the list is complete or
+// current: compare the digests with a verified record. The request is signed by the registry's clock, so that
+// of the caller may be wrong.
+//
+// The error's kind is Forbidden for another key, Gone for an erased passport, or one that Record lists.
+func (c *Client) Private(ctx context.Context, id registry.ID, country registry.Country, rotation jws.Signer) (*wire.Record, error) {
+	var about wire.Registry
+	res, err := c.do(ctx, get(wire.PathRegistry), maxAnswer, &about)
+	if err != nil {
+		return nil, err
+	}
+	if about.Country != country {
+		return nil, &registry.Error{Kind: registry.Misdirected, Country: country,
+			Detail: fmt.Sprintf("%s is the registry of %.8q: expected that of %s", c.Base(), about.Country, country)}
+	}
+	var ahead time.Duration
+	if date, err := http.ParseTime(res.Header.Get("Date")); err == nil {
+		ahead = time.Until(date)
+	}
+	record := new(wire.Record)
+	err = c.retry(ctx, func() error { // signs anew, since a pause can outlast a text
+		ask, err := registry.AskContent{Iss: id, Aud: country, Iat: time.Now().Add(ahead).Unix()}.Sign(rotation)
+		if err != nil {
+			return err
+		}
+		r := c.read(wire.RecordPath(id) + wire.SuffixPrivate)
+		r.base, r.method, r.typ, r.body = c.Base(), http.MethodPost, wire.TypeStatement, []byte(ask.Compact())
+		body, res, err := c.once(ctx, r, maxAnswer)
+		if err != nil {
+			return err
+		}
+		noteFreshness(ctx, res.Header)
+		return misread(r, res, wire.Decode(body, record))
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := checkPrivate(id, record); err != nil {
+		return nil, registry.Errorf(registry.Unverifiable, "the registry's strands of %s: %v", id, err)
+	}
+	return record, nil
+}
+
+// checkPrivate checks that each strand says what its disclosure says.
+func checkPrivate(id registry.ID, r *wire.Record) error {
+	if r.ID != id {
+		return fmt.Errorf("the answer is about %.80q", r.ID)
+	}
+	for _, s := range r.Strands {
+		d, err := registry.ParseDisclosure(s.Disclosure)
+		if err != nil {
+			return err
+		}
+		if t := d.Strand; d.Digest != s.Digest || t.ID != s.ID || t.Provider != s.Provider || t.Path != s.Path ||
+			t.Visibility != s.Visibility || !slices.Equal(t.Class, s.Class) || !slices.Equal(t.Tags, s.Tags) {
+			return fmt.Errorf("strand %.40q differs from its disclosure", s.ID)
+		}
+	}
+	return nil
+}

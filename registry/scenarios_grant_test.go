@@ -1,0 +1,124 @@
+package registry
+
+import (
+	"reflect"
+	"time"
+)
+
+// shop returns the record of a recipient with these uses.
+func shop(s *scene, uses ...Purpose) *Record {
+	r := organisation(s, "a b", "Shop")
+	r.Roles, r.Endpoints, r.Uses = []Role{RoleRecipient}, nil, uses
+	return r
+}
+
+func use(max *Bounds, classes ...string) Purpose {
+	return Purpose{Purpose: []string{service}, Class: classes, Max: max}
+}
+
+func (s *scene) accredited(want ...Purpose) {
+	s.Helper()
+	if got := s.h.at(s.id).AccreditedUses(); !reflect.DeepEqual(got, want) {
+		s.Errorf("accredited uses %+v: expected %+v", got, want)
+	}
+}
+
+// atLevel7 marks a history as one that registries of lower levels do not play.
+func atLevel7(run func(*scene)) func(*scene) {
+	return func(s *scene) {
+		s.file.Level = 7
+		run(s)
+	}
+}
+
+var grantScenarios = map[string]scenario{
+	"valid_bounds": {"a use may have a longest life, a frequency and a retention (DESIGN 5)", atLevel7(func(s *scene) {
+		for _, b := range []Bounds{
+			{Life: 397, Frequency: Frequency{4, 30}, Retention: 90},
+			{Life: 1}, {Retention: 36500}, {Frequency: Frequency{1, 1}}, {Frequency: Frequency{1000, 36500}},
+		} {
+			s.do("a", s.draft(Create, shop(s, use(nil, biometric), use(&b, purchases))))
+		}
+	})},
+	"invalid_bounds": {"bounds have one spelling, and max is not empty (DESIGN 5)", atLevel7(func(s *scene) {
+		r := shop(s, use(&Bounds{Life: 90, Frequency: Frequency{4, 30}}, purchases))
+		for _, bad := range []string{"", "P0D", "P090D", "P+90D", "P-1D", "P36501D", "p90d", "90", "P3M", "PT90D", "P1.5D", " P90D", "P90DT"} {
+			s.edits(r, "like P90D", `"P90D"`, `"`+bad+`"`)
+		}
+		for _, bad := range []string{"", "4", "4/", "/P30D", "0/P30D", "04/P30D", "1001/P30D", "4/P0D", "4 / P30D", "4/P30D/P30D"} {
+			s.edits(r, "like 4/P30D", `"4/P30D"`, `"`+bad+`"`)
+		}
+		s.edits(r, "string", `"P90D"`, `90`, `"4/P30D"`, `{"N":4,"Per":"P30D"}`)
+		s.edits(r, "unknown member", `"life"`, `"lifetime"`)
+		s.edits(r, "max is empty", `"life":"P90D","frequency":"4/P30D"`, ``)
+	})},
+	"valid_accredited_uses": {"a use is accredited while it stands in the record in force and in the one that the status names (DESIGN 6)",
+		atLevel7(func(s *scene) {
+			old, added := use(&Bounds{Life: 90}, purchases, biometric), use(nil, purchases)
+			s.do("a", s.draft(Create, shop(s, old)))
+			s.accredited()
+			s.status("", "", "registry", s.about(OrgActive, 1))
+			s.accredited(old)
+			turned := use(&Bounds{Life: 90}, biometric, purchases)
+			s.do("a", s.draft(Update, shop(s, added, turned)))
+			s.standing(OrgActive)
+			s.accredited(turned)
+			for _, other := range []Purpose{use(nil, purchases, biometric), use(&Bounds{Life: 91}, purchases, biometric), use(old.Max, purchases)} {
+				s.do("a", s.draft(Update, shop(s, other)))
+				s.accredited()
+			}
+			s.do("a", s.draft(Update, shop(s, added, old)))
+			s.status("", "", "registry", s.about(OrgSuspended, 1))
+			s.accredited()
+			s.status("", "", "registry", s.about(OrgActive, 1))
+			s.accredited(added, old)
+			s.wait(time.Hour)
+			s.do("a", s.draft(Update, shop(s, old, use(nil, biometric))))
+			s.accredited(old)
+
+			for _, end := range []func(){
+				func() { s.do("b", s.draft(Deactivate, nil)) },
+				func() { s.status("", "", "registry", s.about(OrgSuspended, 1)) },
+			} {
+				s.do("a", s.draft(Create, shop(s, old)))
+				s.status("", "", "registry", s.about(OrgActive, 1))
+				end()
+				s.accredited()
+			}
+		})},
+	"valid_localhost": {"a test country has domains and endpoints on localhost (DESIGN 5)", atLevel7(func(s *scene) {
+		s.in("xz")
+		r := organisation(s, "a", "Vault")
+		r.Domain = "localhost:1"
+		s.do("a", s.draft(Create, r))
+		r = organisation(s, "a", "Vault")
+		r.Endpoints = append(r.Endpoints, Endpoint{protocol, "http://localhost:8080/"}, Endpoint{protocol, "http://localhost:65535/a/b/"})
+		s.do("a", s.draft(Update, r))
+	})},
+	"invalid_localhost": {"http is only for localhost with a port (DESIGN 5)", atLevel7(func(s *scene) {
+		s.in("xz")
+		for _, host := range []string{
+			"localhost", "localhost:", "localhost:0", "localhost:80", "localhost:443", "localhost:08080", "localhost:65536",
+			"Localhost:8080", "localhost.:8080", "a.localhost:8080", "127.0.0.1:8080", "[::1]:8080", "vault.example:8080",
+			"localhost:8080@vault.example", "user@localhost:8080", "localhost:8080/..", "localhost:8080/?",
+		} {
+			r := organisation(s, "a", "Vault")
+			r.Endpoints[0].URL = "http://" + host + "/"
+			s.refuse(Invalid, "record.endpoints[0].url", "a", s.draft(Create, r))
+			r = organisation(s, "a", "Vault")
+			r.Domain = host
+			s.refuse(Invalid, "record.domain", "a", s.draft(Create, r))
+		}
+	})},
+	"invalid_localhost_country": {"other countries have no localhost (DESIGN 5)", atLevel7(func(s *scene) {
+		s.do("a", s.draft(Create, organisation(s, "a", "Vault")))
+		for _, act := range []Act{Create, Update} {
+			r := organisation(s, "a", "Vault")
+			r.Domain = "localhost:8080"
+			s.refuse(Invalid, "only test countries", "a", s.draft(act, r))
+			r = organisation(s, "a", "Vault")
+			r.Endpoints[0].URL = "http://localhost:8080/"
+			s.refuse(Invalid, "only test countries", "a", s.draft(act, r))
+		}
+	})},
+}

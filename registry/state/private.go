@@ -1,0 +1,39 @@
+package state
+
+import (
+	"cmp"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// Private returns a record for its holder: with the granted strands too, and also if it is deactivated, or has
+// moved and is not purged yet. now is the node's clock. The view must be shown to nobody else, and must not be
+// cached.
+//
+// The error's kind is NotFound, Misdirected, Gone, or one of Ask.Check.
+func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
+	policy := s.Policy()
+	rec, err := loadRecord(committed{s.db}, ask.Iss)
+	switch {
+	case err != nil:
+		return nil, err
+	case rec == nil || policy == nil:
+		return nil, cmp.Or(s.elsewhere(ask.Iss, nil), notFound(ask.Iss))
+	case rec.Op == nil:
+		return nil, cmp.Or(s.elsewhere(ask.Iss, rec), registry.Errorf(registry.Gone, "%s is %s", ask.Iss, rec.lineage.Status))
+	}
+	if err := ask.Check(policy.Country, now, &registry.Record{Rotation: rec.Rotation}); err != nil {
+		return nil, err
+	}
+	v, err := s.view(rec, Stamp{})
+	if err != nil {
+		return nil, err
+	}
+	v.RecordJSON, v.Strands = rec.Op.recordJSON(), nil
+	for i := range rec.Strands {
+		if err := s.addStrand(v, &rec.Strands[i]); err != nil {
+			return nil, err
+		}
+	}
+	return v, nil
+}
