@@ -65,11 +65,7 @@ func New() *Registry {
 	p.Accreditation, p.Iat = r.Accreditation(), r.tick().Unix()
 	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(Country)), 0, Must(p.Sign(r.key)).Compact())
 
-	r.Vault = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country,
-		Record: r.vault("https://vault.example/")})
-	k := merkle.RecordKey(string(r.Vault))
-	created := &r.subjects[k].entries[0]
-	created.Standing = new(r.Append(merkle.TypePending, k, 0, created.JWS))
+	r.Vault = r.Create(r.vault("https://vault.example/"))
 	r.SetStatus(merkle.TypeActive, registry.OrgActive)
 
 	r.Strand = Must(registry.NewDisclosure(registry.Strand{
@@ -169,10 +165,7 @@ func (r *Registry) MoveVault(url string) {
 
 // SetStatus gives the provider a status.
 func (r *Registry) SetStatus(t merkle.Type, status registry.OrgStatus) {
-	k := merkle.RecordKey(string(r.Vault))
-	s := r.subjects[k]
-	c := registry.StatusContent{Sub: r.Vault, Head: s.head.Name, Status: status, Epoch: 1, Iat: r.tick().Unix()}
-	r.enter(t, k, s.opening.Count-s.head.Seq-1, Must(c.Sign(r.key)).Compact())
+	r.accredit(t, r.Vault, status, 1)
 }
 
 // Accept has the provider accept the strand, or withdraw.

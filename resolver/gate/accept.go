@@ -1,0 +1,81 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	registryclient "github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// accept tells the passport's registry that the provider holds the public strand of a place. It does nothing
+// if that is known there, or if the provider has withdrawn. A granted strand gets no acceptance: its time would
+// tie the strand to the holder's update.
+func (g *Gate) accept(ctx context.Context, holder *party, p *place) error {
+	in := p.inRecord(holder.Record)
+	if in == nil || !in.Public {
+		return nil
+	}
+	for _, s := range holder.strands {
+		if s.Digest != in.Digest || s.Accepted || s.Withheld == registry.Withdrawn {
+			continue
+		}
+		if err := g.mayBegin(ctx); err != nil {
+			return err
+		}
+		if err := g.submitAcceptance(ctx, holder, s.Digest); err != nil {
+			g.config.Log.Warn("an acceptance was not taken", "country", holder.home, "error", err)
+			return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
+				Detail: "the disclosure is kept, but the registry has not taken the provider's acceptance: send it again"}
+		}
+	}
+	return nil
+}
+
+func (g *Gate) submitAcceptance(ctx context.Context, holder *party, strand registry.Digest) error {
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	by := g.signer()
+	statement, err := registry.AcceptanceContent{Iss: by.ID, Sub: holder.id, Strand: strand, Accepted: new(true),
+		Iat: g.now().Unix()}.Sign(by.Key, by.KeyID)
+	if err != nil {
+		return err
+	}
+	home, err := g.registryOf(ctx, holder.home)
+	if err != nil {
+		return err
+	}
+	if holder.home == by.ID.Country() {
+		_, err = home.Submit(ctx, []byte(statement.Compact()))
+		return err
+	}
+	own, err := g.registryOf(ctx, by.ID.Country())
+	if err != nil {
+		return err
+	}
+	_, pages, err := own.Bundle(ctx, by.ID, proof.Query{}, true)
+	if err == nil {
+		_, err = home.SubmitWith(ctx, wire.PathAcceptances, statement.Compact(), pages)
+	}
+	return err
+}
+
+// registryOf returns a client for the nodes that the gate's resolver asks. It shares their connections.
+func (g *Gate) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
+	r, err := g.config.Trust.Registry(ctx, country)
+	if err != nil {
+		return nil, err
+	}
+	if len(r.Nodes) == 0 {
+		return nil, errors.New("no node of the country is known")
+	}
+	transport := cmp.Or(r.Transport, g.config.Resolver.Transport)
+	return registryclient.New(strings.Join(r.Nodes, ","), registryclient.Options{Transport: transport})
+}

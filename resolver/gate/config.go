@@ -1,0 +1,151 @@
+package gate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	registryclient "github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+// Config has the settings of a Gate. Provider, Key, Trust, Rows, and Blobs or Upstream are required. The zero
+// value of any other field means its default.
+type Config struct {
+	// Provider is the organisation that runs the vault. The first endpoint in its record is the gate's issuer,
+	// and all routes lie below that.
+	Provider registry.ID
+
+	// Key signs receipts and acceptances. The provider's record must list it as a sign key, under KeyID if that
+	// is not empty.
+	Key   jws.Signer
+	KeyID string
+
+	// Trust and Resolver are for the gate's own resolver. The gate sets MaxStale and Backoff. Resolver.Now is
+	// the gate's clock, too. The default of Resolver.Timeout is 3 s.
+	Trust    resolver.Trust
+	Resolver resolver.Options
+
+	// Outage is the greatest age of a proof under which a grant still allows reading, while a country cannot
+	// be reached. Default 1 hour; 5 minutes to 12 hours.
+	Outage time.Duration
+
+	// The gate does not close these.
+	Rows     storage.Rows
+	Blobs    storage.Blobs
+	Upstream *upstream.Vault
+
+	// Revocations is the path of a file to which each revocation is appended. Without that file, Restore pauses
+	// all grants. Put it on another disk than Rows.
+	Revocations string
+
+	// Invitations lets only passports with an invitation get their first place.
+	Invitations bool
+
+	// HasRoom reports whether uploads may go on. With it, files leave space for receipts and revocations.
+	// Default: always.
+	HasRoom func() bool
+
+	Limits Limits
+
+	// TrustedProxies are the networks whose X-Forwarded-For is believed. LimitLoopback applies the limits for
+	// addresses to programs on this machine, too.
+	TrustedProxies []netip.Prefix
+	LimitLoopback  bool
+
+	// Log gets the gate's own failures. It never gets a token, a disclosure or a file's name. Default: none.
+	Log *slog.Logger
+
+	// OnAnswer is called after each request, for metrics. route is one of metadata, token, places, holder,
+	// grants, receipts, deleted, data and other. reason is empty for a success. It must not block.
+	OnAnswer func(route string, status int, reason grant.Reason, took time.Duration)
+}
+
+// Limits bound what one passport, one grant or one address may use. A field that is 0 has its value in
+// DefaultLimits.
+type Limits struct {
+	// For a passport. With what was deleted and can still be brought back, it may have twice as much. With an
+	// upstream, Files and Bytes are that vault's matter.
+	Places, Files, Bytes int64
+
+	Grants   int64 // live ones of a passport
+	Deposits int64 // of a passport in a day
+
+	FileBytes int64 // of one file
+
+	AppendFiles, AppendBytes int64 // of one grant in its life
+
+	RequestsPerSecond float64 // of an address; negative for no limit
+	LookupsPerSecond  float64 // of an address: requests that make the gate ask a registry at once; likewise
+}
+
+// DefaultLimits returns the limits of a gate that has no others.
+func DefaultLimits() Limits {
+	return Limits{Places: registry.MaxStrands, Files: 100_000, Bytes: 10 << 30, Grants: 1000, Deposits: 2000, FileBytes: 4 << 30,
+		AppendFiles: 1000, AppendBytes: 100 << 20, RequestsPerSecond: 1000, LookupsPerSecond: 5}
+}
+
+// The times of a gate.
+const (
+	DefaultOutage = time.Hour
+	TokenLife     = 5 * time.Minute
+	KeepDeleted   = 4 * day // a thief's operations can be undone for three
+	KeepKeys      = day     // how long the last proved keys allow revoking and listing
+
+	day       = 24 * time.Hour
+	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked
+)
+
+// complete checks c, and fills in the defaults.
+func (c *Config) complete() error {
+	if _, err := registry.ParseID(string(c.Provider)); err != nil {
+		return fmt.Errorf("provider: %w", err)
+	}
+	c.Outage = cmp.Or(c.Outage, DefaultOutage)
+	switch {
+	case c.Key == nil || c.Trust == nil || c.Rows == nil:
+		return errors.New("a gate needs Key, Trust and Rows")
+	case (c.Blobs == nil) == (c.Upstream == nil):
+		return errors.New("a gate needs either Blobs or Upstream")
+	case c.Outage < fresh || c.Outage > maxOutage:
+		return fmt.Errorf("outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
+	}
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.HasRoom == nil {
+		c.HasRoom = func() bool { return true }
+	}
+	r := &c.Resolver
+	r.MaxStale, r.Backoff, r.Timeout = KeepKeys, true, cmp.Or(r.Timeout, 3*time.Second)
+	if r.Transport == nil {
+		r.Transport = registryclient.NewTransport()
+	}
+	if r.Now == nil {
+		r.Now = time.Now
+	}
+	return c.Limits.complete()
+}
+
+func (l *Limits) complete() error {
+	d := DefaultLimits()
+	*l = Limits{cmp.Or(l.Places, d.Places), cmp.Or(l.Files, d.Files), cmp.Or(l.Bytes, d.Bytes), cmp.Or(l.Grants, d.Grants),
+		cmp.Or(l.Deposits, d.Deposits), cmp.Or(l.FileBytes, d.FileBytes), cmp.Or(l.AppendFiles, d.AppendFiles),
+		cmp.Or(l.AppendBytes, d.AppendBytes), cmp.Or(l.RequestsPerSecond, d.RequestsPerSecond),
+		cmp.Or(l.LookupsPerSecond, d.LookupsPerSecond)}
+	all := []int64{l.Places, l.Files, l.Bytes, l.Grants, l.Deposits, l.FileBytes, l.AppendFiles, l.AppendBytes}
+	for _, n := range all {
+		if n < 0 || n > 1<<60 {
+			return fmt.Errorf("a limit is %d: expected 1 to 2^60", n)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+// proxied are the contents of a vault that exists behind the gate.
+type proxied struct {
+	vault *upstream.Vault
+	store store
+}
+
+// failed marks an error of the vault behind the gate.
+func failed(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, upstream.ErrPath):
+		return grant.Errorf(vault.Invalid, "this vault cannot keep a file with that name: choose another")
+	}
+	return fmt.Errorf("%w: %w", vault.UpstreamFailed, err)
+}
+
+// forward returns an error for a transfer that broke. Whether the client has got a part of it, only w knows.
+func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
+	defer func() {
+		if cause := recover(); cause == http.ErrAbortHandler {
+			err = failed(errors.New("the transfer broke off"))
+		} else if cause != nil {
+			panic(cause)
+		}
+	}()
+	return failed(p.vault.Forward(w, r, at.route()))
+}
+
+// read passes a listing on as it is if the client asks for a form of that vault, such as Turtle. Otherwise it
+// answers with the listing that every gate has.
+func (p proxied) read(w http.ResponseWriter, c *call, at target) error {
+	accept := c.r.Header.Get("Accept")
+	if !at.folder() || accept != "" && accept != "*/*" && !strings.HasPrefix(accept, wire.TypeJSON) {
+		return p.forward(w, c.r, at)
+	}
+	after, err := c.after()
+	if err != nil {
+		return err
+	}
+	items, err := p.vault.List(c.r.Context(), at.route())
+	if err != nil {
+		return failed(err)
+	}
+	var l vault.Listing
+	for _, item := range items {
+		if item.Name <= after || vault.CheckName(strings.TrimSuffix(item.Name, "/")) != nil {
+			continue
+		}
+		if len(l.Items) == 10*page {
+			l.Next = l.Items[len(l.Items)-1].Name
+			break
+		}
+		l.Items = append(l.Items, vault.Item{Name: item.Name, Size: item.Size, Modified: item.Modified.UTC()})
+	}
+	return writeListing(w, l)
+}
+
+func (p proxied) write(w http.ResponseWriter, c *call, at target, body *upload) error {
+	r := *c.r
+	if body != nil {
+		r.Body = io.NopCloser(body)
+	}
+	return p.forward(w, &r, at)
+}
+
+func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
+	if err := p.vault.Create(ctx, at.route(), body.mediaType, body); err != nil {
+		return failed(err)
+	}
+	if !body.whole() {
+		return failed(errors.New("it answered before it had the whole file"))
+	}
+	err := p.store.update(ctx, at.holder, commit)
+	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
+		_ = p.remove(context.WithoutCancel(ctx), at)
+	}
+	return err
+}
+
+// remove deletes one file.
+func (p proxied) remove(ctx context.Context, at target) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodDelete, "/", nil)
+	if err != nil {
+		return err
+	}
+	w := &statusOnly{header: http.Header{}}
+	if err := p.forward(w, r, at); err != nil || w.status/100 == 2 {
+		return err
+	}
+	return failureOf(w.status)
+}
+
+// statusOnly is an http.ResponseWriter that keeps only the status.
+type statusOnly struct {
+	header http.Header
+	status int
+}
+
+func (s *statusOnly) Header() http.Header         { return s.header }
+func (s *statusOnly) WriteHeader(status int)      { s.status = status }
+func (s *statusOnly) Write(b []byte) (int, error) { return len(b), nil }
+
+func (p proxied) clear(ctx context.Context, path string) error {
+	return failed(p.vault.RemoveAll(ctx, path+"/"))
+}
+
+func (p proxied) isEmpty(ctx context.Context, at place) (bool, error) {
+	items, err := p.vault.List(ctx, at.Path+"/")
+	return len(items) == 0, failed(err)
+}

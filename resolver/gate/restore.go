@@ -1,0 +1,256 @@
+package gate
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Restored says what Restore has done.
+type Restored struct {
+	Provider registry.ID `json:"provider"`
+	Time     time.Time   `json:"time"`    // of the backup
+	Files    bool        `json:"files"`   // whether the backup had the content of files
+	Revoked  int         `json:"revoked"` // grants that had ended since the backup
+
+	// Paused is the number of grants that wait for their holders, because a file of revocations was missing.
+	Paused int `json:"paused"`
+}
+
+// Restore fills empty rows from a backup. No gate may use them meanwhile. blobs may be nil if the backup has no
+// files. revocations are the files of revocations of all gates that ran since the backup. If the backup knows
+// of one that is not among them, all grants are paused until their holders confirm them.
+//
+// After a failure no gate starts on the rows, and Restore can be repeated.
+func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, revocations ...io.Reader) (Restored, error) {
+	r := &restore{store: store{to}, blobs: blobs, in: bufio.NewReaderSize(backup, partBytes), sum: sha256.New()}
+	var ids []string
+	var lines []io.Reader
+	for _, f := range revocations {
+		rest := bufio.NewReader(f)
+		id, err := readRevocationsHeader(rest)
+		if err != nil {
+			return Restored{}, err
+		}
+		ids, lines = append(ids, id), append(lines, rest, strings.NewReader("\n"))
+	}
+	for _, step := range []func(context.Context) error{
+		r.begin,
+		r.copy,
+		func(ctx context.Context) error { return r.replay(ctx, io.MultiReader(lines...)) },
+		func(ctx context.Context) error { return r.pauseUnless(ctx, ids) },
+		func(ctx context.Context) error { return r.mark(ctx, false) },
+	} {
+		if err := step(ctx); err != nil {
+			return Restored{}, err
+		}
+	}
+	return r.done, nil
+}
+
+type restore struct {
+	store store
+	blobs storage.Blobs
+	done  Restored
+
+	in    *bufio.Reader
+	sum   hash.Hash
+	kind  byte // of the frame that was read last
+	key   string
+	value []byte
+
+	changes []func(*rows) // not yet written
+}
+
+var errDamaged = errors.New("the backup is damaged or cut off: use another copy")
+
+// next reads a frame.
+func (r *restore) next() (err error) {
+	if r.kind, err = r.in.ReadByte(); err != nil {
+		return errors.Join(errDamaged, err)
+	}
+	frame := []byte{r.kind}
+	var parts [2][]byte
+	for i := range parts {
+		n, err := binary.ReadUvarint(r.in)
+		if err != nil || n > 4*partBytes {
+			return errors.Join(errDamaged, err)
+		}
+		parts[i] = make([]byte, n)
+		if _, err := io.ReadFull(r.in, parts[i]); err != nil {
+			return errors.Join(errDamaged, err)
+		}
+		if frame = binary.AppendUvarint(frame, n); i == 0 {
+			frame = append(frame, parts[0]...)
+		}
+	}
+	if r.key, r.value = string(parts[0]), parts[1]; r.kind != frameEnd {
+		r.sum.Write(frame)
+		r.sum.Write(r.value)
+	}
+	return nil
+}
+
+// change adds a change to those that are written together. nil writes them now.
+func (r *restore) change(ctx context.Context, c func(*rows)) error {
+	if c != nil {
+		if r.changes = append(r.changes, c); len(r.changes) < 10*page {
+			return nil
+		}
+	}
+	defer func() { r.changes = nil }()
+	return r.store.update(ctx, keyGate, func(t *rows) error {
+		for _, c := range r.changes {
+			c(t)
+		}
+		return nil
+	})
+}
+
+// begin reads the header, and empties the rows that a failed restore has left.
+func (r *restore) begin(ctx context.Context) error {
+	if magic, _ := r.in.ReadSlice('\n'); string(magic) != backupMagic {
+		return errors.New("this is not the backup of a gate")
+	}
+	var h backupHeader
+	if err := r.next(); err != nil || r.kind != frameHeader || cbor.Unmarshal(r.value, &h) != nil {
+		return errDamaged
+	}
+	if err := (gateRow{Format: h.Format}).check("the backup", ""); err != nil {
+		return err
+	}
+	r.done = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
+	if h.Files && r.blobs == nil {
+		return errors.New("the backup has files: restore it into a directory or a bucket")
+	}
+	var own gateRow
+	if found, err := r.store.read(ctx, keyGate, &own); err != nil {
+		return err
+	} else if found && !own.Restoring {
+		return errors.New("a gate has used this store: restore into a new directory or an empty database")
+	}
+	if err := r.mark(ctx, true); err != nil {
+		return err
+	}
+	return each(ctx, r.store, "", func(key string, _ anyValue) error {
+		return r.change(ctx, func(t *rows) {
+			if key != keyGate {
+				t.delete(key)
+			}
+		})
+	})
+}
+
+// mark writes the row without which no gate starts.
+func (r *restore) mark(ctx context.Context, restoring bool) error {
+	own := gateRow{Format: format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring}
+	r.changes = append(r.changes, func(t *rows) { t.put(keyGate, own) })
+	return r.change(ctx, nil)
+}
+
+func (r *restore) copy(ctx context.Context) error {
+	for {
+		err := r.next()
+		switch key, value := r.key, r.value; {
+		case err != nil:
+		case r.kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
+			err = r.change(ctx, func(t *rows) { t.put(key, anyValue(value)) })
+		case r.kind == frameBlob && r.blobs != nil:
+			err = r.blobs.Put(ctx, key, &blobFrames{restore: r, ended: len(value) == 0})
+		case r.kind == frameEnd && bytes.Equal(value, r.sum.Sum(nil)):
+			return r.change(ctx, nil)
+		default:
+			err = errDamaged
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// blobFrames reads the content of one blob, beginning with the frame that was read last.
+type blobFrames struct {
+	*restore
+	ended bool
+}
+
+func (b *blobFrames) Read(p []byte) (int, error) {
+	if len(b.value) == 0 && !b.ended {
+		name := b.key
+		if err := b.next(); err != nil || b.kind != frameBlob || b.key != name {
+			return 0, errDamaged
+		}
+		b.ended = len(b.value) == 0
+	}
+	if b.ended {
+		return 0, io.EOF
+	}
+	n := copy(p, b.value)
+	b.value = b.value[n:]
+	return n, nil
+}
+
+// replay ends the grants that have ended since the backup. One that the backup lacks gets a row, so that it
+// cannot be deposited again.
+func (r *restore) replay(ctx context.Context, lines io.Reader) error {
+	err := readRevocations(lines, func(how ending) error {
+		return r.change(ctx, func(t *rows) {
+			var row grantRow
+			known := t.get(grants+string(how.Grant), &row)
+			if row.ended() {
+				return
+			}
+			t.applyEnding(how, &row)
+			t.put(grants+string(how.Grant), row)
+			if r.done.Revoked++; known {
+				t.schedule(time.Unix(1, 0), workReceipt, string(how.Grant))
+			}
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return r.change(ctx, nil)
+}
+
+// pauseUnless pauses all live grants, unless ids has every file of revocations that was in use at the backup.
+func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
+	complete := len(ids) > 0
+	err := each(ctx, r.store, revokedIn, func(id string, noted int64) error {
+		complete = complete && (slices.Contains(ids, id) || r.done.Time.Sub(time.Unix(noted, 0)) > fileInUse)
+		return nil
+	})
+	if err != nil || complete {
+		return err
+	}
+	return each(ctx, r.store, grants, func(key string, value anyValue) error {
+		var row grantRow
+		if strings.Contains(key, "/") { // the accesses of a grant
+			return nil
+		}
+		if err := cbor.Unmarshal(value, &row); err != nil {
+			return fmt.Errorf("%w: %w", errDamaged, err)
+		}
+		if !row.counts() {
+			return nil
+		}
+		row.Deposit.Stopped = grant.Paused
+		r.done.Paused++
+		return r.change(ctx, func(t *rows) { t.put(grants+key, row) })
+	})
+}

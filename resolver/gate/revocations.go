@@ -1,0 +1,117 @@
+package gate
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// revocations is the file that has the revocations which a backup lacks. Its lines are:
+//
+//	dcann-revocations <format> <random id>
+//	<grant> [<provider> <successor>] <CRC-32 of that> ;
+//
+// A line without its semicolon was torn by a crash or a full disk, and its revocation was written again or
+// never answered. So that it spoils no other line, each write begins with a line end.
+type revocations struct {
+	file    *os.File // nil if the gate has none
+	id      string
+	failing atomic.Bool
+}
+
+const revocationsHeader = "dcann-revocations %d %s\n"
+
+func openRevocations(path string) (*revocations, error) {
+	if path == "" {
+		return &revocations{id: "none"}, nil
+	}
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		if err := durable.Create(path, fmt.Appendf(nil, revocationsHeader, format, randomName()), 0o600); err != nil {
+			return nil, fmt.Errorf("begin the file of revocations: %w", err)
+		}
+	}
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
+	if err != nil {
+		return nil, fmt.Errorf("open the file of revocations: %w", err)
+	}
+	id, err := readRevocationsHeader(bufio.NewReader(f))
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
+	}
+	return &revocations{file: f, id: id}, nil
+}
+
+func readRevocationsHeader(r *bufio.Reader) (id string, _ error) {
+	var version int
+	line, _ := r.ReadSlice('\n')
+	if _, err := fmt.Sscanf(string(line), revocationsHeader, &version, &id); err != nil {
+		return "", errors.New("this is not a gate's file of revocations")
+	}
+	return id, gateRow{Format: version}.check("the file of revocations", "")
+}
+
+func (r *revocations) append(how ending) error {
+	if r.file == nil {
+		return nil
+	}
+	text := strings.TrimSpace(fmt.Sprintf("%s %s %s", how.Grant, how.Provider, how.Successor))
+	_, err := fmt.Fprintf(r.file, "\n%s %s ;\n", text, checksum(text))
+	if err == nil {
+		err = r.file.Sync()
+	}
+	r.failing.Store(err != nil)
+	return err
+}
+
+func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
+
+func (r *revocations) close() error {
+	if r.file == nil {
+		return nil
+	}
+	return r.file.Close()
+}
+
+// readRevocations calls fn for each line after the header.
+func readRevocations(r io.Reader, fn func(ending) error) error {
+	lines := bufio.NewScanner(r)
+	for n := 2; lines.Scan(); n++ {
+		line, whole := strings.CutSuffix(strings.TrimSpace(lines.Text()), ";")
+		fields := strings.Fields(line)
+		if last := len(fields) - 1; (last == 1 || last == 3) && fields[last] == checksum(strings.Join(fields[:last], " ")) {
+			fields = append(fields[:last], "", "")
+			if err := fn(ending{grant.Name(fields[0]), registry.ID(fields[1]), grant.Name(fields[2])}); err != nil {
+				return err
+			}
+		} else if whole {
+			return fmt.Errorf("line %d of the file of revocations is damaged: use another copy, or restore without it", n)
+		}
+	}
+	return lines.Err()
+}
+
+// noteRevocationFile writes into the rows that this gate's file is in use. So a backup says which files a
+// restore needs.
+func (g *Gate) noteRevocationFile(ctx context.Context) error {
+	var last int64
+	key, now := revokedIn+g.revocations.id, g.now()
+	if _, err := g.store.read(ctx, key, &last); err != nil || now.Sub(time.Unix(last, 0)) < fileInUse/4 {
+		return err
+	}
+	return g.store.update(ctx, revokedIn, func(t *rows) error { t.put(key, now.Unix()); return nil })
+}
+
+// fileInUse is how long after its last note a file of revocations counts as in use.
+const fileInUse = time.Hour

@@ -1,0 +1,133 @@
+package gate_test
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/scripts/gatetest"
+)
+
+// scene is a vault, a shop, and Alice with her purchases in that vault.
+type scene struct {
+	testing.TB
+	*gatetest.World
+	vault  *gatetest.Vault
+	shop   gatetest.Organisation
+	alice  gatetest.Passport
+	strand registry.Disclosure
+	path   string
+}
+
+func newScene(t testing.TB, configure func(*gate.Config)) *scene {
+	s := &scene{TB: t, World: gatetest.New(t)}
+	s.vault, s.shop, s.alice = s.Vault(configure), s.Company(nil), s.Passport()
+	s.strand = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases)
+	s.path = s.strand.Strand.Path
+	return s
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func second[T any](_ T, err error) error { return err }
+
+// is expects an error with this reason, or none if that is empty.
+func (s *scene) is(reason grant.Reason, err error) {
+	s.Helper()
+	if reason == "" && err != nil || reason != "" && !errors.Is(err, reason) {
+		s.Fatalf("got %q (%v): expected %q", grant.ReasonOf(err), err, reason)
+	}
+}
+
+func (s *scene) draft() grant.Content { return s.Draft(s.vault, s.shop, s.path) }
+
+// give deposits the usual grant, after an edit that may be nil.
+func (s *scene) give(edit func(*grant.Content)) *grant.Grant {
+	s.Helper()
+	c := s.draft()
+	if edit != nil {
+		edit(&c)
+	}
+	return s.alice.Give(s.vault, c)
+}
+
+func (s *scene) holder() *vault.Session { return s.alice.At(s.vault) }
+
+func (s *scene) under(g *grant.Grant) *vault.Session {
+	return s.vault.Client().As(s.shop.Signer, vault.ScopeOf(g.Name))
+}
+
+func (s *scene) get(as *vault.Session, name string) (string, error) {
+	answer, err := as.Get(s.Context(), s.path, name)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	return string(text), err
+}
+
+// read reads the file that every place begins with.
+func (s *scene) read(as *vault.Session) error {
+	text, err := s.get(as, "a.txt")
+	if err == nil && text != "hello" {
+		return errors.New("the file says " + text)
+	}
+	return err
+}
+
+func text(content string) vault.Upload {
+	return vault.Upload{Body: strings.NewReader(content), Size: int64(len(content)), Type: "text/plain"}
+}
+
+func (s *scene) put(name, content string) error {
+	return s.holder().Put(s.Context(), s.path, name, text(content))
+}
+
+// send makes a request as any HTTP client could. header has names and values in turn. as may be nil.
+func (s *scene) send(as *vault.Session, method, route, body string, header ...string) (*http.Response, string) {
+	s.Helper()
+	r := must(http.NewRequestWithContext(s.Context(), method, s.vault.URL+route, strings.NewReader(body)))
+	if as != nil {
+		r.Header.Set("Authorization", "Bearer "+must(as.Token(s.Context())).AccessToken)
+	}
+	for i := 0; i < len(header); i += 2 {
+		r.Header.Set(header[i], header[i+1])
+	}
+	answer := must(s.Transport.RoundTrip(r))
+	defer answer.Body.Close()
+	return answer, string(must(io.ReadAll(answer.Body)))
+}
+
+// events returns the events of the receipts that a session lists, after it has checked each and the chains.
+func (s *scene) events(as *vault.Session) string {
+	s.Helper()
+	var all []string
+	chains := grant.Chains{}
+	for line, err := range as.Receipts(s.Context(), "") {
+		s.is("", err)
+		r := must(grant.ParseReceipt(line.Receipt))
+		s.is("", r.Verify(&s.vault.Record.Record))
+		s.is("", chains.Add(r))
+		all = append(all, string(r.Event))
+	}
+	return strings.Join(all, " ")
+}
+
+func (s *scene) equal(got, want any) {
+	s.Helper()
+	if got != want {
+		s.Fatalf("got %v: expected %v", got, want)
+	}
+}

@@ -1,0 +1,139 @@
+package gate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// A file passes in parts. Between two parts the gate looks whether the grant has ended, and gives the
+// connection more time.
+const (
+	partBytes = 256 << 10
+	partPause = 100 * time.Millisecond // after which a shorter part counts as whole
+	partTime  = time.Minute            // for one part
+)
+
+var errClientGone = errors.New("the client has gone")
+
+// watcher cuts a transfer when its grant ends.
+type watcher struct {
+	check   func() error // nil without a grant
+	checked time.Time
+	passed  int64 // bytes since then
+}
+
+func (w *watcher) watch(check func() error) { w.check, w.checked = check, time.Now() }
+
+// pass is called before more bytes pass. It calls renew with a new deadline for each part.
+func (w *watcher) pass(renew func(time.Time) error) error {
+	now := time.Now()
+	if w.passed < partBytes && now.Sub(w.checked) < partPause {
+		return nil
+	}
+	w.passed, w.checked = 0, now
+	_ = renew(now.Add(partTime)) // not every server has deadlines
+	if w.check == nil {
+		return nil
+	}
+	return w.check()
+}
+
+// transfer is the http.ResponseWriter for files and listings. It lets no byte and no header of a successful
+// answer out before begin has returned nil. It turns every failure into an error, for a problem document.
+type transfer struct {
+	*call
+	watcher
+	begin func() error // may be nil
+	err   error
+}
+
+func (t *transfer) Header() http.Header { return t.w.Header() }
+
+func (t *transfer) renew(deadline time.Time) error {
+	return http.NewResponseController(t.w).SetWriteDeadline(deadline)
+}
+
+func (t *transfer) WriteHeader(status int) {
+	if t.status != 0 || t.err != nil || status < http.StatusOK {
+		return
+	}
+	if status/100 != 2 && status != http.StatusNotModified {
+		t.err = failureOf(status)
+		return
+	}
+	if t.err = t.pass(t.renew); t.err == nil && t.begin != nil {
+		t.err = t.begin()
+	}
+	if t.err == nil {
+		t.resetHeader() // a vault behind the gate must not weaken them
+		t.Header()["Cache-Control"] = revalidate
+		_ = t.empty(status)
+	}
+}
+
+var revalidate = []string{"private, no-cache"}
+
+func failureOf(status int) error {
+	reason := vault.ReasonOf(status)
+	if status/100 == 4 {
+		reason = cmp.Or(reason, vault.Invalid)
+	}
+	if reason == "" || reason == vault.Unauthorised {
+		return fmt.Errorf("%w: it answered %d", vault.UpstreamFailed, status)
+	}
+	return grant.Errorf(reason, "the vault answers for this file: %s", http.StatusText(status))
+}
+
+// mayWrite is called before each write.
+func (t *transfer) mayWrite() bool {
+	if t.WriteHeader(http.StatusOK); t.err == nil {
+		t.err = t.pass(t.renew)
+	}
+	return t.err == nil
+}
+
+func (t *transfer) Write(b []byte) (int, error) {
+	if !t.mayWrite() {
+		return 0, t.err
+	}
+	n, err := t.w.Write(b)
+	if t.passed += int64(n); err != nil {
+		t.err = errClientGone
+	}
+	return n, err
+}
+
+// ReadFrom lets the kernel send a file, part by part. http.ServeContent calls it with a limited reader.
+func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
+	rest, limited := r.(*io.LimitedReader)
+	if !limited {
+		return io.Copy(struct{ io.Writer }{t}, r)
+	}
+	for rest.N > 0 && t.mayWrite() {
+		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
+		sent, rest.N, t.passed = sent+n, rest.N-n, t.passed+n
+		if err != nil {
+			t.err = err
+		}
+	}
+	return sent, t.err
+}
+
+// result returns why the answer is not whole, or nil. err is that of whatever has written to t.
+func (t *transfer) result(err error) error {
+	if t.err != nil {
+		err = t.err
+	}
+	if err != nil && t.status == 0 { // the headers tell of the file
+		clear(t.Header())
+		t.resetHeader()
+	}
+	return err
+}

@@ -1,0 +1,42 @@
+package rogue
+
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// Create adds a passport or an organisation beside those that every registry has. It sets the rotation.
+func (r *Registry) Create(record *registry.Record) registry.ID {
+	record.Rotation = []jws.Multikey{r.key.Public().Multikey()}
+	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: Country, Record: record})
+	if k := merkle.RecordKey(string(id)); record.Kind == registry.Organisation {
+		created := &r.subjects[k].entries[0]
+		created.Standing = new(r.Append(merkle.TypePending, k, 0, created.JWS))
+	}
+	return id
+}
+
+// Change updates a record that Create has made, or deactivates it if record is nil. An organisation must keep
+// its name, roles and domain.
+func (r *Registry) Change(id registry.ID, record *registry.Record) {
+	if record == nil {
+		r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: id})
+		return
+	}
+	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: id, Record: record})
+}
+
+// Accredit gives an organisation a status that names its newest operation.
+func (r *Registry) Accredit(id registry.ID, status registry.OrgStatus, epoch uint64) {
+	t := map[registry.OrgStatus]merkle.Type{registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
+		registry.OrgRevoked: merkle.TypeRevoked}[status]
+	r.accredit(t, id, status, epoch)
+}
+
+func (r *Registry) accredit(t merkle.Type, id registry.ID, status registry.OrgStatus, epoch uint64) {
+	k := merkle.RecordKey(string(id))
+	s := r.subjects[k]
+	c := registry.StatusContent{Sub: id, Head: s.head.Name, Status: status, Epoch: epoch, Iat: r.tick().Unix()}
+	r.enter(t, k, s.opening.Count-s.head.Seq-1, Must(c.Sign(r.key)).Compact())
+}
