@@ -71,8 +71,15 @@ func confirmedByRaft(c *Config) {
 		if method != calls.MethodConfirm {
 			return links.Call(ctx, name, method, request)
 		}
-		if err := running.Load().VerifyLeader().Error(); err != nil {
-			return nil, err
+		verified := make(chan error, 1)
+		go func() { verified <- running.Load().VerifyLeader().Error() }()
+		select {
+		case err := <-verified:
+			if err != nil {
+				return nil, err
+			}
+		case <-ctx.Done(): // Raft never answers a request that was queued when it shut down
+			return nil, ctx.Err()
 		}
 		return own(ctx, name, method, request)
 	}}
