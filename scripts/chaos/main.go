@@ -103,7 +103,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		fmt.Fprintf(stderr, usage, strings.Join(names(nemesis.Kinds()), ", "))
 		f.PrintDefaults()
 	}
-	f.DurationVar(&o.duration, "d", time.Minute, "how long faults are injected")
+	f.DurationVar(&o.duration, "d", time.Minute, "how long faults are injected; up to three minutes more while a kind of fault is missing")
 	f.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()), "of the plan of faults; the same seed gives the same plan")
 	f.BoolVar(&o.netns, "netns", false, "a network namespace and a file system for each node; needs root. Where that is not permitted\nthe run goes on without, and says so; with CI=true it fails")
 	f.StringVar(&o.guardsOff, "guards-off", "", "guards of the registry to take out: some of confirm, flush and fsync, by commas")

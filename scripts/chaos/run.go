@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -163,9 +164,10 @@ func (t *trial) torment(ctx context.Context) error {
 
 	working, rest := context.WithCancel(context.WithoutCancel(ctx))
 	defer rest()
-	striking, done := context.WithTimeout(stop, t.duration)
+	striking, done := context.WithTimeout(stop, t.duration+overtime)
 	defer done()
 	var all sync.WaitGroup
+	all.Go(func() { t.awaitEnoughFaults(striking); done() })
 	var loadErr error
 	all.Go(func() { loadErr = t.load.Run(working) })
 	all.Go(func() { t.watch(working) })
@@ -173,6 +175,7 @@ func (t *trial) torment(ctx context.Context) error {
 		all.Go(func() { t.checkpoints.collect(working, n.URL()) })
 	}
 	err := t.nemesis.Run(striking)
+	done()
 	t.lasted = time.Since(t.began)
 	if err == nil {
 		err = t.fleet.Heal(context.WithoutCancel(ctx))
@@ -188,6 +191,24 @@ func (t *trial) torment(ctx context.Context) error {
 	all.Wait()
 	t.court.adjourn()
 	return errors.Join(err, loadErr, ctx.Err())
+}
+
+// overtime is how much longer than its duration a run may take, to have every kind of fault.
+const overtime = 3 * time.Minute
+
+// awaitEnoughFaults returns when the duration is over and every kind of fault has struck often enough.
+func (t *trial) awaitEnoughFaults(ctx context.Context) {
+	for wait := t.duration; ; wait = 100 * time.Millisecond {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		done := t.nemesis.Done()
+		if !slices.ContainsFunc(t.wanted(), func(k nemesis.Kind) bool { return done[k] < t.minFaults }) {
+			return
+		}
+	}
 }
 
 // inspect compares the nodes with each other, and with what they acknowledged. By then, clients and faults
