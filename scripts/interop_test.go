@@ -111,9 +111,9 @@ func majorOf(version []byte) (major int) {
 func installModules(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("interop")); err != nil {
-		t.Fatal(err)
-	}
+	archive := filepath.Join(t.TempDir(), "interop.tar")
+	script(t, "interop", nil, "tar", "-cf", archive, "--exclude", "node_modules", ".") // those of solid/ are large
+	script(t, dir, nil, "tar", "-xf", archive)
 	script(t, dir, nil, "npm", "ci", "--no-audit", "--no-fund", "--loglevel=error")
 	return dir
 }

@@ -21,6 +21,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// Running this test alone fills the cache for the others.
+func TestReleasesBuild(t *testing.T) {
+	forEachRelease(t, func(_ *testing.T, s *site) { s.prints("dcann", "version") })
+}
+
 // The restart flushes the first half of the entries into the state. The second half is only in the Raft log
 // when the node is killed.
 func TestDataDirectoryOpensAfterKill(t *testing.T) {
