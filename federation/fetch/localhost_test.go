@@ -1,0 +1,32 @@
+package fetch
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+func TestWithLocalhostAddsOnlyLocalhost(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	byName := strings.Replace(server.URL, "127.0.0.1", "localhost", 1)
+	guarded := NewTransport(nil)
+	for _, c := range []struct {
+		transport http.RoundTripper
+		url       string
+		reached   bool
+	}{{WithLocalhost(guarded), byName, true}, {WithLocalhost(guarded), server.URL, false}, {guarded, byName, false}} {
+		answer, err := (&http.Client{Transport: c.transport}).Get(c.url)
+		if err == nil {
+			answer.Body.Close()
+		}
+		if (err == nil) != c.reached {
+			t.Errorf("%T, %s: %v", c.transport, c.url, err)
+		}
+	}
+	if onlyLoopback("tcp", "192.0.2.1:8080", nil) == nil { // a function call: nothing is dialled
+		t.Error("localhost may be another machine")
+	}
+}
