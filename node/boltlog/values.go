@@ -47,7 +47,8 @@ func decodeRecord(b []byte) (*record, error) {
 		return nil, errValues
 	}
 	if b[0] > version {
-		return nil, fmt.Errorf("%w, in format %d, and this release reads formats up to %d: start the node with the newer release", errNewer, b[0], version)
+		return nil, fmt.Errorf("%w, in format %d, and this release reads formats up to %d: "+
+			"start the node with the newer release", errNewer, b[0], version)
 	}
 	r := new(record)
 	return r, cbor.Unmarshal(b[1:], r)
