@@ -15,10 +15,12 @@ import (
 
 const module = "github.com/dcann/dcann"
 
-// TestGoAPI fails on each incompatible change that apidiff finds between a release and this tree.
+// TestGoAPI fails on each incompatible change that apidiff finds between a release and this tree, and on the
+// changes of members that apidiff does not look at.
 func TestGoAPI(t *testing.T) {
 	releases := needReleases(t)
 	now := importable(t, root)
+	moved := movedTypes(now)
 	for _, release := range releases {
 		t.Run(release.String(), func(t *testing.T) {
 			var broken []string
@@ -28,22 +30,27 @@ func TestGoAPI(t *testing.T) {
 					continue
 				}
 				for _, change := range apidiff.Changes(before, now[name]).Changes {
-					if !change.Compatible {
-						broken = append(broken, name+"."+strings.ReplaceAll(change.Message, module+"/", ""))
+					message := short(change.Message)
+					if !change.Compatible && !moved.explains(name, message) {
+						broken = append(broken, name+"."+message)
 					}
 				}
+				broken = append(broken, moved.changedMembers(before, now[name])...)
 			}
 			judge(t, release, "go", broken)
 		})
 	}
 }
 
+// short removes the module's path from the names in text.
+func short(text string) string { return strings.ReplaceAll(text, module+"/", "") }
+
 // importable returns the packages of the tree at dir that third parties can import, by their path below its root.
 func importable(t *testing.T, dir string) map[string]*types.Package {
 	t.Helper()
 	var paths []string
 	for path := range strings.FieldsSeq(goCommand(t, dir, "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")) {
-		parts := strings.Split(strings.TrimPrefix(path, module+"/"), "/")
+		parts := strings.Split(short(path), "/")
 		if parts[0] != "scripts" && !slices.Contains(parts, "internal") {
 			paths = append(paths, path)
 		}
@@ -52,7 +59,7 @@ func importable(t *testing.T, dir string) map[string]*types.Package {
 		t.Fatalf("%s has only the packages %q", dir, paths)
 	}
 	compiled := map[string]string{}
-	args := append([]string{"list", "-trimpath", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)
+	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)
 	for line := range strings.Lines(goCommand(t, dir, args...)) {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
 		compiled[path] = file
@@ -66,7 +73,7 @@ func importable(t *testing.T, dir string) map[string]*types.Package {
 		if err != nil {
 			t.Fatalf("load %s of %s: %v", path, dir, err)
 		}
-		packages[strings.TrimPrefix(path, module+"/")] = loaded
+		packages[short(path)] = loaded
 	}
 	return packages
 }

@@ -2,13 +2,13 @@ package compat
 
 import (
 	"bytes"
-	"cmp"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
-	"slices"
+	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/dcann/dcann/scripts/released"
@@ -36,76 +36,63 @@ func tree(t *testing.T, release released.Release) string {
 	return dir
 }
 
-// goCommand runs the go command in dir and returns its output.
-func goCommand(t *testing.T, dir string, args ...string) string {
+func binary(t *testing.T, release released.Release) string {
 	t.Helper()
-	var stderr bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), "go", args...)
-	cmd.Dir, cmd.Stderr = dir, &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("go %s in %s: %v\n%s", args[0], dir, err, &stderr)
-	}
-	return string(out)
-}
-
-// exception is one line of exceptions.txt.
-type exception struct {
-	release, guard, reason string
-	subject                string // what a finding says before its first ": "
-}
-
-var exceptionLine = regexp.MustCompile(`^(\S+) +(go|commands|use) +(version|correction|contradiction|unsafe) +(\S.*)$`)
-
-func readExceptions(t *testing.T) (list []exception) {
-	t.Helper()
-	text, err := os.ReadFile("exceptions.txt")
+	program, err := release.Binary(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(string(text)) {
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' {
-			continue
-		}
-		m := exceptionLine.FindStringSubmatch(line)
-		if m == nil {
-			t.Fatalf("exceptions.txt: %q is not of the form RELEASE GUARD REASON SUBJECT", line)
-		}
-		list = append(list, exception{release: m[1], guard: m[2], reason: m[3], subject: m[4]})
-	}
-	return list
+	return program
 }
 
-// judge fails on each finding without an exception, and on each exception of this release and guard without a
-// finding. A finding has the form "SUBJECT: what changed".
-func judge(t *testing.T, release released.Release, guard string, findings []string) {
+// built is the directory for the program of this tree.
+var built string
+
+func TestMain(m *testing.M) {
+	var err error
+	if built, err = os.MkdirTemp("", "compat"); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
+	defer os.RemoveAll(built)
+	m.Run()
+}
+
+var build = sync.OnceValues(func() (string, error) {
+	program := filepath.Join(built, "dcann")
+	_, err := output(exec.Command("go", "build", "-buildvcs=false", "-o", program, root+"/cmd/dcann"))
+	return program, err
+})
+
+// current returns the path of this tree's dcann.
+func current(t *testing.T) string {
 	t.Helper()
-	slices.Sort(findings)
-	for _, e := range readExceptions(t) {
-		if e.guard != guard || e.release != release.String() && e.release != "all" {
-			continue
-		}
-		before := len(findings)
-		findings = slices.DeleteFunc(findings, e.covers)
-		if len(findings) == before && e.release != "all" {
-			t.Errorf("exceptions.txt: %s no longer differs from %s: remove its line", e.subject, release)
-		}
+	program, err := build()
+	if err != nil {
+		t.Fatal(err)
 	}
-	if len(findings) > 0 {
-		t.Errorf("programs written against %s break. Keep the old form beside the new one, and mark it as deprecated:\n%s",
-			release, strings.Join(findings, "\n"))
-	}
+	return program
 }
 
-var valueChange = regexp.MustCompile(`^value changed from (\d+) to (\d+)$`)
-
-// covers reports whether e allows the finding. The exception for a version constant allows only that it rises.
-func (e exception) covers(finding string) bool {
-	change, same := strings.CutPrefix(finding, e.subject+": ")
-	if !same || e.reason != "version" {
-		return same
+// goCommand runs the go command in dir and returns its output.
+func goCommand(t *testing.T, dir string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd.Dir = dir
+	out, err := output(cmd)
+	if err != nil {
+		t.Fatalf("in %s: %v", dir, err)
 	}
-	m := valueChange.FindStringSubmatch(change)
-	return m != nil && cmp.Or(len(m[1])-len(m[2]), strings.Compare(m[1], m[2])) < 0
+	return out
+}
+
+// output runs cmd and returns its standard output. The error has all that cmd printed.
+func output(cmd *exec.Cmd) (string, error) {
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w\n%s%s", strings.Join(cmd.Args, " "), err, out, &stderr)
+	}
+	return string(out), nil
 }

@@ -1,0 +1,212 @@
+package compat
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// patience is how long one step may take, with all its tries.
+const patience = 2 * time.Minute
+
+// TestUse runs the scripts in testdata with each release and with this tree. Every step must succeed, and this tree
+// must show every JSON member and metric that the release showed. A script has one step a line:
+//
+//	dcann ARGUMENTS             run a command with -o json
+//	sh COMMAND                  run a line of shell, whose output counts for nothing
+//	start ARGUMENTS             start dcann, and let it run to the end of the script
+//	GET URL                     expect status 200
+//	POST URL TYPE BODY          the same
+//	eventually STEP             repeat a step until it succeeds
+//	NAME=MEMBER STEP            keep a member of the step's output as $NAME
+//	without RELEASE             this release skips the steps up to the next empty line
+//
+// $ADDR_x is a free address of this machine, for any x. The registry of the commands is at $ADDR_REGISTRY.
+func TestUse(t *testing.T) {
+	releases := needReleases(t)
+	scripts, _ := filepath.Glob("testdata/*.txt")
+	if len(scripts) == 0 {
+		t.Fatal("there are no scripts")
+	}
+	use := func(name, program string) facts {
+		seen := facts{}
+		for _, script := range scripts {
+			text, err := os.ReadFile(script)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Run(name+"/"+filepath.Base(script), func(t *testing.T) { newUser(t, program, seen).follow(string(text), name) })
+		}
+		return seen
+	}
+	now := use("now", current(t))
+	var before []facts
+	for _, release := range releases {
+		before = append(before, use(release.String(), binary(t, release)))
+	}
+	if t.Failed() {
+		return // a script that ended early has not seen everything
+	}
+	for i, release := range releases {
+		judge(t, release, "use", before[i].lostIn(now))
+	}
+}
+
+// user follows one script with one program.
+type user struct {
+	t            *testing.T
+	program, dir string
+	variables    map[string]string
+	seen         facts
+}
+
+func newUser(t *testing.T, program string, seen facts) *user {
+	dir, err := os.MkdirTemp("", "compat") // the paths of t.TempDir are too long for a socket
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return &user{t: t, program: program, dir: dir, variables: map[string]string{}, seen: seen}
+}
+
+var stepLine = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
+
+// follow does the steps of a script that are for this release.
+func (u *user) follow(script, release string) {
+	skip := false
+	for i, line := range strings.Split(script, "\n") {
+		skip = line != "" && (skip || line == "without "+release)
+		if skip || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
+			continue
+		}
+		m := stepLine.FindStringSubmatch(line)
+		if m == nil {
+			u.t.Fatalf("line %d is no step", i+1)
+		}
+		ctx, cancel := context.WithTimeout(u.t.Context(), patience)
+		shown, err := u.step(ctx, m[4], m[5])
+		for deadline := time.Now().Add(patience / 2); err != nil && m[3] != "" && time.Now().Before(deadline); {
+			time.Sleep(50 * time.Millisecond) // between two tries
+			shown, err = u.step(ctx, m[4], m[5])
+		}
+		cancel()
+		if err != nil {
+			u.t.Fatalf("line %d: %s\n%v", i+1, line, err)
+		}
+		if m[1] != "" {
+			members, _ := shown.(object)
+			if u.variables[m[1]], _ = members[m[2]].(string); u.variables[m[1]] == "" {
+				u.t.Fatalf("line %d: %s\nthe output has no text %q: %v", i+1, line, m[2], shown)
+			}
+		}
+	}
+}
+
+var (
+	commandName = regexp.MustCompile(`^[a-z-]+( [a-z][a-z-]*\b(?: |$))?`)
+	routeName   = regexp.MustCompile(`^http://[^/]+([^? ]*)`)
+)
+
+// step does one step, and returns the first JSON value of its output.
+func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
+	args := strings.Fields(os.Expand(rest, u.variable))
+	switch verb {
+	case "dcann":
+		text, err := output(u.command(ctx, u.program, append(args, "-o", "json")...))
+		if err != nil {
+			return nil, err
+		}
+		return u.seen.addJSON("dcann "+strings.TrimSpace(commandName.FindString(rest)), text), nil
+	case "sh":
+		_, err := output(u.command(ctx, "sh", "-ec", os.Expand(rest, u.variable)))
+		return nil, err
+	case "start":
+		return nil, u.start(args)
+	case http.MethodGet, http.MethodPost:
+		text, err := request(ctx, verb, args)
+		u.seen.addMetrics(text)
+		return u.seen.addJSON(verb+" "+routeName.FindStringSubmatch(rest)[1], text), err
+	}
+	return nil, fmt.Errorf("%q is no step", verb)
+}
+
+// variable returns the value of $name. The first use of an address picks it.
+func (u *user) variable(name string) string {
+	for u.variables[name] == "" && strings.HasPrefix(name, "ADDR_") {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			u.t.Fatal(err)
+		}
+		l.Close()
+		if address := l.Addr().String(); !slices.Contains(slices.Collect(maps.Values(u.variables)), address) {
+			u.variables[name] = address
+		}
+	}
+	if u.variables[name] == "" {
+		u.t.Fatalf("$%s is not set", name)
+	}
+	return u.variables[name]
+}
+
+// command returns a command that sees nothing of the caller's wallet and settings.
+func (u *user) command(ctx context.Context, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Dir = u.dir
+	cmd.Env = []string{
+		"PATH=" + filepath.Dir(u.program) + string(filepath.ListSeparator) + os.Getenv("PATH"), "HOME=" + u.dir,
+		"DCANN_REGISTRY=http://" + u.variable("ADDR_REGISTRY"), "DCANN_MIN_FREE=1048576",
+		"DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m",
+	}
+	return cmd
+}
+
+func (u *user) start(args []string) error {
+	var log bytes.Buffer
+	cmd := u.command(u.t.Context(), u.program, args...)
+	cmd.Stderr = &log
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	u.t.Cleanup(func() {
+		_ = cmd.Wait() // the end of the test's context has killed it
+		if u.t.Failed() {
+			u.t.Logf("the end of the log of %q:\n%s", args, log.Bytes()[max(0, log.Len()-1500):])
+		}
+	})
+	return nil
+}
+
+// request sends a request and returns the body of a good answer. args are the URL and, for POST, the type and the
+// body.
+func request(ctx context.Context, method string, args []string) (string, error) {
+	args = append(args, "", "")
+	r, err := http.NewRequestWithContext(ctx, method, args[0], strings.NewReader(args[2]))
+	if err != nil {
+		return "", err
+	}
+	if method == http.MethodPost {
+		r.Header.Set("Content-Type", args[1])
+	}
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	if answer.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("status %d: %s", answer.StatusCode, body)
+	}
+	return string(body), err
+}
