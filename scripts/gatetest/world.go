@@ -121,11 +121,13 @@ type Record struct {
 	w  *World
 }
 
-func (w *World) create(content registry.Record) *Record {
-	r := &Record{Record: content, w: w}
+// create publishes a record with its first key, which also makes its identifier unique.
+func (w *World) create(content registry.Record, keyID string, use registry.Use) (*Record, grant.Signer) {
+	r, key := &Record{Record: content, w: w}, rogue.NewKey()
+	r.Keys = []registry.Key{{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}}}
 	r.ID = w.registry.Create(&r.Record)
 	w.publish()
-	return r
+	return r, grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
 }
 
 // Update publishes the record as it is now.
@@ -162,8 +164,8 @@ type Organisation struct {
 
 func (w *World) organisation(content registry.Record) Organisation {
 	content.Kind, content.Jurisdiction = registry.Organisation, rogue.Country
-	o := Organisation{Record: w.create(content)}
-	o.Signer = o.AddKey("sign-1", registry.UseSign, jws.Ed25519)
+	var o Organisation
+	o.Record, o.Signer = w.create(content, "sign-1", registry.UseSign)
 	o.Accredit(registry.OrgActive, 1)
 	return o
 }
@@ -188,8 +190,9 @@ type Passport struct {
 
 // Passport returns a new one.
 func (w *World) Passport() Passport {
-	p := Passport{Record: w.create(registry.Record{Kind: registry.Passport})}
-	p.Grant, p.Auth = p.AddKey("grant-1", registry.UseGrant, jws.Ed25519), p.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
+	var p Passport
+	p.Record, p.Grant = w.create(registry.Record{Kind: registry.Passport}, "grant-1", registry.UseGrant)
+	p.Auth = p.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
 	return p
 }
 

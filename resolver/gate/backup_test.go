@@ -1,0 +1,127 @@
+package gate_test
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// backedUp is a scene with a backup. One grant was revoked after it, and one more was given and revoked.
+type backedUp struct {
+	*scene
+	backup, revocations  []byte
+	live, revoked, later *grant.Grant
+}
+
+func newBackedUp(t *testing.T) *backedUp {
+	file := filepath.Join(t.TempDir(), "revocations")
+	s := &backedUp{scene: newScene(t, func(c *gate.Config) { c.Revocations = file })}
+	s.live, s.revoked = s.give(nil), s.give(nil)
+	s.is("", s.put("empty", ""))
+	s.is("", s.put("big", "overwritten"))
+	s.is("", s.put("big", strings.Repeat("0123456789", 60_000)))
+	var backup bytes.Buffer
+	s.is("", s.vault.Gate.Backup(t.Context(), &backup, true))
+	s.later = s.give(nil)
+	must(s.holder().Revoke(t.Context(), s.revoked.Name))
+	torn := must(os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0))
+	must(torn.WriteString("\n" + string(s.live.Name) + " 12"))
+	s.is("", torn.Close())
+	must(s.holder().Revoke(t.Context(), s.later.Name))
+	s.backup, s.revocations = backup.Bytes(), must(os.ReadFile(file))
+	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+	s.Stores(&s.vault.Config)
+	return s
+}
+
+func (s *backedUp) restore(backup []byte, revocations ...string) (gate.Restored, error) {
+	var files []io.Reader
+	for _, text := range revocations {
+		files = append(files, strings.NewReader(text))
+	}
+	done, err := gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs, files...)
+	if err == nil {
+		s.vault.Gate = s.vault.Sibling()
+		s.vault.Serve(s.vault.Gate)
+	}
+	return done, err
+}
+
+func TestARestoreReplaysRevocations(t *testing.T) {
+	t.Parallel()
+	s, ctx := newBackedUp(t), t.Context()
+	used := tokenForm(vault.ScopeOf(s.live.Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now().Add(-grant.ClockSkew/30))))
+	done := must(s.restore(s.backup, strings.ReplaceAll(string(s.revocations), "\n", "\r\n")))
+	s.equal([2]int{done.Revoked, done.Paused}, [2]int{2, 0})
+	s.is("", s.vault.Gate.Sweep(ctx))
+	s.equal(s.events(s.holder()), "granted granted revoked")
+	s.is("", s.read(s.under(s.live)))
+	s.is(grant.Revoked, s.read(s.under(s.revoked)))
+	s.is(grant.Revoked, second(s.holder().Deposit(ctx, s.later)))
+	s.equal(must(s.get(s.holder(), "big")), strings.Repeat("0123456789", 60_000))
+	s.equal(must(s.get(s.holder(), "empty")), "")
+	s.is("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+	s.equal(must(s.get(s.holder(), "big")), "overwritten")
+	if answer, _ := s.post(used); answer.StatusCode != 401 {
+		t.Error("an assertion from before the restore was accepted")
+	}
+	if _, err := s.restore(s.backup); err == nil || !strings.Contains(err.Error(), "has used this store") {
+		t.Errorf("a restore over a gate's rows: %v", err)
+	}
+}
+
+func TestWithoutItsRevocationsARestorePauses(t *testing.T) {
+	t.Parallel()
+	for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
+		s := newBackedUp(t)
+		s.equal(must(s.restore(s.backup, files...)).Paused, 2)
+		s.is(grant.Paused, s.read(s.under(s.revoked)))
+		s.is(grant.Paused, s.read(s.under(s.live)))
+		s.equal(must(s.holder().Holder(t.Context())).Grants[0].Status, "paused")
+		must(s.holder().Deposit(t.Context(), s.live))
+		s.is("", s.read(s.under(s.live)))
+		must(s.holder().Revoke(t.Context(), s.revoked.Name))
+		s.is(grant.Revoked, s.read(s.under(s.revoked)))
+	}
+}
+
+func TestADamagedBackupStartsNoGate(t *testing.T) {
+	t.Parallel()
+	s := newBackedUp(t)
+	flipped := bytes.Clone(s.backup)
+	flipped[len(flipped)/2] ^= 1
+	for _, c := range []struct{ backup, revocations, says string }{
+		{string(flipped), string(s.revocations), "damaged"},
+		{string(s.backup[:len(s.backup)-40]), string(s.revocations), "cut off"},
+		{"PK\x03\x04", string(s.revocations), "not the backup"},
+		{strings.Replace(string(s.backup), "Format\x01", "Format\x02", 1), string(s.revocations), "newer release"},
+		{string(s.backup), strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1), "line 3"},
+		{string(s.backup), "dcann-revocations 2 x\n", "newer release"},
+		{string(s.backup), "", "not a gate's file"},
+	} {
+		if _, err := s.restore([]byte(c.backup), c.revocations); err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%v: expected %q", err, c.says)
+		}
+		if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), "restore again") {
+			t.Fatalf("a gate after a failed restore: %v", err)
+		}
+	}
+	must(s.restore(s.backup, string(s.revocations)))
+	s.is("", s.read(s.under(s.live)))
+}
+
+func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, nil)
+	s.vault.Config.Provider = s.shop.ID
+	if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), string(s.vault.ID)) {
+		t.Fatalf("%v: expected a refusal that names the owner", err)
+	}
+}
