@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-const propfind = xml.Header + `<propfind xmlns="DAV:"><prop><resourcetype/><getcontentlength/><getlastmodified/></prop></propfind>`
+const propfind = xml.Header +
+	`<propfind xmlns="DAV:"><prop><resourcetype/><getcontentlength/><getlastmodified/></prop></propfind>`
 
 // parseMultistatus reads the answer to a PROPFIND (RFC 4918, section 9.1).
 func parseMultistatus(r io.Reader) ([]entry, error) {

@@ -74,7 +74,7 @@ func TestRefusedPaths(t *testing.T) {
 }
 
 func TestRefusedSettings(t *testing.T) {
-	for _, base := range []string{"", "vault.example", "ftp://vault.example", "https://a:hunter2@vault.example", "https://v/?hunter2"} {
+	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("New(%q): %v", base, err)
 		}

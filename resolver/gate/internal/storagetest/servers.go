@@ -82,6 +82,8 @@ func S3(t testing.TB) (endpoint string) {
 	ports := freePorts(t, 8)
 	for i, part := range []string{"s3", "master", "volume", "filer"} {
 		cmd.Args = append(cmd.Args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
+		// SeaweedFS makes these sockets whatever TMPDIR says, and leaves them when it is killed.
+		t.Cleanup(func() { _ = os.Remove("/tmp/seaweedfs-" + part + "-grpc-" + ports[2*i+1] + ".sock") })
 	}
 	host := "127.0.0.1:" + ports[0]
 	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4("gate", Password, ""), MaxRetries: 1})
