@@ -1,0 +1,109 @@
+package company
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Access uses one grant, and then its successors. It gets tokens as it needs them, and each time checks that the
+// provider is still active. It is safe for concurrent use.
+type Access struct {
+	company  *Company
+	renewing chan struct{} // holds a value while one caller gets a token for all
+	state    atomic.Pointer[state]
+}
+
+// state is the present connection of an Access, and where its earlier locations lead. It is immutable.
+type state struct {
+	*connection
+	paths map[string]string // by present or earlier location: the path in the present grant
+}
+
+func newAccess(c *Company, conn *connection) *Access {
+	a := &Access{company: c, renewing: make(chan struct{}, 1)}
+	a.state.Store(new(state).next(conn))
+	return a
+}
+
+// next returns the state with another connection. A successor with as many paths has them in the same order.
+func (s *state) next(conn *connection) *state {
+	paths := map[string]string{}
+	maps.Copy(paths, s.paths)
+	now := conn.grant
+	for location, path := range paths {
+		switch old := s.grant; {
+		case old.Aud == now.Aud && slices.Contains(now.Paths, path):
+		case len(old.Paths) == len(now.Paths):
+			paths[location] = now.Paths[slices.Index(old.Paths, path)]
+		default:
+			delete(paths, location)
+		}
+	}
+	for _, path := range now.Paths {
+		paths[conn.location(path)] = path
+	}
+	return &state{conn, paths}
+}
+
+// Grant returns the verified grant: the one with which the Access began, or its newest successor.
+func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
+
+// Locations returns the URLs of the granted strands that the gate allowed at the last token. There is at least one,
+// and each ends in "/". After a change of vault there are new ones, and this Access takes the old ones for them.
+func (a *Access) Locations() (locations []string) {
+	s := a.state.Load()
+	for _, path := range s.usable {
+		locations = append(locations, s.location(path))
+	}
+	return locations
+}
+
+// current returns a state whose token is good for a while. refused is a state that the gate has refused, or nil.
+func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
+	good := func(s *state) bool { return s != refused && time.Now().Before(s.renew) }
+	if s := a.state.Load(); good(s) {
+		return s, nil
+	}
+	select {
+	case a.renewing <- struct{}{}:
+		defer func() { <-a.renewing }()
+	case <-ctx.Done():
+		return nil, grant.Errorf(vault.Unreachable, "waiting for a token: %v", ctx.Err())
+	}
+	s := a.state.Load()
+	if good(s) {
+		return s, nil
+	}
+	conn, err := a.company.follow(ctx, s.grant, s.grant)
+	if err != nil {
+		return nil, err
+	}
+	s = s.next(conn)
+	a.state.Store(s)
+	return s, nil
+}
+
+// TokenSource returns the tokens of the Access, for libraries that take such a source. ctx applies to all its calls.
+// Whoever has a token can use the grant for some minutes, so send it only to Locations, and read them after the token.
+// Client takes care of that.
+func (a *Access) TokenSource(ctx context.Context) oauth2.TokenSource {
+	return tokenSource(func() (*oauth2.Token, error) {
+		s, err := a.current(ctx, nil)
+		if err != nil {
+			return nil, err
+		}
+		return new(*s.token), nil
+	})
+}
+
+type tokenSource func() (*oauth2.Token, error)
+
+func (f tokenSource) Token() (*oauth2.Token, error) { return f() }

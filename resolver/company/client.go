@@ -1,0 +1,103 @@
+package company
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Client returns an HTTP client for the URLs below Locations. It refuses all others with grant.OutsideGrant, and
+// follows no redirect, so the token goes nowhere else. It has no time limit: give each request a context. The vault
+// chooses how long a file is, so limit what you read.
+//
+// Once the grant allows nothing any more, requests fail with its reason, such as grant.Revoked. Other refusals are
+// answers, whose error vault.Refusal returns.
+func (a *Access) Client() *http.Client {
+	return &http.Client{
+		Transport:     transport{a},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+type transport struct{ *Access }
+
+// RoundTrip sends r. If the gate refuses the token, RoundTrip asks for another, and so learns of a successor. It
+// sends r again if that can help, unless the body cannot be read twice.
+func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	s, err := t.current(r.Context(), nil)
+	if err != nil {
+		return nil, unsent(r, err)
+	}
+	answer, err := t.send(s, r)
+	if err != nil || answer.StatusCode != http.StatusUnauthorized && answer.StatusCode != http.StatusForbidden {
+		return answer, err
+	}
+	next, err := t.current(r.Context(), s)
+	if err != nil {
+		answer.Body.Close()
+		return nil, err
+	}
+	stream := r.Body != nil && r.Body != http.NoBody && r.GetBody == nil
+	if stream || answer.StatusCode == http.StatusForbidden && next.grant == s.grant {
+		return answer, nil
+	}
+	answer.Body.Close()
+	if r = r.Clone(r.Context()); r.GetBody != nil {
+		if r.Body, err = r.GetBody(); err != nil {
+			return nil, err
+		}
+	}
+	return t.send(next, r)
+}
+
+func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
+	to, err := s.target(r.URL)
+	if err != nil {
+		return nil, unsent(r, err)
+	}
+	out := r.Clone(r.Context())
+	out.URL, out.Host = to, ""
+	authorised := oauth2.Transport{Source: oauth2.StaticTokenSource(s.token), Base: t.company.transportTo(s.grant.Aud)}
+	return authorised.RoundTrip(out)
+}
+
+// unsent closes the body of a request that is not sent, as a RoundTripper must, and returns err.
+func unsent(r *http.Request, err error) error {
+	if r.Body != nil {
+		r.Body.Close()
+	}
+	return err
+}
+
+// target returns where a URL below a present or earlier location leads now. It is built anew from the proved
+// location and a checked name, so nothing else of u can steer it.
+func (s *state) target(u *url.URL) (*url.URL, error) {
+	address := u.Scheme + "://" + u.Host + u.EscapedPath()
+	for location, path := range s.paths {
+		rest, below := strings.CutPrefix(address, location)
+		if !below {
+			continue
+		}
+		if name, _ := url.PathUnescape(rest); rest != "" {
+			if err := vault.CheckName(strings.TrimSuffix(name, "/")); err != nil {
+				return nil, err
+			}
+		}
+		to, err := url.Parse(s.location(path) + rest)
+		if err != nil {
+			return nil, grant.Errorf(vault.Invalid, "%v", err)
+		}
+		to.RawQuery = u.RawQuery
+		return to, nil
+	}
+	return nil, outside(address)
+}
+
+func outside(address string) error {
+	return grant.Errorf(grant.OutsideGrant, "%.200q is not in a strand of the grant: use its locations", address)
+}

@@ -1,0 +1,107 @@
+package company
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+)
+
+// The reasons that this package gives beside those of packages grant and vault.
+const (
+	Denied         grant.Reason = "access-denied"   // the person said no
+	WrongAnswer    grant.Reason = "wrong-answer"    // the answer, or its grant, is not that to this request
+	FalseSuccessor grant.Reason = "false-successor" // a gate named a successor that is none
+)
+
+// Options are the settings of a Company. The zero value of each field means its default.
+type Options struct {
+	// Transport reaches gates. Their providers choose the addresses, so the default is fetch.NewTransport(nil):
+	// public addresses and https alone. Set another to reach a private address, or to use a proxy. If the company
+	// and the provider are of test countries, http://localhost:PORT is reached in any case.
+	Transport http.RoundTripper
+
+	// OnReplaced is called when an Access has verified a successor and goes on with it. Store the successor in place
+	// of the old grant, whose vault may close. It must not use that Access. It may be nil.
+	OnReplaced func(old, successor *grant.Grant)
+}
+
+// Company acts for one recipient. It is safe for concurrent use.
+type Company struct {
+	by       grant.Signer
+	resolver *resolver.Resolver
+	options  Options
+	local    http.RoundTripper // options.Transport, and localhost
+	gates    sync.Map          // by provider: discovered
+}
+
+// New returns a Company. by is a sign key that the company's record lists. New does no I/O.
+func New(by grant.Signer, r *resolver.Resolver, o Options) *Company {
+	if o.Transport == nil {
+		o.Transport = fetch.NewTransport(nil)
+	}
+	return &Company{by: by, resolver: r, options: o, local: fetch.WithLocalhost(o.Transport)}
+}
+
+// Close closes the idle connections to gates. It leaves the resolver open.
+func (c *Company) Close() { (&http.Client{Transport: c.local}).CloseIdleConnections() }
+
+// withParty calls check with a proved record. If check fails, the record may have changed a moment ago, so it is
+// called again with one that is not from the cache.
+func (c *Company) withParty(ctx context.Context, id registry.ID, check func(grant.Party) error) (err error) {
+	for _, fresh := range []bool{false, true} {
+		p := resolver.Party(c.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: fresh}))
+		if p.Unproved != nil {
+			return p.Unproved
+		}
+		if err = check(p); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// rediscover is how long it is believed that a gate is its provider's, and what its clock says.
+const rediscover = 10 * time.Minute
+
+type discovered struct {
+	gate  *vault.Gate
+	until time.Time
+}
+
+// gateOf returns the gate of a provider that is proved to be active now.
+func (c *Company) gateOf(ctx context.Context, provider registry.ID) (*vault.Gate, error) {
+	var record *registry.Record
+	err := c.withParty(ctx, provider, func(p grant.Party) error {
+		if record = p.Record; !p.ActiveProvider() {
+			return grant.Errorf(grant.ProviderInactive, "%s is not an active, accredited provider", provider)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if known, ok := c.gates.Load(provider); ok {
+		if d := known.(discovered); d.gate.Issuer == record.Endpoints[0].URL && time.Now().Before(d.until) {
+			return d.gate, nil
+		}
+	}
+	gate, err := vault.Discover(ctx, provider, record, c.transportTo(provider))
+	if err == nil {
+		c.gates.Store(provider, discovered{gate, time.Now().Add(rediscover)})
+	}
+	return gate, err
+}
+
+func (c *Company) transportTo(provider registry.ID) http.RoundTripper {
+	if c.by.ID.Country().UserAssigned() && provider.Country().UserAssigned() {
+		return c.local
+	}
+	return c.options.Transport
+}

@@ -1,0 +1,129 @@
+package company
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// maxSuccessors is how many replacements are followed at once. Gates can name them without end.
+const maxSuccessors = 32
+
+// connection is a verified grant with one token for it. It is immutable.
+type connection struct {
+	grant   *grant.Grant
+	session *vault.Session // has the same token
+	token   *oauth2.Token
+	renew   time.Time // before the session would get a token by itself
+	usable  []string  // the grant's paths that the gate allows now
+}
+
+// connect gets a token for the grant with this name, and verifies the grant. verified is a grant whose signature was
+// checked before, or nil.
+func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name, verified *grant.Grant) (*connection, error) {
+	gate, err := c.gateOf(ctx, provider)
+	if err != nil {
+		return nil, err
+	}
+	asked, session := time.Now(), gate.As(c.by, vault.ScopeOf(name))
+	t, err := session.Token(ctx)
+	if err != nil {
+		return nil, err
+	}
+	g := verified
+	if g == nil || g.Name != name {
+		if g, err = c.verify(ctx, provider, name, t.Grant); err != nil {
+			return nil, err
+		}
+	}
+	life := time.Duration(min(t.ExpiresIn, 3600)) * time.Second
+	conn := &connection{grant: g, session: session, renew: asked.Add(life * 3 / 4),
+		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: asked.Add(life)}}
+	for _, path := range g.Paths {
+		if slices.ContainsFunc(t.Details, func(d vault.Detail) bool { return slices.Contains(d.Locations, conn.location(path)) }) {
+			conn.usable = append(conn.usable, path)
+		}
+	}
+	if conn.usable == nil {
+		return nil, grant.Errorf(vault.WrongGate, "the gate at %s names no location of the grant", gate.Issuer)
+	}
+	return conn, nil
+}
+
+func (conn *connection) location(path string) string { return conn.session.Gate.Issuer + path + "/" }
+
+// verify returns the grant in a gate's answer, if its holder has given it to this company for this provider.
+func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.Name, text string) (*grant.Grant, error) {
+	g, err := grant.Parse(text)
+	switch {
+	case err != nil:
+		return nil, grant.Errorf(vault.WrongGate, "the grant from %s: %v", provider, err)
+	case g.Name != name:
+		return nil, grant.Errorf(vault.WrongGate, "%s was asked for the grant %s, and gave %s", provider, name, g.Name)
+	case g.Aud != provider || g.Grantee.ID != c.by.ID:
+		return nil, grant.Errorf(vault.WrongGate, "%s gave a grant that is for %s at %s", provider, g.Grantee.ID, g.Aud)
+	}
+	return g, c.withParty(ctx, g.Iss, func(holder grant.Party) error {
+		switch {
+		case holder.Moving:
+			return grant.Errorf(grant.PassportMoving, "%s is between two countries; try again later", g.Iss)
+		case holder.Record == nil:
+			return grant.Errorf(grant.PassportInactive, "%s does not exist, or was deactivated or erased", g.Iss)
+		}
+		key, err := g.Verify(holder.Record)
+		switch {
+		case errors.Is(err, grant.KeyGone):
+			return err
+		case err != nil:
+			return grant.Errorf(vault.WrongGate, "%s gave a grant that %s has not signed", provider, g.Iss)
+		case key.Retired != nil && *key.Retired < g.Iat-int64(grant.ClockSkew/time.Second):
+			return grant.Errorf(grant.KeyGone, "%s had retired its key %s when the grant was signed", g.Iss, g.KeyID)
+		}
+		return nil
+	})
+}
+
+// follow is connect for old, or for the grant that has replaced it. A gate does not show a replaced grant, so the
+// grants in between are never seen. The last one must fit old all the same.
+func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*connection, error) {
+	conn, err := c.connect(ctx, old.Aud, old.Name, verified)
+	for last, n := old.Name, 0; ; n++ {
+		replaced, ok := errors.AsType[*grant.Error](err)
+		if !ok || replaced.Reason != grant.Replaced {
+			return conn, err
+		}
+		if n == maxSuccessors {
+			return nil, grant.Errorf(FalseSuccessor, "the gates name more than %d successors of the grant %s", n, old.Name)
+		}
+		conn, err = c.successor(ctx, old, last, replaced)
+		if last = replaced.Successor; err == nil && c.options.OnReplaced != nil {
+			c.options.OnReplaced(old, conn.grant)
+		}
+	}
+}
+
+// successor connects to the grant that is said to replace last, which is old or one of its successors.
+func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, said *grant.Error) (*connection, error) {
+	_, badProvider := registry.ParseID(string(said.Provider))
+	if _, badName := grant.ParseName(string(said.Successor)); badProvider != nil || badName != nil {
+		return nil, grant.Errorf(FalseSuccessor, "the gate says that the grant %s was replaced, and not by which", last)
+	}
+	conn, err := c.connect(ctx, said.Provider, said.Successor, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := conn.grant.Succeeds(last, &old.Content); err != nil {
+		return nil, grant.Errorf(FalseSuccessor, "%v", err)
+	}
+	if !conn.grant.Permission.Equal(old.Permission) {
+		return nil, grant.Errorf(FalseSuccessor, "the successor of %s has other actions, classes, purpose or terms", old.Name)
+	}
+	return conn, nil
+}

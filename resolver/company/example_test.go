@@ -1,0 +1,125 @@
+package company_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/scripts/gatetest"
+)
+
+func Example() {
+	ctx, town := context.Background(), exampleTown()
+	defer town.close()
+	c := company.New(town.shop.Signer, town.Resolver(), company.Options{})
+	defer c.Close()
+
+	request, err := c.Request(ctx, grant.Ask{
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read},
+			Class:   []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"},
+			Purpose: dpv.PurposePrefix + "ServicePersonalisation",
+		},
+		Life:        90,
+		RedirectURI: "https://shop.example/back",
+	}, time.Hour)
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	// Alice follows the link and says yes. Her browser comes back with the answer.
+	back := town.aliceApproves(request.Link("https://wallet.example/"))
+
+	access, err := c.Accept(ctx, request, query(back))
+	if err != nil {
+		log.Fatal(err)
+	}
+	file, err := access.Client().Get(access.Locations()[0] + "a.txt")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer file.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(file.Body, 1<<20))
+	fmt.Println(file.Status, string(text))
+	// Output: 200 OK hello
+}
+
+func ExampleCompany_Resume() {
+	ctx, town := context.Background(), exampleTown()
+	defer town.close()
+	stored := town.alice.Give(town.vault, town.Draft(town.vault, town.shop, town.path)).Text()
+
+	c := company.New(town.shop.Signer, town.Resolver(), company.Options{
+		OnReplaced: func(_, successor *grant.Grant) { stored = successor.Text() },
+	})
+	defer c.Close()
+	for range 2 {
+		g, err := grant.Parse(stored)
+		if err != nil {
+			log.Fatal(err)
+		}
+		switch access, err := c.Resume(ctx, g); {
+		case errors.Is(err, grant.Revoked), errors.Is(err, grant.Expired):
+			fmt.Println("it has ended: forget the grant")
+		case err != nil:
+			log.Fatal(err)
+		default:
+			files, _ := access.Files(ctx, access.Locations()[0])
+			fmt.Println("the strand has", files[0].Name)
+		}
+		_, _ = town.alice.At(town.vault).Revoke(ctx, g.Name)
+	}
+	// Output:
+	// the strand has a.txt
+	// it has ended: forget the grant
+}
+
+// town is a scene outside a test. It has the few methods of testing.TB that a scene calls.
+type town struct {
+	testing.TB
+	*scene
+	cleanups []func()
+}
+
+func exampleTown() *town {
+	t := new(town)
+	t.scene = sceneIn(gatetest.New(t))
+	return t
+}
+
+func (t *town) aliceApproves(link string) (back string) {
+	request, err := grant.ParseLink(link)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return request.Approved(t.alice.Give(t.vault, request.Approve(t.vault.ID, []string{t.path}, 1, 0, time.Now())))
+}
+
+func (t *town) Helper()                  {}
+func (t *town) Fatal(args ...any)        { log.Fatal(args...) }
+func (t *town) Context() context.Context { return context.Background() }
+func (t *town) Cleanup(f func())         { t.cleanups = append(t.cleanups, f) }
+
+func (t *town) TempDir() string {
+	dir, err := os.MkdirTemp("", "example")
+	if err != nil {
+		log.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+func (t *town) close() {
+	for _, f := range slices.Backward(t.cleanups) {
+		f()
+	}
+}

@@ -1,0 +1,101 @@
+package company
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"hash"
+	"io"
+	"sync"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// stale reports whether another token may help after err.
+func stale(err error) bool {
+	return errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised)
+}
+
+// at is current, and also returns the path to which one of the Locations leads.
+func (a *Access) at(ctx context.Context, location string, refused *state) (*state, string, error) {
+	s, err := a.current(ctx, refused)
+	if err != nil {
+		return nil, "", err
+	}
+	path, ok := s.paths[location]
+	if !ok {
+		return nil, "", outside(location)
+	}
+	return s, path, nil
+}
+
+// Files lists all files of the strand at one of the Locations, with names such as "2026/march.json". To read one, join
+// location and name with url.JoinPath. A listing is an access, like a read.
+func (a *Access) Files(ctx context.Context, location string) ([]vault.Item, error) {
+	s, path, err := a.at(ctx, location, nil)
+	if err != nil {
+		return nil, err
+	}
+	files, err := s.session.Files(ctx, path)
+	if !stale(err) {
+		return files, err
+	}
+	if s, path, err = a.at(ctx, location, s); err != nil {
+		return nil, err
+	}
+	return s.session.Files(ctx, path)
+}
+
+// Append adds a file to the strand at one of the Locations. It returns the provider's verified receipt, which has the
+// name that the gate chose.
+//
+// Append cannot read the body twice. After an error with the reason grant.Replaced or vault.Unauthorised, nothing was
+// stored and the Access has a new token: call it again. After vault.Unreachable the file may have been stored.
+func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*grant.Receipt, error) {
+	s, path, err := a.at(ctx, location, nil)
+	if err != nil {
+		return nil, err
+	}
+	body := &hashed{body: u.Body, sum: sha256.New()}
+	u.Body = body
+	r, err := s.session.Append(ctx, path, u)
+	if stale(err) {
+		if _, err := a.current(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if r.Grant != s.grant.Name || r.Path != path || r.S256 != body.digest() {
+		return nil, grant.Errorf(vault.WrongGate, "the receipt from %s is not for the file that was sent", s.grant.Aud)
+	}
+	if _, err := a.company.keysOf(ctx, s.grant.Aud, r); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// hashed computes the SHA-256 of what is read from it.
+type hashed struct {
+	body io.Reader
+
+	mu  sync.Mutex // a transport may still read when the answer has come
+	sum hash.Hash
+}
+
+func (h *hashed) Read(p []byte) (int, error) {
+	n, err := h.body.Read(p)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.sum.Write(p[:n])
+	return n, err
+}
+
+func (h *hashed) digest() registry.Digest {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return registry.DigestOf([sha256.Size]byte(h.sum.Sum(nil)))
+}

@@ -1,0 +1,61 @@
+package company_test
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
+	s := newScene(t)
+	a := s.access()
+	s.is("", read(a, a.Locations()[0]))
+	s.is("", second(s.company.GiveUp(t.Context(), a.Grant())))
+	s.is("", second(s.company.GiveUp(t.Context(), a.Grant())))
+	list := func(after string) (all []company.Receipt, words string, _ error) {
+		for r, err := range s.company.Receipts(t.Context(), s.vault.ID, after) {
+			if err != nil {
+				return nil, "", err
+			}
+			if all, words = append(all, r), words+" "+string(r.Event); r.Fault != nil {
+				words += "!"
+			}
+		}
+		return all, words, nil
+	}
+	expect := func(after, want string) []company.Receipt {
+		t.Helper()
+		all, words, err := list(after)
+		if err != nil || words != want {
+			t.Fatalf("%q, %v: expected %q", words, err, want)
+		}
+		return all
+	}
+	all := expect("", " granted read revoked")
+	expect(all[0].Cursor, " read revoked")
+
+	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), all[0].Text()))
+	expect("", " granted granted revoked!")
+	forger := s.vault.Signer
+	forger.Key = rogue.Must(jws.GenerateKey(jws.Ed25519))
+	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
+	_, _, err := list("")
+	s.is(vault.WrongGate, err)
+}
+
+func TestAReceiptForAnotherFileIsRefused(t *testing.T) {
+	s := newScene(t)
+	a := s.access()
+	var first []byte
+	lie(s.vault, s.path, func(status int, body []byte) (int, []byte) {
+		if first == nil {
+			first = body
+		}
+		return status, first
+	})
+	s.is("", second(a.Append(t.Context(), a.Locations()[0], upload("socks"))))
+	s.is(vault.WrongGate, second(a.Append(t.Context(), a.Locations()[0], upload("shoes"))))
+}

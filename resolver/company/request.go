@@ -1,0 +1,98 @@
+package company
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"net/url"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Request signs a request that a person can answer for the time valid, at most grant.MaxRequestLife. It makes State
+// and Nonce if they are empty. Keep the request's Text in the person's session, and send her to its Link.
+//
+// Request checks the request as her wallet will, with the company's proved record. So a use that is not accredited is
+// refused here, before anybody sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
+func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duration) (*grant.Request, error) {
+	if valid < time.Second || valid > grant.MaxRequestLife {
+		return nil, registry.Errorf(registry.Invalid, "the request is valid for %s: expected 1s to %s", valid, grant.MaxRequestLife)
+	}
+	ask.State, ask.Nonce = cmp.Or(ask.State, rand.Text()), cmp.Or(ask.Nonce, rand.Text())
+	now := time.Now()
+	r, err := ask.Sign(c.by, now, valid)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.withParty(ctx, c.by.ID, func(self grant.Party) error { return r.Check(self, now) }); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// Accept takes the answer to a request: the query with which the browser has come to the redirect URI. It fetches the
+// grant from its vault, and verifies it. Grant().Iss is then the person's passport.
+//
+// Take request from the session of that browser, by its cookie, and then remove it there. Never look it up by a value
+// in answer: somebody could send his answer to another person, whose account would then get his grant.
+//
+// The reason is Denied if she said no, WrongAnswer, or one that Resume gives. It is grant.Replaced if she has replaced
+// the grant already: nothing then shows whose the successor must be, so ask again.
+func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url.Values) (*Access, error) {
+	provider, name, err := readAnswer(request, answer)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := c.connect(ctx, provider, name, nil)
+	if errors.Is(err, grant.Replaced) {
+		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: ask again")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := request.AnsweredBy(&conn.grant.Content, c.by.ID); err != nil {
+		return nil, grant.Errorf(WrongAnswer, "%v", err)
+	}
+	return newAccess(c, conn), nil
+}
+
+func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.Name, error) {
+	for _, name := range []string{"state", "error", "provider", "grant"} {
+		if len(answer[name]) > 1 {
+			return "", "", grant.Errorf(WrongAnswer, "the answer has %s twice", name)
+		}
+	}
+	switch {
+	case subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(request.State)) != 1:
+		return "", "", grant.Errorf(WrongAnswer, "the answer does not have the state of this request")
+	case answer.Get("error") == "access_denied":
+		return "", "", grant.Errorf(Denied, "the person said no")
+	case answer.Has("error"):
+		return "", "", grant.Errorf(WrongAnswer, "the wallet answered with the error %.40q", answer.Get("error"))
+	}
+	provider, err := registry.ParseID(answer.Get("provider"))
+	if err != nil {
+		return "", "", grant.Errorf(WrongAnswer, "provider in the answer: %v", err)
+	}
+	name, err := grant.ParseName(answer.Get("grant"))
+	if err != nil {
+		return "", "", grant.Errorf(WrongAnswer, "grant in the answer: %v", err)
+	}
+	return provider, name, nil
+}
+
+// Resume goes on with a grant that Accept or OnReplaced has given and that you have stored, or with its successor.
+//
+// The reason is one of grant.Check, FalseSuccessor, or one of package vault. It is vault.WrongGate if the gate is not the
+// provider's or gives a false grant, and vault.Unauthorised if it knows no such grant for this company.
+func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
+	conn, err := c.follow(ctx, g, nil)
+	if err != nil {
+		return nil, err
+	}
+	return newAccess(c, conn), nil
+}

@@ -1,0 +1,132 @@
+package company_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/scripts/gatetest"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+// scene is a real gate, Alice with her purchases behind it, and a shop that has asked her for them.
+type scene struct {
+	*testing.T
+	*gatetest.World
+	vault    *gatetest.Vault
+	shop     gatetest.Organisation
+	alice    gatetest.Passport
+	path     string
+	company  *company.Company
+	request  *grant.Request
+	replaced atomic.Pointer[grant.Grant] // the last successor that was reported
+}
+
+func ask() grant.Ask {
+	return grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", Permission: grant.Permission{
+		Actions: []grant.Action{grant.Read, grant.Append}, Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}
+}
+
+func sceneIn(w *gatetest.World) *scene {
+	s := &scene{World: w, vault: w.Vault(nil), shop: w.Company(&registry.Bounds{Life: 100}), alice: w.Passport()}
+	s.path = s.strand(s.alice, s.vault)
+	return s
+}
+
+func newScene(t *testing.T) *scene {
+	t.Parallel()
+	s := sceneIn(gatetest.New(t))
+	s.T = t
+	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{OnReplaced: func(_, g *grant.Grant) { s.replaced.Store(g) }})
+	t.Cleanup(s.company.Close)
+	s.request = rogue.Must(s.company.Request(t.Context(), ask(), time.Hour))
+	return s
+}
+
+func (s *scene) strand(p gatetest.Passport, v *gatetest.Vault) string {
+	return p.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
+}
+
+// yes is the grant that the request asks for.
+func (s *scene) yes() grant.Content {
+	return s.request.Approve(s.vault.ID, []string{s.path}, 1, 0, s.Now())
+}
+
+func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
+
+func (s *scene) accept(g *grant.Grant) (*company.Access, error) {
+	return s.company.Accept(s.Context(), s.request, query(s.request.Approved(g)))
+}
+
+func (s *scene) access() *company.Access { return rogue.Must(s.accept(s.alice.Give(s.vault, s.yes()))) }
+
+// replace deposits a successor at the vault to, and ends old at the vault from.
+func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string) *grant.Grant {
+	c := old.Successor(s.Now())
+	c.Aud, c.Paths = to.ID, []string{path}
+	next := s.alice.Give(to, c)
+	rogue.Must(s.alice.At(from).Replace(s.Context(), old.Name, next))
+	return next
+}
+
+// is expects an error with this reason, or none if that is empty.
+func (s *scene) is(reason grant.Reason, err error) {
+	s.Helper()
+	if reason == "" && err != nil || reason != "" && !errors.Is(err, reason) {
+		s.Fatalf("got %q (%v): expected %q", grant.ReasonOf(err), err, reason)
+	}
+}
+
+func second[T any](_ T, err error) error { return err }
+
+// read reads the file that every strand begins with.
+func read(a *company.Access, location string) error {
+	answer, err := a.Client().Get(location + "a.txt")
+	if err != nil {
+		return err
+	}
+	if answer.StatusCode != http.StatusOK {
+		return vault.Refusal(answer)
+	}
+	defer answer.Body.Close()
+	if text, _ := io.ReadAll(answer.Body); string(text) != "hello" {
+		return errors.New("the file says " + string(text))
+	}
+	return nil
+}
+
+// lie lets a gate change its answers to one route.
+func lie(v *gatetest.Vault, route string, edit func(status int, body []byte) (int, []byte)) {
+	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.Contains(r.URL.Path, route) {
+			v.Gate.ServeHTTP(w, r)
+			return
+		}
+		honest := httptest.NewRecorder()
+		v.Gate.ServeHTTP(honest, r)
+		status, body := edit(honest.Code, honest.Body.Bytes())
+		w.WriteHeader(status)
+		_, _ = w.Write(body)
+	}))
+}
+
+func swap(old, by string) func(int, []byte) (int, []byte) {
+	return func(status int, body []byte) (int, []byte) {
+		return status, bytes.ReplaceAll(body, []byte(old), []byte(by))
+	}
+}
+
+func upload(text string) vault.Upload {
+	return vault.Upload{Body: strings.NewReader(text), Size: int64(len(text))}
+}

@@ -1,0 +1,91 @@
+package company_test
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/scripts/gatetest"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func TestTheShopReadsOnAfterAChangeOfVault(t *testing.T) {
+	s := newScene(t)
+	a := s.access()
+	first, location := a.Grant(), a.Locations()[0]
+	lister, writer := rogue.Must(s.company.Resume(t.Context(), first)), rogue.Must(s.company.Resume(t.Context(), first))
+	poster := rogue.Must(s.company.Resume(t.Context(), first))
+	other := s.Vault(nil)
+	path := s.strand(s.alice, other)
+	last := s.replace(s.replace(first, s.vault, s.vault, s.path), s.vault, other, path) // renewed, and then moved
+
+	s.is("", read(a, location))
+	if a.Grant().Name != last.Name || s.replaced.Load().Name != last.Name || a.Locations()[0] != other.URL+path+"/" {
+		t.Errorf("goes on with %s at %s: expected %s", a.Grant().Name, a.Locations(), last.Name)
+	}
+	s.is("", second(lister.Files(t.Context(), location)))
+	s.is(grant.Replaced, second(writer.Append(t.Context(), location, upload("socks"))))
+	s.is("", second(writer.Append(t.Context(), location, upload("socks"))))
+	answer := rogue.Must(poster.Client().Post(location, "text/plain", strings.NewReader("shoes")))
+	answer.Body.Close()
+	if files := rogue.Must(s.alice.At(other).Files(t.Context(), path)); len(files) != 3 || files[0].Size+files[1].Size+files[2].Size != 15 {
+		t.Errorf("after %s, the new vault has %+v", answer.Status, files)
+	}
+
+	if r := rogue.Must(s.company.GiveUp(t.Context(), first)); r.Grant != last.Name || r.Event != grant.EventRevoked {
+		t.Errorf("gave up %+v: expected the successor", r)
+	}
+	s.is(grant.Revoked, read(a, location))
+}
+
+// says lets a gate answer the next requests for a token with a successor, so many times.
+func says(v *gatetest.Vault, times int64, provider registry.ID, name grant.Name) {
+	var n atomic.Int64
+	lie(v, vault.PathToken, func(status int, body []byte) (int, []byte) {
+		if n.Add(1) > times {
+			return status, body
+		}
+		return http.StatusBadRequest, rogue.Must(json.Marshal(vault.Problem{Error: "invalid_scope", Reason: grant.Replaced,
+			Provider: provider, Successor: name}))
+	})
+}
+
+func TestAFalseSuccessorIsRefused(t *testing.T) {
+	s := newScene(t)
+	old := s.access().Grant()
+	s.Pass(time.Second) // for another identifier
+	other, mallory := s.Vault(nil), s.Passport()
+	hers, his := s.strand(s.alice, other), s.strand(mallory, other)
+	successor := func(by gatetest.Passport, path string, edit func(*grant.Content)) grant.Name {
+		c := old.Successor(s.Now())
+		c.Aud, c.Paths = other.ID, []string{path}
+		edit(&c)
+		return by.Give(other, c).Name
+	}
+	for what, name := range map[string]grant.Name{
+		"of another passport":    successor(mallory, his, func(*grant.Content) {}),
+		"replaces nothing":       successor(s.alice, hers, func(c *grant.Content) { c.Replaces = "" }),
+		"of another request":     successor(s.alice, hers, func(c *grant.Content) { c.Nonce = "other" }),
+		"with a higher price":    successor(s.alice, hers, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 99} }),
+		"with a name of no form": "../holder",
+	} {
+		says(s.vault, 1, other.ID, name)
+		if _, err := s.company.Resume(t.Context(), old); !errors.Is(err, company.FalseSuccessor) || s.replaced.Load() != nil {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	says(s.vault, 1000, s.vault.ID, old.Name)
+	s.is(company.FalseSuccessor, second(s.company.Resume(t.Context(), old)))
+
+	says(s.vault, 1, other.ID, successor(s.alice, hers, func(*grant.Content) {}))
+	s.is("", second(s.company.Resume(t.Context(), old)))
+}
