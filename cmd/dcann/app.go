@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -26,6 +27,10 @@ type app struct {
 	proofWait time.Duration  // --proof-wait
 	outbox    *wallet.Outbox // set once a writing command has opened it
 	same      string         // result of sameCommand for command; set before outbox
+
+	ownKey       string // the wallet's rotation key, if it stands in for --key
+	yes          bool   // --yes
+	allowPrivate bool   // --allow-private
 }
 
 // run executes one command line and returns its exit code. env has the form of os.Environ. Tests call run in
@@ -65,15 +70,7 @@ func (a *app) again(ctx context.Context, stdout io.Writer, args ...string) error
 
 // explain writes err to stderr. The kind of the problem comes first, because users look it up.
 func (a *app) explain(err error) {
-	var usage cli.UsageError
-	var kind registry.Kind
-	switch {
-	case errors.As(err, &usage):
-		kind = "usage"
-	case errors.As(err, &kind):
-	default:
-		kind = "error"
-	}
+	kind := kindOf(err)
 	var typed *registry.Error
 	if a.Output != "json" {
 		text := err.Error()
@@ -108,4 +105,18 @@ func (a *app) explain(err error) {
 		problem.Head = typed.Head
 	}
 	_ = cli.WriteJSON(a.Stderr, map[string]any{"error": problem})
+}
+
+// kindOf returns the word by which users look an error up: that of a registry, or the reason of a gate.
+func kindOf(err error) registry.Kind {
+	if _, usage := errors.AsType[cli.UsageError](err); usage {
+		return "usage"
+	}
+	if kind, ok := errors.AsType[registry.Kind](err); ok {
+		return kind
+	}
+	if reason := grant.ReasonOf(err); reason != "" {
+		return registry.Kind(reason)
+	}
+	return "error"
 }

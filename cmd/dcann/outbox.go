@@ -17,7 +17,9 @@ import (
 // If the outbox holds the object of another command, openOutbox returns an error. The user must finish or
 // give up that command first, because the state of the record is unknown until then.
 func (a *app) openOutbox(ctx context.Context, e errand) error {
-	a.same = a.sameCommand(a.command)
+	if a.same = e.same; a.same == "" {
+		a.same = a.sameCommand(a.command)
+	}
 	about := string(e.about)
 	if about == "" {
 		about = a.same

@@ -15,10 +15,12 @@ func newPassportCommand(a *app) *cobra.Command {
 	return cli.Group("passport", "own a data passport: make it, change it, get it back",
 		`A passport is an identifier that you own by its rotation keys, strongest first. Any of
 them can change it; what a weaker one did, a stronger one can undo for 72 hours.`,
-		append(writing(newPassportCreateCommand(a), newPassportUpdateCommand(a), newPassportRotateCommand(a),
-			newPassportRecoverCommand(a), newPassportDeactivateCommand(a), newPassportEraseCommand(a)),
-			newPassportShowCommand(a), newHistoryCommand(a, "passport"), newPassportMoveCommand(a),
-			newCheckCommand(a, "passport"))...)
+		append(writing(newPassportCreateCommand(a), a.own(ownDID|ownKey, newPassportUpdateCommand(a)),
+			a.own(ownDID|ownKey, newPassportRotateCommand(a)), a.own(ownDID, newPassportRecoverCommand(a)),
+			// These two need the identifier, so that nobody ends a passport while trying out a command.
+			a.own(ownKey, newPassportDeactivateCommand(a)), a.own(ownKey, newPassportEraseCommand(a))),
+			a.own(ownDID, newPassportShowCommand(a)), a.own(ownDID, newHistoryCommand(a, "passport")),
+			a.own(ownDID|ownKey, newPassportMoveCommand(a)), a.own(ownDID, newCheckCommand(a, "passport")))...)
 }
 
 const rotationHelp = "keys that own it, strongest first: key files, or Multikeys (z6Mk…) of keys kept elsewhere"
@@ -47,7 +49,7 @@ given with it (--id, --provider, …: see dcann strand add).`,
 	f.StringSliceVar(&auth, "auth-key", nil, "keys that prove who asks: [ID=]FILE or [ID=]MULTIKEY")
 	f.StringVar(&keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	f.StringVar(&country, "country", "", "country of birth (default: that of the registry)")
-	strand.add(f)
+	strand.add(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		record := &registry.Record{Kind: registry.Passport}
 		if err := a.addKeys(record, registry.UseGrant, grant); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -105,6 +106,12 @@ func (m *mover) run(ctx context.Context) error {
 	})
 	if err != nil {
 		return err
+	}
+	if o, err := holder.ReadOwner(m.Wallet); err == nil && o.Passport == m.id {
+		o.Registry = m.recipient.Base()
+		if err := o.Write(m.Wallet); err != nil {
+			return err
+		}
 	}
 	m.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country,
 		m.recipient.Base())

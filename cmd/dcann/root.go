@@ -37,8 +37,8 @@ person's data lives and which keys sign the person's permissions.
 Start with "dcann demo": it runs a registry on this machine and tells the whole story.`)
 	root.Example = `  dcann demo                                   see everything happen, with the curl commands
   dcann serve --dev --country xz --data ./d    run a registry to try things on
-  dcann key new --out alice.pem                make a key
-  dcann passport create --rotation alice.pem   own a passport
+  dcann wallet init                            own a passport
+  dcann grant approve LINK                     answer a company's request
   dcann resolve did:dcann:xz:b…                look one up`
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetOut(a.Stdout)
@@ -53,6 +53,10 @@ Start with "dcann demo": it runs a registry on this machine and tells the whole 
 		operator.NewClusterCommand(a.Session),
 		operator.NewBackupCommand(a.Session),
 		operator.NewRestoreCommand(a.Session),
+		newWalletCommand(a),
+		newVaultCommand(a),
+		newGrantCommand(a),
+		newReceiptsCommand(a),
 		newKeyCommand(a),
 		newPassportCommand(a),
 		newStrandCommand(a),

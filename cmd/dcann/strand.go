@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
@@ -21,8 +20,10 @@ func newStrandCommand(a *app) *cobra.Command {
 	return cli.Group("strand", "say where your data lives, and confirm it as a vault",
 		`A strand is one stream of a person's data in one vault: "my purchases are with this
 provider, under this path". The holder adds and removes it; the provider accepts or
-withdraws. Anyone is led to the vault once both have spoken.`,
-		writing(newStrandAddCommand(a), newStrandRemoveCommand(a), newStrandAcceptCommand(a), newStrandWithdrawCommand(a))...)
+withdraws. Anyone is led to the vault once both have spoken. If the provider runs a gate,
+dcann vault add does all that in one command.`,
+		append(writing(a.own(ownDID|ownKey, newStrandAddCommand(a)), a.own(ownDID|ownKey, newStrandRemoveCommand(a)),
+			newStrandAcceptCommand(a), newStrandWithdrawCommand(a)), newStrandEditCommand(a), newStrandMoveCommand(a))...)
 }
 
 // strandFlags are the flags that describe a strand.
@@ -31,13 +32,21 @@ type strandFlags struct {
 	class, tags                    []string
 }
 
-func (s *strandFlags) add(f *pflag.FlagSet) {
+func (s *strandFlags) add(c *cobra.Command) {
+	f := c.Flags()
 	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
 	f.StringVar(&s.provider, "provider", "", "identifier of the vault provider")
 	f.StringVar(&s.path, "path", "", "where in the vault, such as s/8f3c")
+	s.addDescription(c)
+}
+
+// addDescription adds the flags that say what a strand holds, and who may know of it.
+func (s *strandFlags) addDescription(c *cobra.Command) {
+	f := c.Flags()
 	f.StringVar(&s.visibility, "visibility", string(registry.Granted), "public (needs --class), or granted: shown only with your permission")
 	f.StringSliceVar(&s.class, "class", nil, "kinds of data, terms of "+dpv.PersonalDataPrefix+" (which may be left out)")
 	f.StringSliceVar(&s.tags, "tag", nil, "words of your own, such as frequent-flyer")
+	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))
 }
 
 func (s *strandFlags) given() bool { return s.id != "" || s.provider != "" || s.path != "" }
@@ -84,16 +93,15 @@ func newStrandAddCommand(a *app) *cobra.Command {
 		Short: "add a strand to a passport; prints its digest",
 		Long: `Adds a strand and prints its digest, by which the provider accepts it. In the record it
 stands among decoys, so that nobody sees how many strands there are; a granted one is
-told to nobody but the registry and the parties you permit. No registry gives it back, so your
-wallet directory keeps it. A public one needs --class, and none of the special categories
+told to nobody but the registry and the parties you permit. Your wallet directory keeps it,
+since nothing proves that a registry gives all of them back. A public one needs --class, and none of the special categories
 of data.`,
 		Example: `  dcann strand add --key alice.pem --id purchases --provider did:dcann:xz:b… \
       --path s/8f3c --visibility public --class PurchasesAndSpendingHabit did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
 	}
 	c.Flags().StringVar(&keyFile, "key", "", keyHelp)
-	strand.add(c.Flags())
-	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))
+	strand.add(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		disclosure, err := strand.disclosure()
 		if err != nil {
@@ -124,18 +132,20 @@ of data.`,
 }
 
 // checkProvider asks the registry whether id is a provider. Nobody could accept a strand whose provider is
-// mistyped. A provider of a country to which the registry cannot refer passes with a remark
-// (DESIGN 14).
+// mistyped. It only warns, because a provider may register later, or in a country to which the registry cannot
+// refer (DESIGN 14).
 func (a *app) checkProvider(ctx context.Context, at desk, id registry.ID) error {
 	r, err := at.Record(ctx, id)
 	switch {
 	case registry.KindOf(err) == registry.Misdirected:
 		a.Say("provider %s is of another country: this registry does not know whether it exists, and cannot lead to it yet", id)
-		return nil
+	case registry.KindOf(err) == registry.NotFound:
+		a.Say("WARNING: --provider %s is not known to the registry, so the strand leads nowhere: see dcann org list --role provider", id)
 	case err != nil:
 		return fmt.Errorf("--provider: %w", err)
 	case !slices.Contains(shown(r).Roles, string(registry.RoleProvider)):
-		return cli.Usagef("--provider %s: expected an organisation with the role provider: see dcann org list --role provider", id)
+		a.Say("WARNING: --provider %s is no organisation with the role provider, so the strand leads nowhere: "+
+			"see dcann org list --role provider", id)
 	}
 	return nil
 }
@@ -160,16 +170,19 @@ func newStrandRemoveCommand(a *app) *cobra.Command {
 		Short: "remove a strand from a passport",
 		Long: `Removes a strand; a decoy takes its place. A public one is named by its id. So is a granted
 one that your wallet directory keeps; the registry does not show it, so otherwise name its
-digest.`,
+digest. For the passport of dcann wallet init, it first revokes the strand's grants, if the
+vault answers. The files stay in the vault: dcann vault rm deletes them too.`,
 		Example: `  dcann strand remove --key alice.pem --id purchases did:dcann:xz:b…`,
 		Args:    cli.Exactly("DID"),
 	}
 	c.Flags().StringVar(&keyFile, "key", "", keyHelp)
 	which.add(c.Flags())
+	a.holderFlags(c, false)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := which.check(); err != nil {
 			return err
 		}
+		a.revokeStrand(c.Context(), args[0], which)
 		remove := func(_ context.Context, at desk, history *registry.Replay, d *wallet.Draft) error {
 			found, err := a.findStrand(history, which)
 			if err != nil {

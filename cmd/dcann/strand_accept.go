@@ -106,7 +106,7 @@ func (a *app) acceptanceCommand(c *cobra.Command, accepted bool) *cobra.Command 
 			return err
 		}
 		sign := func(ctx context.Context, at desk) (wallet.Letter, error) { return said.sign(ctx, a, at, passport) }
-		sent, result, err := a.write(c.Context(), errand{key, passport, sign, submitAcceptance})
+		sent, result, err := a.write(c.Context(), errand{key: key, about: passport, sign: sign, submit: submitAcceptance})
 		if err != nil {
 			return err
 		}

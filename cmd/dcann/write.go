@@ -40,6 +40,8 @@ type errand struct {
 
 	// submit sends the object. If it is nil, the object goes to --registry.
 	submit func(*client.Client, context.Context, []byte) (client.Result, error)
+
+	same string // stands in for the result of sameCommand, unless it is empty
 }
 
 // desk is what an errand's sign function works with: a client of the registry, a key, and the time that the

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
 )
 
 // homeless runs a command without a wallet directory, and expects it to succeed.
@@ -86,6 +87,21 @@ func TestAGrantedStrandWithoutHome(t *testing.T) {
 		t.Errorf("%s: expected a warning with the digest", stderr)
 	}
 	p.homeless("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)
+}
+
+func TestAStrandOfSomebodyWhoIsNoProvider(t *testing.T) {
+	t.Parallel()
+	address, _ := devNode(t)
+	p := newPerson(t, address, "alice")
+	alice := p.must("passport", "create", "--rotation", p.file("alice"))
+	unknown := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
+	for id, provider := range map[string]string{"unknown": unknown, "person": alice} {
+		code, _, stderr := p.types(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
+			"--path", id, alice)
+		if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: --provider "+provider) {
+			t.Errorf("%s: exit code %d, %s: expected a success with a warning", id, code, stderr)
+		}
+	}
 }
 
 func TestAnUpdateThatChangesNothing(t *testing.T) {

@@ -71,7 +71,7 @@ func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 }
 
 // AddStrand puts a strand into the record, in place of a decoy of key if there is one. Keep the disclosure of
-// a granted strand before you send it: no registry gives it back (Dir.KeepStrand). The error's kind is
+// a granted strand before you send it: a registry may withhold it (Dir.KeepStrand). The error's kind is
 // Invalid if the passport is full.
 func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error {
 	own, err := decoysOf(key)

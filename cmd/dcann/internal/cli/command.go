@@ -50,3 +50,20 @@ func Required(c *cobra.Command, names ...string) {
 		return run(c, args)
 	}
 }
+
+// AtMost is Exactly for a command with one argument that may be left out.
+func AtMost(name string) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return nil
+		}
+		return Exactly(name)(c, args)
+	}
+}
+
+// AtLeast is Exactly for a command whose last argument may be repeated.
+func AtLeast(names ...string) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		return Exactly(names...)(c, args[:min(len(args), len(names))])
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // The exit codes. Scripts depend on them.
@@ -13,7 +14,7 @@ const (
 	ExitOK          = 0
 	ExitRefused     = 1 // a rule refused the request, or something is broken: the message says which
 	ExitUsage       = 2 // the command line or the configuration is wrong; nothing was done
-	ExitUnavailable = 3 // the registry cannot be reached or cannot answer now; it is safe to try again
+	ExitUnavailable = 3 // a registry or a vault cannot be reached or cannot answer now; it is safe to try again
 )
 
 // UsageError is a mistake on the command line or in the configuration.
@@ -36,7 +37,7 @@ func ExitCode(err error) int {
 		return ExitOK
 	case errors.As(err, &usage):
 		return ExitUsage
-	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Stale):
+	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Stale), vault.Temporary(err):
 		return ExitUnavailable
 	}
 	return ExitRefused

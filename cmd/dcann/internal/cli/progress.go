@@ -59,3 +59,24 @@ func ByteCount(n int64) string {
 	}
 	return strings.TrimSuffix(strconv.FormatFloat(value, 'f', 1, 64), ".0") + " " + unit
 }
+
+// Reader returns a reader that reports how much of r is read. total is as for At.
+func (p *Progress) Reader(r io.Reader, total int64) io.Reader {
+	if p.w == nil {
+		return r
+	}
+	return &progressReader{Reader: r, progress: p, total: total}
+}
+
+type progressReader struct {
+	io.Reader
+	progress    *Progress
+	done, total int64
+}
+
+func (r *progressReader) Read(b []byte) (int, error) {
+	n, err := r.Reader.Read(b)
+	r.done += int64(n)
+	r.progress.At(r.done, r.total)
+	return n, err
+}

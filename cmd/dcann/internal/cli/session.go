@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -37,7 +38,8 @@ type Session struct {
 	Output   string        // --output: text or json
 	Wallet   wallet.Dir    // --wallet; empty if there is none
 
-	tls *tls.Config // the result of TLS; nil before its first call
+	tls     *tls.Config    // the result of TLS; nil before its first call
+	answers *bufio.Scanner // reads Stdin for Ask
 }
 
 // Clock returns the time that statements carry, in Unix seconds.

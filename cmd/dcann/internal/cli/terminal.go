@@ -1,11 +1,17 @@
 package cli
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
+	"text/tabwriter"
 	"unicode/utf8"
+
+	"golang.org/x/term"
 )
 
 // Visible escapes everything in s that a terminal would act on instead of showing it: control characters,
@@ -56,4 +62,44 @@ func First(i int, name string) string {
 		return ""
 	}
 	return name
+}
+
+// PrintTable writes rows in columns. Each cell is escaped by Visible.
+func PrintTable(w io.Writer, rows [][]string) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, row := range rows {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			cells[i] = Visible(cell)
+		}
+		fmt.Fprintln(table, strings.Join(cells, "\t"))
+	}
+	_ = table.Flush()
+}
+
+// PrintContent copies a stranger's file to stdout. A terminal gets it escaped by Visible, but for line ends and tabs.
+func (s *Session) PrintContent(content io.Reader) error {
+	if !isTerminal(s.Stdout) {
+		_, err := io.Copy(s.Stdout, content)
+		return err
+	}
+	in, out := bufio.NewReader(content), bufio.NewWriter(s.Stdout)
+	for {
+		r, _, err := in.ReadRune()
+		switch {
+		case err == io.EOF:
+			return out.Flush()
+		case err != nil:
+			return errors.Join(err, out.Flush())
+		case r == '\n' || r == '\t':
+			out.WriteRune(r)
+		case r != '\r':
+			out.WriteString(Visible(string(r)))
+		}
+	}
+}
+
+func isTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
 }

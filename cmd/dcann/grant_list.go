@@ -1,0 +1,176 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+)
+
+// shortName is how much of a grant's name is shown. The first four characters of all names are the same.
+const shortName = 12
+
+func short(g *holder.Grant) string { return string(g.Name[:shortName]) }
+
+func newGrantListCommand(a *app) *cobra.Command {
+	var all bool
+	c := a.holding(&cobra.Command{
+		Use:   "list",
+		Short: "list your grants",
+		Long: `Lists the grants that have not ended, at all your vaults. The status is live, or says why a
+grant allows nothing now:
+
+  paused, missing   the vault was restored from a backup: dcann grant confirm, or revoke
+  key-gone          the key that signed it was removed: dcann grant renew, or revoke
+  unknown           the vault does not answer; the exit code is 3
+
+Any other is the reason that the vault gives the company, such as epoch-changed after a sale.`,
+		Example: `  dcann grant list
+  dcann grant list --all -o json`,
+		Args: cli.Exactly(),
+	}, false, func(ctx context.Context, h *holder.Holder, _ []string) error {
+		list, unreached := h.Grants(ctx)
+		list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !all })
+		return errors.Join(a.showGrants(list), unreached)
+	})
+	c.Flags().BoolVar(&all, "all", false, "also those that were revoked or replaced, or have expired")
+	return c
+}
+
+func (a *app) showGrants(list []*holder.Grant) error {
+	return showTable(a, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
+		return []string{short(g), g.Status, g.Expires.Format(time.DateOnly), g.Company, strings.Join(g.Strands, ","), g.Vault}
+	})
+}
+
+// eachGrant completes a command that does something with each grant that its arguments name, and lists the results.
+// One that fails does not keep it from the others.
+func (a *app) eachGrant(c *cobra.Command, asks bool,
+	do func(context.Context, *holder.Holder, *holder.Grant) (*holder.Grant, error)) *cobra.Command {
+	c.Args = cli.AtLeast("GRANT")
+	return a.holding(c, asks, func(ctx context.Context, h *holder.Holder, args []string) error {
+		found, failed := h.Find(ctx, args...)
+		var done []*holder.Grant
+		for _, g := range found {
+			if result, err := do(ctx, h, g); err != nil {
+				failed = errors.Join(failed, err)
+			} else {
+				done = append(done, result)
+			}
+		}
+		if done == nil {
+			return failed
+		}
+		return errors.Join(a.showGrants(done), failed)
+	})
+}
+
+func newGrantShowCommand(a *app) *cobra.Command {
+	return a.holding(&cobra.Command{
+		Use:     "show GRANT",
+		Short:   "show a grant in words",
+		Example: `  dcann grant show bciqk3v5xa2m`,
+		Args:    cli.Exactly("GRANT"),
+	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
+		found, err := h.Find(ctx, args[0])
+		if found == nil {
+			return err
+		}
+		return errors.Join(err, a.Show(found, func(w io.Writer) {
+			for _, g := range found {
+				for _, line := range append(g.Lines(), "Status: "+g.Status) {
+					_ = cli.PrintLine(w, "%s", line)
+				}
+			}
+		}))
+	})
+}
+
+func newGrantRevokeCommand(a *app) *cobra.Command {
+	return a.eachGrant(&cobra.Command{
+		Use:   "revoke GRANT…",
+		Short: "take grants back, at once and for good",
+		Long: `Ends grants. Once your vault has answered, it lets no read through, and your wallet keeps its
+signed receipt of that. What the company has read before, it keeps as long as it has promised.`,
+		Example: `  dcann grant revoke bciqk3v5xa2m
+  dcann grant revoke did:dcann:xz:b…`,
+	}, false, func(ctx context.Context, h *holder.Holder, g *holder.Grant) (*holder.Grant, error) {
+		return g, h.Revoke(ctx, g)
+	})
+}
+
+func newGrantRenewCommand(a *app) *cobra.Command {
+	var days lifeFlag
+	c := a.eachGrant(&cobra.Command{
+		Use:   "renew GRANT…",
+		Short: "give grants successors, whose life begins now",
+		Long: `Signs the same grant anew with this device's key, and ends the old one. Your vault sends the
+company on to the successor, so it need not ask you again.`,
+		Example: `  dcann grant renew bciqk3v5xa2m --days 30`,
+	}, true, func(ctx context.Context, h *holder.Holder, g *holder.Grant) (*holder.Grant, error) {
+		life, err := days.life(a.command)
+		if err != nil {
+			return nil, err
+		}
+		return h.Renew(ctx, g, life)
+	})
+	days.add(c, 0, "a shorter life than you gave at first")
+	return c
+}
+
+func newGrantConfirmCommand(a *app) *cobra.Command {
+	return a.eachGrant(&cobra.Command{
+		Use:   "confirm GRANT…",
+		Short: "let grants go on that a restored vault has paused or lost",
+		Long: `A vault that was restored from a backup may not know what you have revoked since, so it
+pauses your grants. Confirm those that still hold, and revoke the others.`,
+		Example: `  dcann grant confirm bciqk3v5xa2m`,
+	}, true, func(ctx context.Context, h *holder.Holder, g *holder.Grant) (*holder.Grant, error) {
+		return g, h.Resume(ctx, g)
+	})
+}
+
+func newReceiptsCommand(a *app) *cobra.Command {
+	return a.holding(&cobra.Command{
+		Use:   "receipts [GRANT…]",
+		Short: "see who read what, and what you are owed",
+		Long: `Lists what your vaults have signed: each grant, each access, each revocation. One access is
+up to an hour of reads of one strand. It also adds up the money that companies have promised.
+
+Each signature is verified, and that no receipt of a grant is missing or follows its
+revocation. If one is, the exit code is 1. Your wallet directory keeps them as evidence.`,
+		Example: `  dcann receipts
+  dcann receipts -o json bciqk3v5xa2m`,
+		Args: cobra.ArbitraryArgs,
+	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
+		grants, unreached := h.History(ctx, args...)
+		if grants == nil && unreached != nil {
+			return unreached
+		}
+		all, faults := h.Receipts(ctx, grants)
+		if faults == nil {
+			a.Say("verified %s, and their chains", counted(len(all.Receipts), "receipt", "receipts"))
+		}
+		shown := a.Show(all, func(w io.Writer) {
+			writeTable(w, all.Receipts, "TIME\tEVENT\tWHO\tWHAT\tGRANT", func(r holder.Receipt) []string {
+				return []string{when(r.Time), string(r.Event), r.Company, strings.Join(r.Strands, ",") + after("/", r.File),
+					string(r.Grant[:shortName])}
+			})
+			for _, o := range all.Owed {
+				_ = cli.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency, o.Grant[:shortName])
+			}
+		})
+		if faults != nil && unreached != nil { // the exit code is that of the fault
+			unreached = fmt.Errorf("%v", unreached)
+		}
+		return errors.Join(faults, unreached, shown)
+	})
+}

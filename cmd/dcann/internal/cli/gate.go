@@ -1,0 +1,24 @@
+package cli
+
+import (
+	"net/http"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/registry"
+)
+
+// GateTransport returns what reaches the gate of a provider for a passport or a company. The provider has chosen
+// the address, so it must be public and https. If both are of test countries, http://localhost:PORT is allowed too.
+// With private, which is a flag's value, every address is.
+func (s *Session) GateTransport(own, provider registry.ID, private bool) (http.RoundTripper, error) {
+	config, err := s.TLS()
+	switch {
+	case err != nil:
+		return nil, err
+	case private:
+		return s.Transport()
+	case own.Country().UserAssigned() && provider.Country().UserAssigned():
+		return fetch.WithLocalhost(fetch.NewTransport(config)), nil
+	}
+	return fetch.NewTransport(config), nil
+}

@@ -1,0 +1,14 @@
+// Package holder is what the owner of a passport does with her vaults and her grants. The commands dcann wallet,
+// vault, grant, receipts, strand edit and strand move only parse and print.
+//
+// Work that has several steps asks the registry and the gates which step is next, so it can be interrupted and
+// begun again. Nothing that a gate says is signed or shown before it is verified against a proved record.
+//
+// Beside what wallet.Dir describes, the wallet directory has these files. Each has a version.
+//
+//	owner.json         the passport, its registry, and the names of this device's keys
+//	grants/NAME.json   a grant with its receipts
+//	moves/ID.json      the old place of a strand, while the strand moves to another vault
+//
+// Start reading at holder.go.
+package holder

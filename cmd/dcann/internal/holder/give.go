@@ -1,0 +1,300 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const day = 24 * 3600 // seconds
+
+// Answer is her answer to a request.
+type Answer struct {
+	Link string `json:"link"` // takes the answer to the company
+	*Grant
+}
+
+// check returns the company that has signed a request, if the request may be shown to her.
+func (h *Holder) check(ctx context.Context, r *grant.Request) (grant.Party, error) {
+	company, err := h.party(ctx, r.Company)
+	if err != nil {
+		return company, err
+	}
+	if err = r.Check(company, h.Wallet.Now()); errors.Is(err, registry.Invalid) { // the request is too old: no mistake of hers
+		err = grant.Errorf(grant.Expired, "%v", err)
+	}
+	return company, err
+}
+
+// Deny says no to a request.
+func (h *Holder) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
+	if _, err := h.check(ctx, r); err != nil {
+		return Answer{}, err
+	}
+	return Answer{Link: r.Denied()}, nil
+}
+
+// Approve shows a request, and grants it if she says yes; the answer has no Grant if she says no. Without names, it
+// picks all strands that the request covers. A life of 0 is the one that was asked for.
+func (h *Holder) Approve(ctx context.Context, r *grant.Request, names []string, life registry.Days) (Answer, error) {
+	company, err := h.check(ctx, r)
+	if err != nil {
+		return Answer{}, err
+	}
+	ask := r.Ask
+	if life > ask.Life {
+		return Answer{}, invalid("%s asks for %d days: you can give fewer, not %d", company.Record.Name, ask.Life, life)
+	} else if life > 0 {
+		ask.Life = life
+	}
+	p, err := h.pick(names, r.Permission)
+	if err != nil {
+		return Answer{}, err
+	}
+	s, err := h.activeSession(ctx, p.provider)
+	if err != nil {
+		return Answer{}, err
+	}
+	head := fmt.Sprintf("%s (%s, accredited in country %s) asks", company.Record.Name, company.Record.Domain, r.Company.Country())
+	if yes, err := h.Confirm(inWords(head, p.names, h.nameOf(ctx, p.provider), ask.Words()), "Do you grant this?"); err != nil || !yes {
+		return Answer{Link: r.Denied()}, err
+	}
+	g, err := h.deposit(ctx, r.Approve(p.provider, p.paths, company.Epoch, life, s.Gate.Now()))
+	if err != nil {
+		return Answer{}, err
+	}
+	return Answer{r.Approved(g.grant), g}, nil
+}
+
+// picked are strands of one vault.
+type picked struct {
+	provider     registry.ID
+	names, paths []string
+}
+
+func (h *Holder) pick(names []string, p grant.Permission) (out picked, err error) {
+	if names == nil {
+		for _, d := range h.strands() {
+			if p.Covers(d.Strand.Class) {
+				names = append(names, d.Strand.ID)
+			}
+		}
+	}
+	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
+	if names == nil {
+		return out, registry.Errorf(registry.NotFound, "the request is for %s, and you have no strand with only such data: "+
+			"see dcann vault ls, and dcann vault add --help", classes)
+	}
+	out.names = unique(names)
+	for _, name := range out.names {
+		d, err := h.strand(name)
+		switch {
+		case err != nil:
+			return out, err
+		case !p.Covers(d.Strand.Class):
+			return out, invalid("strand %s has no class, or one beyond those of the grant: %s", name, classes)
+		case out.provider != "" && out.provider != d.Strand.Provider:
+			return out, invalid("the strands %s are in several vaults, and a grant is for one: choose among them",
+				strings.Join(out.names, ", "))
+		}
+		out.provider, out.paths = d.Strand.Provider, append(out.paths, d.Strand.Path)
+	}
+	return out, nil
+}
+
+// Publish lets anyone read public strands under a licence, if she confirms that.
+func (h *Holder) Publish(ctx context.Context, names []string, licence string, life registry.Days) (*Grant, error) {
+	p := grant.Permission{Actions: []grant.Action{grant.Read}, Terms: &grant.Terms{URI: licence}}
+	for _, name := range names {
+		d, err := h.strand(name)
+		if err != nil {
+			return nil, err
+		}
+		if d.Strand.Visibility != registry.Public {
+			return nil, invalid("strand %s is not public, as an open grant demands: dcann strand edit --visibility public %[1]s", name)
+		}
+		p.Class = unique(append(p.Class, d.Strand.Class...))
+	}
+	strands, err := h.pick(names, p)
+	if err != nil {
+		return nil, err
+	}
+	s, err := h.activeSession(ctx, strands.provider)
+	if err != nil {
+		return nil, err
+	}
+	now := s.Gate.Now()
+	c := grant.Content{Aud: strands.provider, Grantee: grant.Grantee{ID: grant.Anyone}, Iat: now.Unix(),
+		Exp: now.Unix() + int64(life)*day, Paths: strands.paths, Permission: p}
+	if _, err := h.sign(c); err != nil { // a wrong licence shows before the question
+		return nil, err
+	}
+	if err := h.agree(inWords("An open grant", strands.names, h.nameOf(ctx, c.Aud), c.Words()), "Do you grant this?"); err != nil {
+		return nil, err
+	}
+	return h.deposit(ctx, c)
+}
+
+// agree is Confirm for a question to which no ends the command.
+func (h *Holder) agree(lines []string, question string) error {
+	yes, err := h.Confirm(lines, question)
+	if err == nil && !yes {
+		return ErrDeclined
+	}
+	return err
+}
+
+func (h *Holder) sign(c grant.Content) (*Grant, error) {
+	by, err := h.signer(h.keys.grant, registry.UseGrant)
+	if err != nil {
+		return nil, err
+	}
+	g, err := c.Sign(by)
+	if err != nil {
+		return nil, err
+	}
+	return h.parseGrant(g.Text())
+}
+
+// deposit signs a grant and hands it to its gate. If the gate has the same one from a command whose answer was lost,
+// deposit returns that.
+func (h *Holder) deposit(ctx context.Context, c grant.Content) (*Grant, error) {
+	all, err := h.grantsAt(ctx, c.Aud)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range all {
+		o := g.grant
+		if g.Status == vault.Live && o.Grantee == c.Grantee && o.Nonce == c.Nonce && o.Replaces == c.Replaces &&
+			slices.Equal(o.Paths, c.Paths) && o.Permission.Equal(c.Permission) && (o.Exp == c.Exp || o.Exp-o.Iat == c.Exp-c.Iat) {
+			return g, nil
+		}
+	}
+	g, err := h.sign(c)
+	if err != nil {
+		return nil, err
+	}
+	return g, h.send(ctx, g)
+}
+
+// send deposits a grant, and keeps it with its receipt.
+func (h *Holder) send(ctx context.Context, g *Grant) error {
+	s, err := h.session(ctx, g.Provider)
+	if err != nil {
+		return err
+	}
+	r, err := s.Deposit(ctx, g.grant)
+	if err != nil {
+		return err
+	}
+	return h.answered(ctx, g, vault.Live, r)
+}
+
+// answered notes what a gate has done with a grant.
+func (h *Holder) answered(ctx context.Context, g *Grant, status string, r *grant.Receipt) error {
+	_, err := h.addReceipt(g, r)
+	g.held = status
+	h.keep(g)
+	h.describe(ctx, []*Grant{g})
+	return err
+}
+
+// Resume confirms a grant that a restored vault has paused or lost, if she agrees.
+func (h *Holder) Resume(ctx context.Context, g *Grant) error {
+	if g.Status != string(grant.Paused) && g.Status != Missing {
+		return registry.Errorf(registry.Conflict, "grant %s is %s: only one that is paused or missing needs to be confirmed",
+			g.Name, g.Status)
+	}
+	if err := h.agree(g.Lines(), "Does this grant still hold?"); err != nil {
+		return err
+	}
+	return h.send(ctx, g)
+}
+
+// Revoke ends a grant for good.
+func (h *Holder) Revoke(ctx context.Context, g *Grant) error {
+	s, err := h.session(ctx, g.Provider)
+	var r *grant.Receipt
+	if err == nil {
+		r, err = s.Revoke(ctx, g.Name)
+	}
+	if vault.Temporary(err) {
+		return fmt.Errorf("%w. The grant is NOT revoked. If the vault stays silent, take the strand out of your passport, "+
+			"which an honest vault obeys: dcann strand remove --id %s", err, g.Strands[0])
+	}
+	if err != nil {
+		return err
+	}
+	h.say("revoked: grant %s to %s", g.Name, g.Company)
+	return h.answered(ctx, g, string(r.Event), r)
+}
+
+// Renew gives a grant a successor from now on, if she agrees. A life of 0 is the one that she gave at first.
+func (h *Holder) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
+	if old.Status == string(grant.Revoked) || old.Status == string(grant.Replaced) {
+		return nil, registry.Errorf(registry.Conflict, "grant %s is %s, which is final: see dcann grant list", old.Name, old.Status)
+	}
+	s, err := h.activeSession(ctx, old.Provider)
+	if err != nil {
+		return nil, err
+	}
+	c := old.grant.Successor(s.Gate.Now())
+	longest := h.firstLife(old)
+	if life > longest { // the company may not have asked for more
+		return nil, invalid("grant %s was given for %d days: its successor can have fewer, not %d", old.Name, longest, life)
+	}
+	c.Exp = c.Iat + int64(cmp.Or(life, longest))*day
+	if err := h.agree(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words()), "Do you grant this?"); err != nil {
+		return nil, err
+	}
+	return h.replace(ctx, old, c)
+}
+
+// firstLife returns the life of the earliest known grant that g goes back to. A move shortens that of a successor.
+func (h *Holder) firstLife(g *Grant) registry.Days {
+	kept, _ := h.keptGrants() // g was found among them
+	for {
+		at := slices.IndexFunc(kept, func(k *Grant) bool { return k.Name == g.Replaces })
+		if at < 0 {
+			return registry.Days(max(1, (g.grant.Exp-g.grant.Iat)/day))
+		}
+		g = kept[at]
+	}
+}
+
+// succeed gives a grant a successor that ends at exp, for these paths at a provider.
+func (h *Holder) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string, exp int64) (*Grant, error) {
+	s, err := h.session(ctx, provider)
+	if err != nil {
+		return nil, err
+	}
+	c := old.grant.Successor(s.Gate.Now())
+	c.Aud, c.Paths, c.Exp = provider, paths, min(c.Exp, exp)
+	return h.replace(ctx, old, c)
+}
+
+// replace deposits a successor, and then ends the old grant, so that the company is never without one.
+func (h *Holder) replace(ctx context.Context, old *Grant, successor grant.Content) (*Grant, error) {
+	g, err := h.deposit(ctx, successor)
+	if err != nil {
+		return nil, err
+	}
+	s, err := h.session(ctx, old.Provider)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.Replace(ctx, old.Name, g.grant)
+	if err != nil {
+		return nil, err
+	}
+	h.say("grant %s to %s has a successor, %s", old.Name, old.Company, g.Name)
+	return g, h.answered(ctx, old, string(r.Event), r)
+}
