@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/bench"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
+	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
@@ -66,6 +67,7 @@ Start with "dcann demo": it runs a registry on this machine and tells the whole 
 		newVerifyCommand(a),
 		newTrustCommand(a),
 		serve.NewResolverCommand(a.Session),
+		gatecmd.NewCommand(a.Session),
 		watchers.NewWitnessCommand(a.Session, a.trustText),
 		watchers.NewAuditCommand(a.Session, a.trustText),
 		watchers.NewEvidenceCommand(a.Session, a.trustText),

@@ -1,6 +1,9 @@
 package service
 
-import "sync"
+import (
+	"net/http"
+	"sync"
+)
 
 // Handlers waits for running request handlers. http.Server does not: its Close cuts the connections but
 // leaves the handlers running. A handler that reads from a closed state would crash the process.
@@ -18,6 +21,15 @@ func (h *Handlers) Run(handle func()) bool {
 	}
 	handle()
 	return true
+}
+
+// Guard returns a handler that passes requests to next by way of Run.
+func (h *Handlers) Guard(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !h.Run(func() { next.ServeHTTP(w, r) }) {
+			panic(http.ErrAbortHandler) // or the answer would be an empty 200
+		}
+	})
 }
 
 // End waits until no handler runs, and lets no new one begin. It has no timeout. A handler whose connection

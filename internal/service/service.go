@@ -109,11 +109,7 @@ func (s *Service) Connections() *Connections { return s.connections }
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 	var running Handlers
 	defer running.End()
-	server := HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !running.Run(func() { h.ServeHTTP(w, r) }) {
-			panic(http.ErrAbortHandler) // or the answer would be an empty 200
-		}
-	}), s.log)
+	server := HTTPServer(running.Guard(h), s.log)
 	s.connections.Serves(server)
 	if !s.config.Public {
 		server.HTTP2.MaxConcurrentStreams = 2

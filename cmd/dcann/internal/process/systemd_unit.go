@@ -50,7 +50,7 @@ func LimitsOf(dirs []string, addresses ...string) map[string]any {
 	}
 	var quoted []string
 	for _, path := range dirs {
-		if quoted = append(quoted, unitQuote(path)); strings.HasPrefix(path, "/tmp/") || strings.HasPrefix(path, "/var/tmp/") {
+		if quoted = append(quoted, UnitQuote(path)); strings.HasPrefix(path, "/tmp/") || strings.HasPrefix(path, "/var/tmp/") {
 			values["PrivateTmp"] = "no" // a private /tmp would hide the files
 		}
 	}
@@ -107,10 +107,10 @@ func privileged(addresses []string) bool {
 	})
 }
 
-// unitQuote quotes text as one word of a unit file, where % is special.
-func unitQuote(text string) string {
+// UnitQuote quotes text as one word of a unit file, where % is special.
+func UnitQuote(text string) string {
 	return strings.ReplaceAll(strconv.Quote(text), "%", "%%")
 }
 
 // CommandQuote quotes text as one word of a command line in a unit file, where $ is special too.
-func CommandQuote(text string) string { return strings.ReplaceAll(unitQuote(text), "$", "$$") }
+func CommandQuote(text string) string { return strings.ReplaceAll(UnitQuote(text), "$", "$$") }

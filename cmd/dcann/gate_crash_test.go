@@ -1,0 +1,212 @@
+//go:build linux
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// gateRound is what one client did, and which steps the gate acknowledged: store a file, give a grant, read the file
+// as the shop, and revoke every second grant.
+type gateRound struct {
+	file, content         string
+	grant                 grant.Name
+	stored, given, read   bool
+	revoking, revokedDone bool
+}
+
+// round makes the steps of one round, up to the first that fails.
+func (c *gateClient) round(file string, size int) (r gateRound, err error) {
+	r = gateRound{file: file, content: strings.Repeat(file, 1+size/len(file))}
+	if err = c.put(file, r.content); err != nil {
+		return r, err
+	}
+	r.stored = true
+	if r.grant, err = c.give(); err != nil {
+		return r, err
+	}
+	r.given = true
+	text, err := c.content(c.under(r.grant), file)
+	if r.read = text != ""; err != nil || size%2 == 0 {
+		return r, err
+	}
+	r.revoking = true
+	_, err = c.Revoke(c.scene.t.Context(), r.grant)
+	r.revokedDone = err == nil
+	return r, err
+}
+
+// verify expects all that was acknowledged, a receipt for each byte that has left, and no part of a file.
+func (c *gateClient) verify(rounds []gateRound) {
+	t := c.scene.t
+	t.Helper()
+	status, events, seq := map[grant.Name]string{}, map[string]bool{}, map[grant.Name]uint64{}
+	held, err := c.Holder(t.Context())
+	c.scene.check(err)
+	for _, g := range held.Grants {
+		status[g.Name] = g.Status
+	}
+	for line, err := range c.Receipts(t.Context(), "") {
+		c.scene.check(err)
+		receipt, err := grant.ParseReceipt(line.Receipt)
+		c.scene.check(err)
+		if receipt.Seq != seq[receipt.Grant] {
+			t.Errorf("receipt %d of %s: expected %d", receipt.Seq, receipt.Grant, seq[receipt.Grant])
+		}
+		seq[receipt.Grant]++
+		events[string(receipt.Grant)+string(receipt.Event)] = true
+	}
+	for _, r := range rounds {
+		has := func(e grant.Event) bool { return events[string(r.grant)+string(e)] }
+		if text, err := c.content(c.Session, r.file); text != r.content && (r.stored || !errors.Is(err, vault.NotFound)) {
+			t.Errorf("file %s, acknowledged: %v, has %d of %d bytes: %v", r.file, r.stored, len(text), len(r.content), err)
+		}
+		if r.given && (!has(grant.EventGranted) || !r.revoking && status[r.grant] != vault.Live) {
+			t.Errorf("the grant for %s was acknowledged, and is %q, or has no receipt", r.file, status[r.grant])
+		}
+		if r.read && !has(grant.EventRead) {
+			t.Errorf("bytes of %s have left without a receipt", r.file)
+		}
+		if r.revokedDone && (status[r.grant] != string(grant.Revoked) || !has(grant.EventRevoked)) {
+			t.Errorf("the revocation for %s was acknowledged, and the grant is %q, or has no receipt", r.file, status[r.grant])
+		}
+	}
+}
+
+// TestGateSurvivesKills kills a gate at random moments under the writes of several clients. At the end it restores
+// a backup from before all that: the file of revocations must have every revocation, too.
+func TestGateSurvivesKills(t *testing.T) {
+	t.Parallel()
+	s := newGateScene(t, "")
+	s.start()
+	c, random := s.settle(""), rand.New(rand.NewPCG(1, 2))
+	s.says(0, "verified", "backup", "--to", s.file("backup"))
+	var mu sync.Mutex
+	var rounds []gateRound
+	for kill := range 8 {
+		var clients sync.WaitGroup
+		whole, failed := make(chan struct{}, 1), make(chan error, 4)
+		for client := range cap(failed) {
+			sizes := rand.New(rand.NewPCG(uint64(kill), uint64(client)))
+			clients.Go(func() {
+				for i := 0; ; i++ {
+					r, err := c.round(fmt.Sprintf("%d-%d-%d", kill, client, i), sizes.IntN(200<<10))
+					mu.Lock()
+					rounds = append(rounds, r)
+					mu.Unlock()
+					if err != nil {
+						failed <- err
+						return
+					}
+					select {
+					case whole <- struct{}{}:
+					default:
+					}
+				}
+			})
+		}
+		select {
+		case <-whole:
+			time.Sleep(time.Duration(random.IntN(100_000)) * time.Microsecond) // chooses the moment, and waits for nothing
+		case err := <-failed:
+			t.Errorf("before the kill: %v", err)
+		}
+		s.stop(syscall.SIGKILL)
+		clients.Wait()
+		s.start()
+	}
+	c.verify(rounds)
+	t.Logf("%d rounds", len(rounds))
+
+	s.stop(syscall.SIGKILL)
+	s.check(os.RemoveAll(s.file("data")))
+	s.says(0, "restored", "restore", s.file("backup"))
+	revocations, err := os.ReadFile(s.file("revocations"))
+	s.check(err)
+	for _, r := range rounds {
+		if r.revokedDone && !strings.Contains(string(revocations), string(r.grant)) {
+			t.Errorf("the file of revocations lacks the one for %s", r.file)
+		}
+	}
+}
+
+// TestGateOnAFullDisk fills the gate's disk, first down to --min-free and then to the last byte.
+func TestGateOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	disk := smallDisk(t, 64)
+	s := newGateScene(t, filepath.Join(disk, "d"))
+	flags := []string{"--min-free", "16MiB", "--revocations", filepath.Join(disk, "revocations"), "--refresh", "5m"}
+	s.start(flags...)
+	c := s.settle("")
+	var rounds []gateRound
+	round := func(size int) error {
+		r, err := c.round(fmt.Sprint("file-", len(rounds)), size)
+		rounds = append(rounds, r)
+		return err
+	}
+	for range 40 {
+		s.check(round(1000)) // these grants stay live
+	}
+	unread := func() (r gateRound) {
+		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustGive(), given: true}
+	}
+	var fresh []gateRound
+	for range 40 {
+		fresh = append(fresh, unread())
+	}
+
+	// Uploads are refused first, so that there is room for receipts and revocations.
+	fillDisk(t, disk, 12<<20)
+	if err := round(1000); !errors.Is(err, vault.Full) {
+		t.Errorf("an upload below --min-free: %v", err)
+	}
+	s.until(func() error {
+		if status, text := s.get(&s.transport, s.ready.Load().Monitor+"/readyz"); status != http.StatusOK || !strings.Contains(text, "nearly full") {
+			return fmt.Errorf("readyz: %d %s", status, text)
+		}
+		return nil
+	})
+	name := c.mustGive()
+	c.shopGets(name, "")
+	_, err := c.Revoke(t.Context(), name)
+	s.check(err)
+
+	// Now any write may fail. The store still has some free pages, so go on until they are used up.
+	filler, refused := fillDisk(t, disk, 0), 0
+	for i := range fresh {
+		r := &fresh[i]
+		text, unreadable := c.content(c.under(r.grant), r.file)
+		_, err := c.Revoke(t.Context(), r.grant)
+		if r.read, r.revoking, r.revokedDone = text != "", true, err == nil; unreadable != nil || err != nil {
+			refused++
+		}
+	}
+	if refused == 0 {
+		t.Error("a full disk refused nothing, so this test shows nothing")
+	}
+	s.stop(syscall.SIGKILL)
+	s.check(os.Remove(filler))
+	s.start(flags...)
+	s.check(round(1001))
+	c.verify(append(rounds, fresh...))
+
+	// The gate also comes back without a restart.
+	filler = fillDisk(t, disk, 0)
+	_ = round(1001)
+	s.check(os.Remove(filler))
+	s.until(func() error { return round(1001) })
+	c.verify(rounds)
+}

@@ -1,0 +1,276 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// gateIssuer has a path, so that the tests notice a route that is not relative to it.
+const gateIssuer = "https://vault.example/v/"
+
+// gateScene is a real node, a provider with its gate in a process of its own, a shop, and Alice.
+type gateScene struct {
+	*person
+	registry              string
+	provider, shop, alice registry.ID
+	config                string // the gate's file of settings
+	path                  string // of Alice's place, once she has one
+
+	cmd       *exec.Cmd
+	env       []string // more for the gate
+	ready     atomic.Pointer[gatecmd.Readiness]
+	transport http.Transport
+	contract  *gateContract
+}
+
+// newGateScene registers all parties, and writes the gate's settings. Its data directory is data, or else a new one.
+func newGateScene(t *testing.T, data string) *gateScene {
+	address, accreditation := devNode(t)
+	s := &gateScene{registry: address, contract: readGateContract(t), transport: http.Transport{ExpectContinueTimeout: patience},
+		person: newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
+	s.provider = registry.ID(s.must("org", "create", "--rotation", s.file("vault.pem"), "--sign-key", s.file("sign.pem"),
+		"--name", "Vault", "--role", "provider", "--jurisdiction", "fr", "--domain", "vault.example", "--endpoint", gateIssuer))
+	s.shop = registry.ID(s.must("org", "create", "--rotation", s.file("shop.pem"), "--sign-key", s.file("shop-sign.pem"),
+		"--name", "Shop", "--role", "recipient", "--jurisdiction", "fr", "--domain", "shop.example",
+		"--use", "ServicePersonalisation:PurchasesAndSpendingHabit"))
+	for _, id := range []registry.ID{s.provider, s.shop} {
+		s.must("org", "status", "--accreditation-key", accreditation, "--status", "active", string(id))
+	}
+	s.alice = registry.ID(s.must("--proof-wait", patience.String(), "passport", "create", "--rotation", s.file("alice.pem"),
+		"--grant-key", s.file("grant.pem"), "--auth-key", s.file("auth.pem")))
+	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
+	s.check(err)
+	t.Cleanup(func() { os.RemoveAll(short) })
+	if data == "" {
+		data = s.file("data")
+	}
+	s.config = s.file("gate.yaml")
+	s.check(os.WriteFile(s.file("trust.txt"), []byte(s.must("trust")+"\n"), 0o600))
+	s.check(os.WriteFile(s.config, fmt.Appendf(nil, `{provider: %q, sign-key: sign-1=sign.pem, trust: trust.txt, registry: %q, data: %q,
+http: "127.0.0.1:0", monitor: "127.0.0.1:0", admin: "unix:%s/s", revocations: revocations, ready-file: ready, min-free: 1MiB,
+refresh: 1s, requests-per-second: -1, lookups-per-second: -1, max-grants: 100000, max-deposits: 100000}`,
+		s.provider, address, data, short), 0o600))
+	t.Cleanup(func() {
+		s.stop(syscall.SIGKILL)
+		if t.Failed() {
+			t.Logf("the gate's log:\n%s", s.log())
+		}
+	})
+	return s
+}
+
+func (s *gateScene) check(err error) {
+	if s.t.Helper(); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// until repeats a step until it succeeds.
+func (s *gateScene) until(step func() error) {
+	s.t.Helper()
+	for end := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
+		if err := step(); err == nil {
+			return
+		} else if time.Now().After(end) {
+			s.t.Fatal(err)
+		}
+	}
+}
+
+// start runs the gate, and waits until it is ready.
+func (s *gateScene) start(flags ...string) {
+	s.t.Helper()
+	_ = os.Remove(s.file("ready")) // a gate that was killed has left it
+	log, err := os.OpenFile(s.file("log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	s.check(err)
+	defer log.Close()
+	s.cmd = exec.Command("dcann", append([]string{"gate", "--config", s.config}, flags...)...)
+	s.cmd.Stderr, s.cmd.Env = log, append(os.Environ(), s.env...)
+	s.check(s.cmd.Start())
+	var r gatecmd.Readiness
+	s.until(func() error {
+		text, err := os.ReadFile(s.file("ready"))
+		return errors.Join(err, json.Unmarshal(text, &r))
+	})
+	s.ready.Store(&r)
+}
+
+// stop sends a signal, and returns the exit code; -1 if a signal has ended the process.
+func (s *gateScene) stop(signal os.Signal) int {
+	if s.cmd == nil {
+		return 0
+	}
+	if s.cmd.ProcessState == nil {
+		_ = s.cmd.Process.Signal(signal)
+		_ = s.cmd.Wait()
+	}
+	s.transport.CloseIdleConnections()
+	return s.cmd.ProcessState.ExitCode()
+}
+
+func (s *gateScene) log() string {
+	text, _ := os.ReadFile(s.file("log"))
+	return string(text)
+}
+
+// gate types a provider's command, and returns its exit code and all that it printed.
+func (s *gateScene) gate(args ...string) (int, string) {
+	var stdout, stderr strings.Builder
+	code := run(s.t.Context(), append(append([]string{"gate"}, args...), "--config", s.config), nil, &stdout, &stderr, nil)
+	return code, stdout.String() + stderr.String()
+}
+
+// says types a provider's command, and expects an exit code and a text.
+func (s *gateScene) says(code int, text string, args ...string) string {
+	s.t.Helper()
+	got, said := s.gate(args...)
+	if got != code || !strings.Contains(said, text) {
+		s.t.Fatalf("dcann gate %q: exit code %d, %s: expected %d and %q", args, got, said, code, text)
+	}
+	return said
+}
+
+// RoundTrip sends a request for the issuer to the gate's present address. It compares each answer with the OpenAPI file.
+func (s *gateScene) RoundTrip(r *http.Request) (*http.Response, error) {
+	to, err := url.Parse(s.ready.Load().HTTP)
+	if err != nil {
+		return nil, err
+	}
+	r = r.Clone(r.Context())
+	r.URL.Scheme, r.URL.Host = to.Scheme, to.Host
+	answer, err := s.transport.RoundTrip(r)
+	if err == nil {
+		s.contract.check(r, answer)
+	}
+	return answer, err
+}
+
+// get returns the status and the body of an answer to a request without a token.
+func (s *gateScene) get(through http.RoundTripper, address string) (int, string) {
+	s.t.Helper()
+	answer, err := (&http.Client{Transport: through}).Get(address)
+	s.check(err)
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	s.check(err)
+	return answer.StatusCode, string(body)
+}
+
+func (s *gateScene) key(name string) jws.Signer {
+	key, err := wallet.ReadKey(s.file(name))
+	s.check(err)
+	return key
+}
+
+// gateClient is Alice and the shop at the gate. It is safe for concurrent use.
+type gateClient struct {
+	*vault.Session // Alice's
+	scene          *gateScene
+	grantKey, shop grant.Signer
+}
+
+func (s *gateScene) client() *gateClient {
+	s.t.Helper()
+	g, err := vault.Discover(s.t.Context(), s.provider, &registry.Record{Endpoints: []registry.Endpoint{{URL: gateIssuer}}}, s)
+	s.check(err)
+	return &gateClient{scene: s, Session: g.As(grant.Signer{ID: s.alice, KeyID: "auth-1", Key: s.key("auth.pem")}, vault.ScopeHolder),
+		grantKey: grant.Signer{ID: s.alice, KeyID: "grant-1", Key: s.key("grant.pem")},
+		shop:     grant.Signer{ID: s.shop, KeyID: "sign-1", Key: s.key("shop-sign.pem")}}
+}
+
+// settle gives Alice a ready place, with the file a.txt.
+func (s *gateScene) settle(invitation string) *gateClient {
+	s.t.Helper()
+	ctx, c := s.t.Context(), s.client()
+	var place vault.Place
+	s.until(func() (err error) { place, err = c.Place(ctx, "purchases", invitation); return err }) // until her keys are sealed
+	s.path = place.Path
+	s.must("strand", "add", "--key", s.file("alice.pem"), "--id", "purchases", "--provider", string(s.provider), "--path", s.path,
+		"--class", "PurchasesAndSpendingHabit", string(s.alice))
+	node, err := client.New(s.registry, client.Options{})
+	s.check(err)
+	defer node.Close()
+	record, err := node.Private(ctx, s.alice, "xz", s.key("alice.pem"))
+	s.check(err)
+	s.until(func() error {
+		if place, err = c.Disclose(ctx, "purchases", record.Strands[0].Disclosure); err == nil && place.State != vault.Ready {
+			err = errors.New("the place is " + place.State)
+		}
+		return err
+	})
+	s.check(c.put("a.txt", "hello"))
+	return c
+}
+
+func (c *gateClient) put(name, content string) error {
+	return c.Put(c.scene.t.Context(), c.scene.path, name, vault.Upload{Body: strings.NewReader(content), Size: int64(len(content))})
+}
+
+// content reads a file. It also returns the part of a file whose transfer broke off.
+func (c *gateClient) content(as *vault.Session, name string) (string, error) {
+	answer, err := as.Get(c.scene.t.Context(), c.scene.path, name)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	return string(text), err
+}
+
+// give deposits a new grant for the shop.
+func (c *gateClient) give() (grant.Name, error) {
+	now := time.Now().Unix()
+	g, err := grant.Content{Aud: c.scene.provider, Grantee: grant.Grantee{ID: c.shop.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 86400,
+		Paths: []string{c.scene.path}, Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Append},
+			Class: []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"}, Purpose: dpv.PurposePrefix + "ServicePersonalisation"},
+	}.Sign(c.grantKey)
+	if err != nil {
+		return "", err
+	}
+	_, err = c.Deposit(c.scene.t.Context(), g)
+	return g.Name, err
+}
+
+func (c *gateClient) mustGive() grant.Name {
+	c.scene.t.Helper()
+	name, err := c.give()
+	c.scene.check(err)
+	return name
+}
+
+// under returns the shop's session under a grant.
+func (c *gateClient) under(name grant.Name) *vault.Session {
+	return c.Gate.As(c.shop, vault.ScopeOf(name))
+}
+
+// shopGets expects that the shop reads a.txt under a grant, or is refused for a reason.
+func (c *gateClient) shopGets(name grant.Name, refusal grant.Reason) {
+	c.scene.t.Helper()
+	if text, err := c.content(c.under(name), "a.txt"); grant.ReasonOf(err) != refusal || (text == "hello") != (refusal == "") {
+		c.scene.t.Fatalf("the shop reads %q, %s: %v: expected the refusal %q", text, string(grant.ReasonOf(err)), err, string(refusal))
+	}
+}
+
+// dataFile returns the path of a file in the gate's default data directory.
+func (s *gateScene) dataFile(name string) string { return filepath.Join(s.file("data"), name) }

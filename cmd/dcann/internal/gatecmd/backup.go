@@ -1,0 +1,155 @@
+package gatecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+func newBackupCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "backup --to FILE",
+		Short: "copy a running gate into one file",
+		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. What comes
+is verified while it is written, and the file gets its name only when it is whole and on disk. With
+--to -, the exit code says whether it is whole. The files in the vault of --upstream are not in it.
+
+A backup has all your customers' data, and none of the gate's keys. It lacks later revocations: a
+restore takes them from the gate's file of --revocations.`,
+		Example: `  dcann gate backup --config gate.yaml --to vault-2026-07-01.backup
+  dcann gate backup --config gate.yaml --to - | age -r age1… > vault.backup.age`,
+		Args: cli.Exactly(),
+	}
+	to := c.Flags().String("to", "", "new file to write, or - for standard output")
+	withoutFiles := c.Flags().Bool("without-files", false, "leave out the content of files, for a bucket that has backups of its own")
+	atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+		var got gate.Restored
+		var size int64
+		err := a.WriteBackup(*to, func(w io.Writer) error {
+			body, err := o.send(ctx, pathBackup, call{WithoutFiles: *withoutFiles})
+			if err != nil {
+				return err
+			}
+			defer body.Close()
+			out := &countingWriter{w: w, progress: a.Progress("backup")}
+			defer out.progress.End()
+			got, err = verify(ctx, io.TeeReader(body, out))
+			size = out.done
+			return cmp.Or(out.err, body.failure, err)
+		})
+		if err == nil {
+			a.Say("%s, %s, verified", describe(got), cli.ByteCount(size))
+		}
+		return err
+	})
+	cli.Required(c, "to")
+	return c
+}
+
+func describe(r gate.Restored) string {
+	files := "with"
+	if !r.Files {
+		files = "without"
+	}
+	return fmt.Sprintf("backup of %s as of %s, %s the content of files", r.Provider, r.Time.Format(time.RFC3339), files)
+}
+
+// countingWriter shows how much it has written, and keeps its error.
+type countingWriter struct {
+	w        io.Writer
+	progress *cli.Progress
+	done     int64
+	err      error
+}
+
+func (c *countingWriter) Write(p []byte) (int, error) {
+	n, err := c.w.Write(p)
+	if c.done += int64(n); err != nil {
+		c.err = fmt.Errorf("write the backup: %w", err)
+	}
+	c.progress.At(c.done, 0)
+	return n, err
+}
+
+func newRestoreCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "restore BACKUP",
+		Short: "fill the empty store of a gate from a backup",
+		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. BACKUP is a file,
+or - for standard input. No gate may run there meanwhile. After a failure, run the command again.
+
+A backup lacks later revocations. So the restore replays the gate's file of --revocations, if that
+exists, and the files of --replay. Give it the files of all gates that have run since the backup,
+as they were last written: an older copy lets revoked grants live again. If the backup knows of a
+file that is missing, all grants are paused until their holders confirm them.`,
+		Example: `  dcann gate restore --config gate.yaml vault-2026-07-01.backup
+  dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
+		Args: cli.Exactly("BACKUP"),
+	}
+	s := newSettings(c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
+		"bucket-instance-role")
+	replay := c.Flags().StringArray("replay", nil, "another gate's file of revocations; can be repeated")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := cmp.Or(s.read(a), s.stores.check()); err != nil {
+			return err
+		}
+		if s.service.Data == "" {
+			return cli.Usagef("expected --config or --data: where the gate will run")
+		}
+		done, err := s.restore(c.Context(), a, args[0], *replay)
+		if err != nil {
+			return cli.ConfigError(err)
+		}
+		if done.Paused > 0 {
+			a.Say("WARNING: a file of revocations is missing, so %d grants are paused until their holders confirm them", done.Paused)
+		}
+		if !done.Files && s.stores.upstream == "" {
+			a.Say("WARNING: the gate can serve files only if its bucket or its directory of files still has them")
+		}
+		return a.Did(done, "restored the %s; later revocations replayed: %d", describe(done), done.Revoked)
+	}
+	return c
+}
+
+// restore opens all that a restore reads, and only then the stores.
+func (s *settings) restore(ctx context.Context, a *cli.Session, path string, replay []string) (_ gate.Restored, err error) {
+	if _, err := os.Stat(s.revocationsPath()); !errors.Is(err, fs.ErrNotExist) {
+		replay = append(replay, s.revocationsPath())
+	}
+	var inputs []io.Reader // the backup, and then the revocations
+	for i, name := range append([]string{path}, replay...) {
+		if i == 0 && name == "-" {
+			inputs = append(inputs, a.Stdin)
+			continue
+		}
+		f, err := os.Open(name)
+		if err != nil {
+			return gate.Restored{}, cli.Usage(err)
+		}
+		defer f.Close()
+		inputs = append(inputs, f)
+	}
+	lock, err := service.LockDir(s.service.Data, slog.New(slog.NewTextHandler(a.Stderr, nil)))
+	if err != nil {
+		return gate.Restored{}, err
+	}
+	defer lock.Release()
+	to, err := s.stores.open(ctx, s.service.Data)
+	if err != nil {
+		return gate.Restored{}, err
+	}
+	defer func() { err = errors.Join(err, to.close()) }()
+	return gate.Restore(ctx, inputs[0], to.rows, to.blobs, inputs[1:]...)
+}

@@ -1,0 +1,127 @@
+package gatecmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+)
+
+// retryPause is the pause between two tries to reach a gate.
+const retryPause = 200 * time.Millisecond
+
+// operator calls a running gate at its operator's socket.
+type operator struct {
+	*cli.Session
+	socket string
+}
+
+// operator returns the client of the gate that the settings name.
+func (s *settings) operator(a *cli.Session) (*operator, error) {
+	if err := s.read(a); err != nil {
+		return nil, err
+	}
+	if s.admin == "" && s.service.Data == "" {
+		return nil, cli.Usagef("expected --config, --data or --admin, as the gate was started with")
+	}
+	if err := s.checkAdmin(); err != nil {
+		return nil, err
+	}
+	if s.socket() == "" {
+		return nil, cli.Usagef("admin is off: expected a gate that has an operator's socket")
+	}
+	return &operator{a, s.socket()}, nil
+}
+
+// dial connects to the socket. While no gate listens, it tries again for as long as --retry says.
+func (o *operator) dial(ctx context.Context, _, _ string) (net.Conn, error) {
+	for end := time.Now().Add(o.Retry); ; {
+		conn, err := new(net.Dialer).DialContext(ctx, "unix", o.socket)
+		if err == nil || time.Now().After(end) {
+			return conn, err
+		}
+		select {
+		case <-time.After(retryPause):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// send makes a call, and returns the body of its answer, which the caller closes. The error's kind is
+// Unavailable if the gate does not run, or cannot answer now.
+func (o *operator) send(ctx context.Context, path string, in call) (*answerBody, error) {
+	body, err := json.Marshal(in)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://gate"+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	answer, err := (&http.Transport{DisableKeepAlives: true, DialContext: o.dial}).RoundTrip(r)
+	if err != nil {
+		return nil, registry.Errorf(registry.Unavailable, "no gate answers at its operator's socket: %v: does it run, and as this user?", err)
+	}
+	if answer.StatusCode == http.StatusOK {
+		return &answerBody{answer: answer}, nil
+	}
+	defer answer.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // the status says enough without it
+	refusal := errors.New(strings.TrimSpace(string(text)))
+	switch answer.StatusCode {
+	case http.StatusBadRequest:
+		return nil, cli.Usage(refusal)
+	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusInsufficientStorage:
+		return nil, registry.Errorf(registry.Unavailable, "%v", refusal)
+	}
+	return nil, refusal
+}
+
+// call makes a short call, and decodes its answer into out.
+func (o *operator) call(ctx context.Context, path string, in call, out any) error {
+	if o.Timeout > 0 {
+		var cancel func()
+		ctx, cancel = context.WithTimeout(ctx, o.Timeout+o.Retry)
+		defer cancel()
+	}
+	body, err := o.send(ctx, path, in)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	if err := json.UnmarshalRead(body, out); err != nil {
+		return cmp.Or(body.failure, err)
+	}
+	return nil
+}
+
+// answerBody reads an answer. If the gate failed in the midst of it, Read returns that failure instead of io.EOF.
+type answerBody struct {
+	answer  *http.Response
+	failure error
+}
+
+func (b *answerBody) Read(p []byte) (int, error) {
+	n, err := b.answer.Body.Read(p)
+	switch {
+	case err == nil:
+	case err != io.EOF:
+		b.failure = registry.Errorf(registry.Unavailable, "the answer of the gate broke off: %v", err)
+	case b.answer.Trailer.Get(trailerError) != "":
+		b.failure = errors.New(b.answer.Trailer.Get(trailerError))
+	}
+	return n, cmp.Or(b.failure, err)
+}
+
+func (b *answerBody) Close() error { return b.answer.Body.Close() }

@@ -1,0 +1,179 @@
+package gatecmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// atGate completes a command that calls a running gate.
+func atGate(a *cli.Session, c *cobra.Command, run func(ctx context.Context, o *operator, args []string) error) *cobra.Command {
+	s := newSettings(c, "config", "data", "admin")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		o, err := s.operator(a)
+		if err != nil {
+			return err
+		}
+		return run(c.Context(), o, args)
+	}
+	return c
+}
+
+// change makes a call that changes something, and says that it is done.
+func (o *operator) change(ctx context.Context, path string, in call, format string, args ...any) error {
+	if err := o.call(ctx, path, in, new(call)); err != nil {
+		return err
+	}
+	return o.Did(in, format, args...)
+}
+
+func newInviteCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "invite",
+		Short: "print a code with which one new customer gets a place",
+		Long: `Prints a code for one passport. A gate that runs with --invitations gives a passport its first
+place only with such a code. The gate keeps only its hash.`,
+		Example: "  dcann gate invite --config gate.yaml --valid 48h",
+		Args:    cli.Exactly(),
+	}
+	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code can be used")
+	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+		var i invitation
+		if err := o.call(ctx, pathInvite, call{ValidSeconds: int64(*valid / time.Second)}, &i); err != nil {
+			return err
+		}
+		return a.Show(i, func(w io.Writer) {
+			a.Say("good for one passport, until %s", i.Until.Format(time.RFC3339))
+			fmt.Fprintln(w, i.Code)
+		})
+	})
+}
+
+func newPlaceCommand(a *cli.Session) *cobra.Command {
+	add := atGate(a, &cobra.Command{
+		Use:   "add PASSPORT ID PATH",
+		Short: "give a passport an account that you already have",
+		Long: `Gives the passport a place for its strand ID at PATH, such as a customer's folder in the vault of
+--upstream. Its holder can then read and write all below PATH, so make sure first that the passport
+is your customer's. No place may contain another. The command can be repeated.`,
+		Example: "  dcann gate place add --config gate.yaml did:dcann:fr:b… purchases accounts/4711",
+		Args:    cli.Exactly("PASSPORT", "ID", "PATH"),
+	}, func(ctx context.Context, o *operator, args []string) error {
+		id, err := cli.ParseID(args[0])
+		if err != nil {
+			return err
+		}
+		return o.change(ctx, pathAddPlace, call{Passport: id, ID: args[1], Path: args[2]}, "%s has the place %s at %s", id, args[1], args[2])
+	})
+	remove := atGate(a, &cobra.Command{
+		Use:   "remove PATH",
+		Short: "revoke the grants of a place, and delete it with its files",
+		Long: `Deletes a place as its holder could. The holder can bring it back for four days; the grants stay
+revoked. With --upstream, the files are deleted in that vault at once.`,
+		Example: "  dcann gate place remove --config gate.yaml s/k3v…",
+		Args:    cli.Exactly("PATH"),
+	}, func(ctx context.Context, o *operator, args []string) error {
+		return o.change(ctx, pathRemovePlace, call{Path: args[0]}, "removed the place at %s", args[0])
+	})
+	c := cli.Group("place", "list, add and remove the places of customers",
+		"A place is where a gate keeps one strand of a passport.", newPlaceListCommand(a), add, remove)
+	c.Example = "  dcann gate place list --config gate.yaml"
+	return c
+}
+
+func newPlaceListCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "list",
+		Short: "list places and their sizes",
+		Long: `Lists the places in the order of passports. With --upstream, the gate knows no sizes.
+
+A gate never deletes data because a registry says that a passport is gone. --gone lists such places,
+and you decide. It asks the registries about every customer.`,
+		Example: "  dcann gate place list --config gate.yaml --gone",
+		Args:    cli.Exactly(),
+	}
+	passport := c.Flags().String("passport", "", "only the places of this passport")
+	gone := c.Flags().Bool("gone", false, "only the places of passports that are deactivated or erased")
+	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
+		in := call{Gone: *gone}
+		if c.Flags().Changed("passport") {
+			if in.Passport, err = cli.ParseID(*passport); err != nil {
+				return err
+			}
+		}
+		body, err := o.send(ctx, pathPlaces, in)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		places, lines := []gate.PlaceInfo{}, bufio.NewScanner(body)
+		for lines.Scan() {
+			var p gate.PlaceInfo
+			if err := json.Unmarshal(lines.Bytes(), &p); err != nil {
+				return cmp.Or(body.failure, err)
+			}
+			places = append(places, p)
+		}
+		return cmp.Or(a.Show(places, func(w io.Writer) { printPlaces(w, places) }), lines.Err())
+	})
+}
+
+func printPlaces(w io.Writer, places []gate.PlaceInfo) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "PASSPORT\tID\tPATH\tFILES\tSIZE\tCREATED")
+	for _, p := range places {
+		columns := []string{string(p.Passport), p.ID, p.Path, fmt.Sprint(p.Files), cli.ByteCount(p.Bytes), p.Created.Format(time.DateOnly)}
+		if p.Deleted {
+			columns = append(columns, "deleted")
+		}
+		if p.Blocked {
+			columns = append(columns, "blocked")
+		}
+		fmt.Fprintln(table, strings.Join(columns, "\t")) // the gate allows only plain characters in all of them
+	}
+	_ = table.Flush() // Show returns the error of w
+}
+
+func newBlockCommand(a *cli.Session, blocked bool) *cobra.Command {
+	c := &cobra.Command{Use: "unblock PASSPORT", Short: "end the block of a customer", Args: cli.Exactly("PASSPORT")}
+	if blocked {
+		c.Use, c.Short = "block PASSPORT", "block a customer"
+		c.Long = `A blocked passport gets no new place, file or grant, and no company reads under its grants. Its holder
+can still read and delete the data, and revoke. Nothing is deleted, and dcann gate unblock undoes it.`
+	}
+	c.Example = "  dcann gate " + c.Name() + " --config gate.yaml did:dcann:fr:b…"
+	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
+		id, err := cli.ParseID(args[0])
+		if err != nil {
+			return err
+		}
+		return o.change(ctx, pathBlock, call{Passport: id, Blocked: blocked}, "%sed %s", c.Name(), id)
+	})
+}
+
+func newFileCommand(a *cli.Session) *cobra.Command {
+	remove := atGate(a, &cobra.Command{
+		Use:   "remove PATH",
+		Short: "remove a file for good",
+		Long: `Removes a file and its earlier versions, so that its holder cannot bring it back. PATH is the path
+of the place, a slash, and the name of the file. Backups that have the file keep it.`,
+		Example: "  dcann gate file remove --config gate.yaml s/k3v…/2026.json",
+		Args:    cli.Exactly("PATH"),
+	}, func(ctx context.Context, o *operator, args []string) error {
+		return o.change(ctx, pathRemoveFile, call{Path: args[0]}, "removed %s", args[0])
+	})
+	c := cli.Group("file", "remove a customer's file", "A provider may have to remove a file, for example by an order of a court.", remove)
+	c.Example = remove.Example
+	return c
+}

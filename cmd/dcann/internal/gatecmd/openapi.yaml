@@ -1,0 +1,432 @@
+openapi: 3.1.0
+info:
+  title: DCANN gate
+  version: "1"
+  description: |
+    A gate stands in front of a provider's vault. A holder keeps files and grants there, and a company reads what a
+    grant allows. registry/FORMAT.md specifies the signed texts: grants, receipts and disclosures.
+
+    Paths are relative to the issuer, which is the provider's first endpoint in the registry. Take the issuer from the
+    provider's proved record, compare `dcann_provider` in the metadata, and follow no redirect.
+
+    Pages of any origin may call the gate, and every path answers their `OPTIONS`. Every `GET` also answers `HEAD`.
+    An error is a problem document (RFC 9457) with a `reason`. The token endpoint answers as RFC 6749 says, and adds
+    `reason`. Clients ignore members that they do not know.
+
+    With `--upstream`, the vault behind the gate decides the media types of files, and the form of listings.
+servers:
+  - url: "{issuer}"
+    variables:
+      issuer: {default: "https://vault.example"}
+security:
+  - token: []
+paths:
+  /.well-known/oauth-authorization-server:
+    get:
+      operationId: metadata
+      summary: The gate's description of itself (RFC 8414)
+      description: This path lies at the top of the host. If the issuer has a path, that follows it.
+      security: []
+      responses:
+        "200": {description: The metadata, content: {application/json: {schema: {$ref: "#/components/schemas/Metadata"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/token:
+    post:
+      operationId: token
+      summary: Get an access token (RFC 6749 and RFC 7523)
+      security: []
+      requestBody:
+        required: true
+        content:
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+              required: [grant_type, scope, client_assertion_type, client_assertion]
+              properties:
+                grant_type: {const: client_credentials}
+                scope: {type: string, pattern: "^(holder|grantee|grant:b[a-z2-7]+)$"}
+                client_id: {$ref: "#/components/schemas/ID"}
+                client_assertion_type: {const: "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}
+                client_assertion:
+                  type: string
+                  description: >-
+                    A JWT whose `iss` and `sub` are the client's identifier, and whose `aud` is the issuer. It lives at
+                    most 5 minutes, and its `jti` counts once. An `auth` key of a passport signs for the scope `holder`,
+                    and a `sign` key of an organisation for the others.
+      responses:
+        "200": {description: The token, content: {application/json: {schema: {$ref: "#/components/schemas/Token"}}}}
+        default:
+          description: >-
+            400 `invalid_scope` is a lasting refusal, and 401 `invalid_client` an assertion that proves nothing. Try
+            again after 429, 502 and 503.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/TokenError"}}
+            application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}
+  /dcann/places/{id}:
+    parameters:
+      - {name: id, in: path, required: true, description: The id of the strand, schema: {type: string}}
+    put:
+      operationId: putPlace
+      summary: Ask for a place, or show the disclosure of its strand
+      description: It can be repeated. The gate chooses the path.
+      security: [{token: [holder]}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties: {invitation: {type: string}, disclosure: {type: string}}
+      responses:
+        "200": {description: The place, content: {application/json: {schema: {$ref: "#/components/schemas/Place"}}}}
+        "201": {description: A new place, content: {application/json: {schema: {$ref: "#/components/schemas/Place"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deletePlace
+      summary: Revoke the grants of a place, and delete it with its files
+      security: [{token: [holder]}]
+      parameters:
+        - {name: path, in: query, required: true, description: The path of the place, schema: {type: string}}
+      responses:
+        "204": {description: The place is gone}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/holder:
+    get:
+      operationId: holder
+      summary: The holder's places, and a page of the holder's grants
+      security: [{token: [holder]}]
+      parameters: [{$ref: "#/components/parameters/after"}]
+      responses:
+        "200": {description: Places and grants, content: {application/json: {schema: {$ref: "#/components/schemas/Holder"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/grants:
+    post:
+      operationId: deposit
+      summary: Deposit a grant
+      description: A second deposit confirms a grant that is paused.
+      security: [{token: [holder]}]
+      requestBody:
+        required: true
+        content: {application/jwt: {schema: {$ref: "#/components/schemas/JWS"}}}
+      responses:
+        "200": {$ref: "#/components/responses/Receipted"}
+        "201": {$ref: "#/components/responses/Receipted"}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/grants/{name}:
+    delete:
+      operationId: revoke
+      summary: End a grant for good
+      description: With `provider` and `successor`, the holder sends the grantee on to another grant.
+      security: [{token: [holder]}, {token: [grantee]}]
+      parameters:
+        - {name: name, in: path, required: true, schema: {$ref: "#/components/schemas/Name"}}
+        - {name: provider, in: query, schema: {$ref: "#/components/schemas/ID"}}
+        - {name: successor, in: query, schema: {$ref: "#/components/schemas/Name"}}
+      responses:
+        "200": {$ref: "#/components/responses/Receipted"}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/receipts:
+    get:
+      operationId: receipts
+      summary: A page of receipts, oldest first
+      description: An empty page is the end.
+      security: [{token: [holder]}, {token: [grantee]}]
+      parameters: [{$ref: "#/components/parameters/after"}]
+      responses:
+        "200":
+          description: One object on each line
+          content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/ReceiptLine"}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/deleted:
+    get:
+      operationId: deleted
+      summary: A page of what was deleted or overwritten, and can be brought back
+      security: [{token: [holder]}]
+      parameters: [{$ref: "#/components/parameters/after"}]
+      responses:
+        "200": {description: Oldest first, content: {application/json: {schema: {$ref: "#/components/schemas/DeletedList"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/deleted/{id}:
+    post:
+      operationId: undelete
+      summary: Bring a file or a place back
+      security: [{token: [holder]}]
+      parameters: [{name: id, in: path, required: true, schema: {type: string}}]
+      responses:
+        "204": {description: It is back}
+        default: {$ref: "#/components/responses/Problem"}
+  /dcann/livez:
+    get:
+      operationId: live
+      summary: Whether the process answers
+      security: []
+      responses:
+        "200": {$ref: "#/components/responses/Text"}
+  /dcann/readyz:
+    get:
+      operationId: ready
+      summary: Whether the gate can do its work
+      description: The address of `--monitor` and the operator's socket also say why not.
+      security: []
+      responses:
+        "200": {$ref: "#/components/responses/Text"}
+        "503": {$ref: "#/components/responses/Text"}
+  /dcann/openapi.yaml:
+    get:
+      operationId: openapi
+      summary: This file
+      security: []
+      responses:
+        "200": {description: This file, content: {application/yaml: {schema: {type: string}}}}
+  /{folder}/:
+    parameters:
+      - name: folder
+        in: path
+        required: true
+        description: The path of a place, and maybe a folder in it. Its slashes are not escaped.
+        schema: {type: string}
+    get:
+      operationId: list
+      summary: A page of a folder, in the order of names
+      description: An open grant needs no token.
+      security: [{token: [holder]}, {token: ["grant:<name>"]}, {}]
+      parameters: [{$ref: "#/components/parameters/after"}]
+      responses:
+        "200": {description: Files and folders, content: {application/json: {schema: {$ref: "#/components/schemas/Listing"}}}}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: append
+      summary: Add a file to a place, under a grant with the action `append`
+      description: The gate chooses the file's name.
+      security: [{token: ["grant:<name>"]}]
+      requestBody: {$ref: "#/components/requestBodies/File"}
+      responses:
+        "201": {$ref: "#/components/responses/Receipted"}
+        default: {$ref: "#/components/responses/Problem"}
+  /{file}:
+    parameters:
+      - name: file
+        in: path
+        required: true
+        description: The path of a place, a slash, and the name of a file. Its slashes are not escaped.
+        schema: {type: string}
+    get:
+      operationId: read
+      summary: Read a file
+      description: >-
+        Ranges and conditions are as in RFC 9110. Under a grant, the receipt is stored before the first byte leaves.
+        An open grant needs no token, and has no receipts of reads.
+      security: [{token: [holder]}, {token: ["grant:<name>"]}, {}]
+      responses:
+        "200": {$ref: "#/components/responses/File"}
+        "206": {$ref: "#/components/responses/File"}
+        "304": {description: The file has not changed}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: write
+      summary: Store a file, whole or not at all
+      description: "`If-Match` and `If-None-Match` are as in RFC 9110."
+      security: [{token: [holder]}]
+      requestBody: {$ref: "#/components/requestBodies/File"}
+      responses:
+        "201": {description: The file is new}
+        "204": {description: The file has replaced another}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: delete
+      summary: Delete a file
+      security: [{token: [holder]}]
+      responses:
+        "204": {description: The file is gone}
+        default: {$ref: "#/components/responses/Problem"}
+components:
+  securitySchemes:
+    token:
+      type: oauth2
+      flows:
+        clientCredentials:
+          tokenUrl: dcann/token
+          scopes:
+            holder: A passport's places, files, grants and receipts
+            grantee: An organisation's receipts, and giving a grant up
+            "grant:<name>": What the grant with this name says
+  parameters:
+    after:
+      name: after
+      in: query
+      allowEmptyValue: true
+      description: The `next` of the page before, or the `cursor` of its last line
+      schema: {type: string}
+  requestBodies:
+    File:
+      required: true
+      content: {"*/*": {}}
+  responses:
+    Text: {description: A line of text, content: {text/plain: {schema: {type: string}}}}
+    File:
+      description: The file, with the media type that it was stored with
+      headers:
+        Content-Security-Policy: {required: true, schema: {type: string, pattern: sandbox}}
+        X-Content-Type-Options: {required: true, schema: {const: nosniff}}
+        ETag: {schema: {type: string}}
+        Link: {description: The licence of an open grant, schema: {type: string}}
+      content: {"*/*": {}}
+    Receipted:
+      description: The receipt, which is on disk
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [receipt]
+            properties:
+              name: {type: string, description: "Of the grant, or of the appended file"}
+              receipt: {$ref: "#/components/schemas/JWS"}
+    Problem:
+      description: A refusal
+      headers:
+        Retry-After: {description: Seconds, schema: {type: string, pattern: "^[0-9]+$"}}
+        WWW-Authenticate: {description: With 401 (RFC 6750), schema: {type: string, pattern: ^Bearer}}
+      content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
+  schemas:
+    ID: {type: string, pattern: "^did:dcann:[a-z]{2}:b[a-z2-7]+$"}
+    Name: {type: string, description: The name of a grant, pattern: "^b[a-z2-7]+$"}
+    JWS: {type: string, pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+$"}
+    Time: {type: string, format: date-time}
+    Texts: {type: array, items: {type: string}}
+    Metadata:
+      type: object
+      required: [issuer, token_endpoint, dcann_provider]
+      properties:
+        issuer: {type: string, format: uri}
+        token_endpoint: {type: string, format: uri}
+        grant_types_supported: {$ref: "#/components/schemas/Texts"}
+        response_types_supported: {$ref: "#/components/schemas/Texts"}
+        token_endpoint_auth_methods_supported: {$ref: "#/components/schemas/Texts"}
+        token_endpoint_auth_signing_alg_values_supported: {$ref: "#/components/schemas/Texts"}
+        scopes_supported: {$ref: "#/components/schemas/Texts"}
+        authorization_details_types_supported: {$ref: "#/components/schemas/Texts"}
+        dcann_provider: {$ref: "#/components/schemas/ID"}
+    Token:
+      type: object
+      required: [access_token, token_type, expires_in]
+      properties:
+        access_token: {type: string}
+        token_type: {const: Bearer}
+        expires_in: {type: integer, description: Seconds}
+        grant: {$ref: "#/components/schemas/JWS"}
+        authorization_details:
+          type: array
+          items:
+            type: object
+            required: [type, actions, locations]
+            properties:
+              type: {const: "urn:dcann:strand"}
+              actions: {type: array, items: {enum: [read, append]}}
+              locations: {type: array, items: {type: string, format: uri, pattern: /$}}
+    Place:
+      type: object
+      required: [id, path, state]
+      properties:
+        id: {type: string}
+        path: {type: string}
+        state:
+          enum: [waiting, ready, unknown]
+          description: A place is `ready` while the passport's proved record has one of its disclosures.
+        disclosure: {type: string}
+    Holder:
+      type: object
+      required: [places, grants]
+      properties:
+        places: {type: array, items: {$ref: "#/components/schemas/Place"}}
+        grants:
+          type: array
+          items:
+            type: object
+            required: [name, grant, status]
+            properties:
+              name: {$ref: "#/components/schemas/Name"}
+              grant: {$ref: "#/components/schemas/JWS"}
+              status: {enum: [live, revoked, replaced, expired, paused]}
+              provider: {$ref: "#/components/schemas/ID"}
+              successor: {$ref: "#/components/schemas/Name"}
+        next: {type: string}
+    ReceiptLine:
+      type: object
+      required: [cursor, receipt]
+      properties:
+        cursor: {type: string}
+        receipt: {$ref: "#/components/schemas/JWS"}
+    Listing:
+      type: object
+      required: [items]
+      properties:
+        items:
+          type: array
+          items:
+            type: object
+            required: [name, size]
+            properties:
+              name: {type: string, description: That of a folder ends in a slash}
+              size: {type: integer}
+              modified: {$ref: "#/components/schemas/Time"}
+        next: {type: string}
+    DeletedList:
+      type: object
+      required: [items]
+      properties:
+        items:
+          type: array
+          items:
+            type: object
+            required: [id, place, path, size, deleted, until]
+            properties:
+              id: {type: string}
+              place: {type: string, description: The id of the place}
+              path: {type: string, description: The path of the place}
+              name: {type: string, description: Of a file; absent for a whole place}
+              size: {type: integer}
+              deleted: {$ref: "#/components/schemas/Time"}
+              until: {$ref: "#/components/schemas/Time"}
+        next: {type: string}
+    Problem:
+      type: object
+      required: [type, title, status, detail, reason]
+      properties:
+        type: {type: string}
+        title: {type: string}
+        status: {type: integer}
+        detail: {type: string}
+        reason: {$ref: "#/components/schemas/Reason"}
+        retryAfter: {type: integer, description: Seconds}
+        provider: {$ref: "#/components/schemas/ID"}
+        successor: {$ref: "#/components/schemas/Name"}
+    TokenError:
+      type: object
+      required: [error]
+      properties:
+        error: {type: string}
+        error_description: {type: string}
+        reason: {$ref: "#/components/schemas/Reason"}
+        retryAfter: {type: integer, description: Seconds}
+        provider: {$ref: "#/components/schemas/ID"}
+        successor: {$ref: "#/components/schemas/Name"}
+    Reason:
+      description: Why a request was refused. Each reason has one status outside the token endpoint.
+      oneOf:
+        - {title: "400", enum: [invalid]}
+        - {title: "401", enum: [unauthorised]}
+        - title: "403"
+          enum: [revoked, replaced, expired, outside-grant, country-suspended, provider-inactive, grantee-inactive,
+            epoch-changed, use-not-accredited, passport-inactive, key-gone, strand-gone, class-changed, not-yours,
+            bad-signature, wrong-scope, invitation, blocked, quota]
+        - {title: "404", enum: [not-found]}
+        - {title: "405", enum: [method]}
+        - {title: "409", enum: [conflict]}
+        - {title: "412", enum: [precondition]}
+        - {title: "413", enum: [too-large]}
+        - {title: "416", enum: [range]}
+        - {title: "429", enum: [rate, frequency]}
+        - {title: "500", enum: [internal]}
+        - {title: "502", enum: [upstream, unverifiable]}
+        - {title: "503", enum: [unavailable, country-unreachable, passport-moving, paused]}
+        - {title: "507", enum: [full]}

@@ -1,0 +1,144 @@
+package gatecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+	"github.com/dcann/dcann/resolver/gate/storage/bucket"
+	"github.com/dcann/dcann/resolver/gate/storage/dir"
+	"github.com/dcann/dcann/resolver/gate/storage/postgres"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+// The names in the data directory.
+const (
+	rowsFile        = "gate.db"
+	filesDir        = "files"
+	revocationsFile = "revocations"
+	resolverDir     = "resolver"
+	zoneDir         = "zone"
+	socketFile      = "admin.sock"
+)
+
+// maxCredential is the size of the largest file for --upstream-auth-file, in bytes.
+const maxCredential = 16 << 10
+
+// storeSettings say where a gate keeps what. The URLs may hold secrets, so no message shows them.
+type storeSettings struct {
+	store, bucket          string
+	bucketOptions          bucket.Options
+	upstream, upstreamAuth string
+}
+
+func (s *storeSettings) add(f *pflag.FlagSet) {
+	f.StringVar(&s.store, "store", "",
+		"postgres://USER@HOST/DATABASE for grants and receipts, with the password in PGPASSWORD or PGPASSFILE (default DATA/"+rowsFile+")")
+	f.StringVar(&s.bucket, "bucket", "",
+		"s3://BUCKET[/PREFIX] for the files, with keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (default DATA/"+filesDir+")")
+	f.StringVar(&s.bucketOptions.Endpoint, "bucket-endpoint", "", "URL of the bucket's server (default AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&s.bucketOptions.Region, "bucket-region", "", "region of the bucket (default AWS_REGION)")
+	f.BoolVar(&s.bucketOptions.InstanceCredentials, "bucket-instance-role", false,
+		"without keys, ask the cloud's metadata service for those of this machine")
+	f.StringVar(&s.upstream, "upstream", "", "URL of a vault that exists and keeps the files: WebDAV, Solid or another HTTP store")
+	f.StringVar(&s.upstreamAuth, "upstream-auth-file", "", "file with the gate's Authorization header for --upstream, such as: Bearer …")
+	process.Mark(f, process.IsPath, "upstream-auth-file")
+}
+
+func (s *storeSettings) check() error {
+	switch {
+	case s.bucket != "" && s.upstream != "":
+		return cli.Usagef("both --bucket and --upstream are set: expected one place for the files")
+	case s.bucket == "" && s.bucketOptions != bucket.Options{}:
+		return cli.Usagef("--bucket-endpoint, --bucket-region and --bucket-instance-role need --bucket")
+	case s.upstream == "" && s.upstreamAuth != "":
+		return cli.Usagef("--upstream-auth-file needs --upstream")
+	}
+	return nil
+}
+
+// stores are the open stores of a gate. Either blobs or upstream is nil.
+type stores struct {
+	rows     storage.Rows
+	blobs    storage.Blobs
+	upstream *upstream.Vault
+}
+
+// open opens the stores. The caller has locked data.
+func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) {
+	open := new(stores)
+	err := s.openFiles(ctx, data, open)
+	if err == nil {
+		open.rows, err = s.openRows(ctx, data)
+	}
+	if err != nil {
+		return nil, errors.Join(err, open.close())
+	}
+	return open, nil
+}
+
+func (s *storeSettings) openRows(ctx context.Context, data string) (storage.Rows, error) {
+	if s.store == "" {
+		rows, err := boltdb.Open(filepath.Join(data, rowsFile))
+		if err != nil {
+			return nil, err
+		}
+		return rows, nil
+	}
+	rows, err := postgres.Open(ctx, s.store)
+	if err != nil {
+		return nil, remoteError("--store", err)
+	}
+	return rows, nil
+}
+
+func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores) (err error) {
+	switch {
+	case s.upstream != "":
+		var credential []byte
+		if s.upstreamAuth != "" {
+			if credential, err = cli.ReadAtMost(s.upstreamAuth, maxCredential); err != nil {
+				return fmt.Errorf("--upstream-auth-file: %w", err)
+			}
+		}
+		if open.upstream, err = upstream.New(s.upstream, upstream.Options{Authorization: string(credential)}); err != nil {
+			return cli.Usagef("--upstream: %v", err)
+		}
+	case s.bucket != "":
+		blobs, err := bucket.Open(ctx, s.bucket, s.bucketOptions)
+		if err != nil {
+			return remoteError("--bucket", err)
+		}
+		open.blobs = blobs
+	default:
+		blobs, err := dir.Open(filepath.Join(data, filesDir))
+		if err != nil {
+			return err
+		}
+		open.blobs = blobs
+	}
+	return nil
+}
+
+// remoteError is the error of a store on another server. That may only be late, so a service manager tries again.
+func remoteError(flag string, err error) error {
+	return registry.Errorf(registry.Unavailable, "%s: %v", flag, err)
+}
+
+func (s *stores) close() (err error) {
+	for _, store := range []any{s.rows, s.blobs} {
+		if closer, ok := store.(io.Closer); ok {
+			err = errors.Join(err, closer.Close())
+		}
+	}
+	return err
+}

@@ -1,0 +1,43 @@
+package gatecmd
+
+import (
+	"context"
+	"io"
+
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// verify reads a backup to its end as a restore would, into stores that keep nothing.
+func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
+	got, err := gate.Restore(ctx, backup, noRows{}, noBlobs{})
+	if err == nil {
+		_, err = io.Copy(io.Discard, backup)
+	}
+	return got, err
+}
+
+// noRows is a storage.Rows, and its storage.Tx, that stays empty.
+type noRows struct{}
+
+func (n noRows) View(_ context.Context, fn func(storage.Reader) error) error     { return fn(n) }
+func (n noRows) Snapshot(_ context.Context, fn func(storage.Reader) error) error { return fn(n) }
+func (n noRows) Update(_ context.Context, fn func(storage.Tx) error) error       { return fn(n) }
+func (noRows) Close() error                                                      { return nil }
+func (noRows) Get(string) ([]byte, error)                                        { return nil, storage.ErrNotFound }
+func (noRows) Scan(string, string, func(string, []byte) bool) error              { return nil }
+func (noRows) Lock(string) error                                                 { return nil }
+func (noRows) Put(key string, _ []byte) error                                    { return storage.CheckKey(key) }
+func (noRows) Delete(string) error                                               { return nil }
+
+// noBlobs is a storage.Blobs that stays empty.
+type noBlobs struct{}
+
+func (noBlobs) Put(_ context.Context, _ string, r io.Reader) error {
+	_, err := io.Copy(io.Discard, r)
+	return err
+}
+func (noBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
+	return nil, storage.ErrNotFound
+}
+func (noBlobs) Delete(context.Context, string) error { return nil }
