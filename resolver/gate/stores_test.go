@@ -14,10 +14,10 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"github.com/dcann/dcann/internal/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/internal/storagetest"
 	"github.com/dcann/dcann/resolver/gate/storage/bucket"
 	"github.com/dcann/dcann/resolver/gate/storage/postgres"
 	"github.com/dcann/dcann/resolver/gate/upstream"
