@@ -17,7 +17,7 @@ var (
 	sourceBlock = regexp.MustCompile("(?ms)^```go\n(// (\\w+\\.go)\n.*?)^```$")
 
 	fence       = regexp.MustCompile("(?m)^( *)```(.*)$")
-	pageAddress = regexp.MustCompile(`127\.0\.0\.1:[0-9]{4}\b`)
+	pageAddress = regexp.MustCompile(`(127\.0\.0\.1|localhost):[0-9]{4}\b`)
 	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
 )
 
@@ -127,10 +127,17 @@ func withQuietAddresses(t *testing.T, commands string) string {
 	})
 	quiet := map[string]string{}
 	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
-		if quiet[address] == "" {
-			quiet[address] = quietAddress(t)
+		host, port, _ := strings.Cut(address, ":")
+		named := strings.Contains(commands, "localhost:"+port) // then only the port can differ
+		if quiet[port] == "" && named {
+			quiet[port] = quietAddressOn(t, "127.0.0.1")
+		} else if quiet[port] == "" {
+			quiet[port] = quietAddress(t)
 		}
-		return quiet[address]
+		if named {
+			return strings.Replace(quiet[port], "127.0.0.1", host, 1)
+		}
+		return quiet[port]
 	})
 }
 
@@ -142,7 +149,7 @@ var masks = []struct {
 	{regexp.MustCompile(`[A-Za-z0-9_-]{40,}|[A-Za-z0-9_-]{8}…`), "NAME"},
 	{regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z`), "TIME"},
 	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // how many seals come before depends on the time
-	{regexp.MustCompile(`127(\.[0-9]+){3}:[0-9]+`), "ADDRESS"},
+	{regexp.MustCompile(`(127(\.[0-9]+){3}|localhost):[0-9]+`), "ADDRESS"},
 }
 
 func masked(text string) string {

@@ -102,11 +102,15 @@ var given sync.Map
 // random, too.
 func quietAddress(t *testing.T) string {
 	t.Helper()
+	if runtime.GOOS != "linux" {
+		return quietAddressOn(t, "127.0.0.1")
+	}
+	return quietAddressOn(t, fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
+}
+
+func quietAddressOn(t *testing.T, host string) string {
+	t.Helper()
 	for range 1000 {
-		host := "127.0.0.1"
-		if runtime.GOOS == "linux" {
-			host = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-		}
 		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(20000))
 		if _, taken := given.LoadOrStore(address, true); taken {
 			continue

@@ -10,9 +10,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -316,7 +319,8 @@ func TestATheftAndHerRecovery(t *testing.T) {
 	p := newPerson(t, m.address)
 	p.fails(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
 	p.writes(eachAnswerLostOnce())
-	if got := p.insists(1, "wallet", "recover", "--yes", thief.file("sheet")); got != id {
+	p.fails(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
+	if got := p.must("wallet", "recover", "--yes", thief.file("sheet")); got != id {
 		t.Errorf("she has recovered %s: expected %s", got, id)
 	}
 	record := p.must("passport", "show")
@@ -342,4 +346,34 @@ func TestATheftAndHerRecovery(t *testing.T) {
 	laptop.must("vault", "add", "health", "--class", "Health")
 	p.put("health/pulse", "62")
 	m.reads(g, "shoes")
+}
+
+func TestAPassportThatIsFullOfOthersDecoys(t *testing.T) {
+	t.Parallel()
+	m := newMarket(t)
+	v, p := m.vault("Vault"), newPerson(t, m.address, "safe")
+	key, err := wallet.ReadKey(p.file("safe"))
+	m.check(err)
+	old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1", Visibility: registry.Granted})
+	m.check(err)
+	d := wallet.Create("xz", passportOf(key))
+	for len(d.Record.Strands) < registry.MaxStrands-1 {
+		d.Record.Strands = append(d.Record.Strands, registry.NewDecoy())
+	}
+	m.check(d.Pad(key, old))
+	op, err := d.Sign(key, time.Now())
+	m.check(err)
+	c, err := client.New(m.address, client.Options{})
+	m.check(err)
+	defer c.Close()
+	_, err = c.Submit(t.Context(), op.Bytes())
+	m.check(err)
+
+	p.must("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
+	p.fails(cli.ExitUsage, "Are these all your strands?", "vault", "add", "health", "--class", "Health")
+	p.must("vault", "add", "health", "--class", "Health", "--yes")
+	p.must("vault", "add", "purchases", "--class", purchases)
+	if strands := p.must("vault", "ls"); !regexp.MustCompile(`\nhealth .*\nold .*\npurchases `).MatchString(strands) {
+		t.Errorf("her strands are\n%s", strands)
+	}
 }

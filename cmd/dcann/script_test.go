@@ -61,6 +61,7 @@ const patience = 90 * time.Second
 //	shows PATH TEXT         repeat a GET until the answer holds TEXT, such as a write at another node
 //	admin STATUS METHOD SOCKET PATH   like get, with any method, from an operator's socket
 //	addresses VAR …         set each VAR to an address of this machine that nobody listens on
+//	ports VAR …             set each VAR to a port of 127.0.0.1 that nobody listens on, for localhost:PORT
 //	absent DIR TEXT         expect that no file under DIR holds TEXT
 //	certificate DIR         write a certificate for 127.0.0.1 (cert.pem, key.pem) and its authority's (ca.pem)
 func TestScripts(t *testing.T) {
@@ -87,6 +88,7 @@ func TestScripts(t *testing.T) {
 			"admin":       scriptAdmin,
 			"absent":      scriptAbsent,
 			"addresses":   scriptAddresses,
+			"ports":       scriptPorts,
 			"certificate": scriptCertificate,
 		},
 	})
@@ -265,5 +267,20 @@ func scriptAddresses(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Check(err)
 		defer l.Close()
 		ts.Setenv(name, l.Addr().String())
+	}
+}
+
+// scriptPorts takes ports below those that the system gives to connections, so that none of these takes one first.
+func scriptPorts(ts *testscript.TestScript, neg bool, args []string) {
+	arguments(ts, neg, len(args) > 0, "ports VAR …")
+	for tries := 0; len(args) > 0; tries++ {
+		port := strconv.Itoa(10000 + rand.IntN(20000))
+		if l, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil {
+			defer l.Close()
+			ts.Setenv(args[0], port)
+			args = args[1:]
+		} else if tries > 1000 {
+			ts.Fatalf("no free port: %v", err)
+		}
 	}
 }

@@ -38,7 +38,7 @@ If it is interrupted, type it again.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
   dcann vault add health --class Health`,
 		Args: cli.Exactly("STRAND"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
+	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
 		want := registry.Strand{ID: args[0], Provider: registry.ID(s.provider), Visibility: registry.Visibility(s.visibility),
 			Class: expand(dpv.PersonalDataPrefix, s.class), Tags: s.tags}
 		added, err := h.Add(ctx, want, invitation)

@@ -61,13 +61,7 @@ func (h *Holder) Move(ctx context.Context, names []string, to registry.ID, invit
 		return done, err
 	}
 	for _, old := range grants {
-		var paths []string
-		for _, m := range moves {
-			if old.names(m.from) {
-				paths = append(paths, m.to.Path)
-			}
-		}
-		g, err := h.succeed(ctx, old, to, paths, old.grant.Exp)
+		g, err := h.succeed(ctx, old, to, newPaths(old, moves), old.grant.Exp)
 		if err != nil {
 			return done, fmt.Errorf("grant %s to %s has no successor yet: %w. To move without it: dcann grant revoke %[1]s",
 				old.Name, old.Company, err)
@@ -80,6 +74,18 @@ func (h *Holder) Move(ctx context.Context, names []string, to registry.ID, invit
 		}
 	}
 	return done, nil
+}
+
+// newPaths returns the paths of a grant's successor. They keep their order, by which a company tells them apart.
+func newPaths(old *Grant, moves []*move) (paths []string) {
+	for _, path := range old.grant.Paths {
+		for _, m := range moves {
+			if m.from.Provider == old.Provider && m.from.Path == path {
+				paths = append(paths, m.to.Path)
+			}
+		}
+	}
+	return paths
 }
 
 func (h *Holder) moveFile(name string) string { return pathIn(h.Wallet.Dir, "moves", name+".json") }
@@ -123,14 +129,11 @@ func (h *Holder) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			return nil, err
 		}
 		for _, g := range grants {
-			moving := func(s registry.Strand) bool {
-				return slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == s.ID })
-			}
-			if g.Ended() || !g.atGate() || !slices.ContainsFunc(moves, func(m *move) bool { return g.names(m.from) }) {
+			if g.Ended() || !g.atGate() || newPaths(g, moves) == nil {
 				continue
 			}
 			for _, d := range h.strands() {
-				if g.names(d.Strand) && !moving(d.Strand) {
+				if g.names(d.Strand) && !slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == d.Strand.ID }) {
 					return nil, invalid("grant %s to %s is also for strand %s, and a grant has one vault: move both with one command, "+
 						"or revoke it", g.Name, g.Company, d.Strand.ID)
 				}

@@ -65,9 +65,11 @@ func (n KeyNames) read(dir wallet.Dir) (k keys, err error) {
 	return k, nil
 }
 
-// list adds the keys to a record. The rotation key becomes its weakest.
+// list adds the keys to a record, unless it has them. The rotation key becomes its weakest.
 func (k keys) list(r *registry.Record) error {
-	r.Rotation = append(r.Rotation, k.rotation.Public().Multikey())
+	if rotation := k.rotation.Public().Multikey(); !r.Entitled(rotation) {
+		r.Rotation = append(r.Rotation, rotation)
+	}
 	if err := wallet.AddKey(r, registry.UseGrant, "", k.grant.Public().Multikey()); err != nil {
 		return err
 	}

@@ -156,7 +156,42 @@ func (h *Holder) setStrand(ctx context.Context, draft *wallet.Draft, strand regi
 	if _, err := h.disclose(ctx, d); err != nil {
 		return err
 	}
+	digests := draft.Record.Strands
+	if err := draft.AddStrand(h.keys.rotation, d); len(digests) < registry.MaxStrands || err == nil {
+		return err
+	}
+	draft.Record.Strands = digests
+	if err := h.reclaimDecoys(ctx, draft); err != nil {
+		return err
+	}
 	return draft.AddStrand(h.keys.rotation, d)
+}
+
+// reclaimDecoys makes room in a passport that is full of the decoys of her earlier keys, which this wallet cannot tell
+// from strands. A registry could withhold a strand, so she must say that none is missing.
+func (h *Holder) reclaimDecoys(ctx context.Context, draft *wallet.Draft) error {
+	if err := h.findStrands(ctx); err != nil {
+		return err
+	}
+	lines := []string{"Your passport is full of decoys of earlier keys. To make room, all but these strands are taken out:"}
+	keep := slices.Concat(h.strands(), draft.Disclosures)
+	for _, d := range keep {
+		lines = append(lines, "  "+d.Strand.ID)
+	}
+	if len(keep) >= registry.MaxStrands {
+		return invalid("your passport has %d strands, the most there can be: remove one", registry.MaxStrands)
+	}
+	if err := h.agree(lines, "Are these all your strands?"); err != nil {
+		return err
+	}
+	for _, digest := range draft.Record.Strands {
+		if !slices.ContainsFunc(keep, func(d registry.Disclosure) bool { return d.Digest == digest }) {
+			if err := draft.RemoveStrand(h.keys.rotation, digest); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func (h *Holder) disclose(ctx context.Context, d registry.Disclosure) (vault.Place, error) {

@@ -96,9 +96,6 @@ func (h *Holder) Recover(ctx context.Context, r Recovery) (done Recovered, err e
 
 // recovery returns the operation that lists the wallet's new keys.
 func (h *Holder) recovery(history *registry.Replay, key jws.PrivateKey, r Recovery) (*wallet.Draft, error) {
-	if h.record.Entitled(h.keys.rotation.Public().Multikey()) {
-		return nil, errDone
-	}
 	able, err := wallet.Undoable(history, key, h.Wallet.Now())
 	if err != nil {
 		return nil, err
@@ -118,13 +115,19 @@ func (h *Holder) recovery(history *registry.Replay, key jws.PrivateKey, r Recove
 		return nil, registry.Errorf(registry.Forbidden, "this key was taken out of the passport, and that is not undone: "+
 			"use a newer sheet, or see dcann passport history %s", r.Passport)
 	}
-	lost := 0
 	if !r.KeepKeys {
-		d.Record.Rotation, lost = d.Record.Rotation[:rank+1], len(d.Record.Keys)
+		d.Record.Rotation = d.Record.Rotation[:rank+1]
 	}
-	err = h.keys.list(d.Record) // before the lost keys go, so that no id is used again
-	d.Record.Keys = d.Record.Keys[lost:]
-	return d, err
+	if err := h.keys.list(d.Record); err != nil { // before the lost keys go, so that no id is used again
+		return nil, err
+	}
+	d.Record.Keys = slices.DeleteFunc(d.Record.Keys, func(k registry.Key) bool {
+		return !r.KeepKeys && k.Key != h.keys.grant.Public().Multikey() && k.Key != h.keys.auth.Public().Multikey()
+	})
+	if d.Undo == "" && reflect.DeepEqual(d.Record, h.record) {
+		return nil, errDone
+	}
+	return d, nil
 }
 
 func changes(history *registry.Replay, able []registry.Standing) (list []Change) {
