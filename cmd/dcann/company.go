@@ -1,0 +1,155 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// asCompany is a command that acts for a company, with the flags that all of them have.
+type asCompany struct {
+	*app
+	keyFile string
+	private bool
+}
+
+func newAsCompany(a *app, c *cobra.Command) *asCompany {
+	as := &asCompany{app: a}
+	c.Flags().StringVar(&as.keyFile, "key", "", "key file of a sign key that the company's record lists")
+	a.zone.Add(c.Flags())
+	return as
+}
+
+// atVault is newAsCompany for a command that reaches a vault.
+func atVault(a *app, c *cobra.Command, run func(context.Context, *asCompany, []string) error) *cobra.Command {
+	as := newAsCompany(a, c)
+	c.Flags().BoolVar(&as.private, "allow-private", false, "reach a vault at a private or loopback address (DCANN_ALLOW_PRIVATE)")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := a.FromEnv(c.Flags().Lookup("allow-private")); err != nil {
+			return err
+		}
+		return run(c.Context(), as, args)
+	}
+	cli.Required(c, "key")
+	return c
+}
+
+// with calls run with the company id. replaced is company.Options.OnReplaced.
+func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant), run func(*company.Company) error) error {
+	key, err := a.Key(a.keyFile)
+	if err != nil {
+		return err
+	}
+	p, err := a.newProving(ctx)
+	if err != nil {
+		return err
+	}
+	defer p.resolver.Close()
+	own, err := p.resolve(ctx, id, a.Retry)
+	if err != nil {
+		return err
+	}
+	by, err := signKeyOf(own, key)
+	if err != nil {
+		return err
+	}
+	config, err := a.TLS()
+	if err != nil {
+		return err
+	}
+	o := company.Options{Transport: fetch.NewTransport(config), OnReplaced: replaced}
+	if a.private {
+		if o.Transport, err = a.Transport(); err != nil {
+			return err
+		}
+	}
+	c := company.New(by, p.resolver, o)
+	defer c.Close()
+	return run(c)
+}
+
+// signKeyOf finds the id under which a company lists a key.
+func signKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
+	if own.Status != registry.Active {
+		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
+	}
+	for _, k := range own.Keys() {
+		if k.Key == key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil {
+			return grant.Signer{ID: own.ID, KeyID: k.ID, Key: key}, nil
+		}
+	}
+	return grant.Signer{}, registry.Errorf(registry.Forbidden,
+		"%s is not a sign key that %s has in use: name one that is, or list it with dcann org update --sign-key", key.File, own.ID)
+}
+
+// withGrant calls run with the newest grant in a file, and its grantee. A successor is added to the file.
+func (a *asCompany) withGrant(ctx context.Context, file string, run func(*company.Company, *grant.Grant) error) error {
+	lines, err := readWords(file)
+	if err != nil {
+		return err
+	}
+	if len(lines) == 0 {
+		return cli.Usagef("%s is empty: expected what dcann fetch grant has printed", file)
+	}
+	g, err := grant.Parse(lines[len(lines)-1])
+	switch {
+	case err != nil:
+		return cli.Usagef("%s: expected what dcann fetch grant has printed: %v", file, err)
+	case g.Open():
+		return cli.Usagef("%s is an open grant: read its strands with any HTTP client, without a token", file)
+	}
+	replaced := func(_, successor *grant.Grant) {
+		lines = append(lines, successor.Text())
+		a.Say("the grant was replaced by %s at %s", successor.Name, successor.Aud)
+		if err := rewrite(file, lines); err != nil {
+			a.Say("WARNING: %v. Keep this successor in its place, since the old vault may close: %s", err, successor.Text())
+		}
+	}
+	return a.with(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })
+}
+
+// withAccess is withGrant for a grant that must not have ended.
+func (a *asCompany) withAccess(ctx context.Context, file string, run func(*company.Access) error) error {
+	return a.withGrant(ctx, file, func(c *company.Company, g *grant.Grant) error {
+		access, err := c.Resume(ctx, g)
+		if err != nil {
+			return err
+		}
+		return run(access)
+	})
+}
+
+// readWords reads a file of ASCII texts, such as grants, as editors and shells save it: also in UTF-16, with a byte
+// order mark, or in quotes.
+func readWords(file string) ([]string, error) {
+	raw, err := cli.ReadAtMost(file, 1<<20)
+	return strings.FieldsFunc(strings.ReplaceAll(string(raw), "\x00", ""),
+		func(c rune) bool { return c <= ' ' || c > '~' || c == '"' || c == '\'' }), err
+}
+
+// rewrite replaces the content of a regular file.
+func rewrite(file string, lines []string) error {
+	info, err := os.Stat(file)
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() {
+		return errors.New(file + " is not a regular file")
+	}
+	if file, err = filepath.EvalSymlinks(file); err != nil {
+		return err
+	}
+	return durable.WriteFile(file, []byte(strings.Join(lines, "\n")+"\n"), info.Mode().Perm())
+}

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// requestFlags are the flags of dcann request.
+type requestFlags struct {
+	grant.Ask
+	actions                    []string
+	life, frequency, retention string
+	terms, termsFile, pay      string
+	discount                   int
+	walletURL                  string
+	valid                      time.Duration
+}
+
+func newRequestCommand(a *app) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "request --key FILE --purpose PURPOSE --class CLASS --life DAYS --redirect-uri URL … DID",
+		Short: "ask a person for permission, as a company; prints the link for her",
+		Long: `Signs a request of the company DID, and prints it for the person's wallet. It is first checked
+as her wallet will check it: purpose, classes and bounds must lie within one accredited use,
+and the answer must go to the accredited domain.
+
+Make a request for each person, and keep it: dcann fetch grant compares her answer with it.`,
+		Example: `  dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
+      --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…`,
+		Args: cli.Exactly("DID"),
+	}
+	var r requestFlags
+	r.add(c.Flags())
+	as := newAsCompany(a, c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		id, err := cli.ParseID(args[0])
+		if err != nil {
+			return err
+		}
+		ask, err := r.ask(c.Flags())
+		if err != nil {
+			return err
+		}
+		return as.with(c.Context(), id, nil, func(shop *company.Company) error {
+			request, err := shop.Request(c.Context(), ask, r.valid)
+			if err != nil {
+				return cli.ConfigError(err)
+			}
+			return a.showRequest(request, r.walletURL)
+		})
+	}
+	cli.Required(c, "key", "purpose", "class", "life", "redirect-uri")
+	cli.Choices(c, "action", string(grant.Read), string(grant.Append))
+	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
+	return c
+}
+
+func (r *requestFlags) add(f *pflag.FlagSet) {
+	f.StringVar(&r.Purpose, "purpose", "", "what the data is wanted for, such as ServicePersonalisation")
+	f.StringSliceVar(&r.Class, "class", nil, "classes of the data, such as PurchasesAndSpendingHabit")
+	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both")
+	f.StringVar(&r.life, "life", "", "how long the grant lasts, such as P90D; at most "+grant.MaxLife.String())
+	f.StringVar(&r.frequency, "frequency", "", "at most so many accesses in so many days, such as 4/P30D")
+	f.StringVar(&r.retention, "retention", "", "promise to keep the data at most so long, such as P90D")
+	f.StringVar(&r.Onward, "onward", "", "promise whom the data is passed to: none or processors")
+	f.StringVar(&r.terms, "terms", "", "`URL` of your terms; needs --terms-file")
+	f.StringVar(&r.termsFile, "terms-file", "", "`file` with the terms as they are served there; its SHA-256 is signed")
+	f.StringVar(&r.pay, "pay", "", "promise money: AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D; PER may be once or access")
+	f.IntVar(&r.discount, "discount", 0, "promise a discount of so many `percent`")
+	f.StringVar(&r.RedirectURI, "redirect-uri", "", "`URL` that gets the answer, on your accredited domain")
+	f.StringVar(&r.State, "state", "", "comes back in the answer (default: random)")
+	f.StringVar(&r.walletURL, "wallet-url", "", "`URL` of a wallet that the link opens (default: print the request alone, to be copied)")
+	f.DurationVar(&r.valid, "valid", time.Hour, "how long the request can be answered, at most 720h")
+}
+
+// ask returns what the flags ask for. Signing checks the rest.
+func (r *requestFlags) ask(f *pflag.FlagSet) (grant.Ask, error) {
+	ask := r.Ask
+	ask.Purpose, ask.Class = expand(dpv.PurposePrefix, []string{r.Purpose})[0], expand(dpv.PersonalDataPrefix, r.Class)
+	for _, action := range r.actions {
+		ask.Actions = append(ask.Actions, grant.Action(action))
+	}
+	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency, "retention": &ask.Retention} {
+		if flag := f.Lookup(name); flag.Changed {
+			if err := value.UnmarshalText([]byte(flag.Value.String())); err != nil {
+				return ask, cli.Usagef("--%s %v", name, err)
+			}
+		}
+	}
+	switch pay := strings.Split(r.pay, "/"); {
+	case f.Changed("pay") && f.Changed("discount"):
+		return ask, cli.Usagef("expected --pay or --discount, not both")
+	case f.Changed("pay") && len(pay) != 3:
+		return ask, cli.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
+	case f.Changed("pay"):
+		ask.Consideration = &grant.Consideration{Kind: "money", Amount: pay[0], Currency: pay[1], Per: pay[2]}
+	case f.Changed("discount"):
+		ask.Consideration = &grant.Consideration{Kind: "discount", Percent: r.discount}
+	}
+	switch {
+	case r.walletURL != "" && !strings.HasPrefix(r.walletURL, "https://") && !strings.HasPrefix(r.walletURL, "http://"):
+		return ask, cli.Usagef("--wallet-url %q: expected https://host/…", r.walletURL)
+	case f.Changed("terms") != f.Changed("terms-file"):
+		return ask, cli.Usagef("expected --terms and --terms-file together")
+	case f.Changed("terms"):
+		text, err := cli.ReadAtMost(r.termsFile, 32<<20)
+		ask.Terms = &grant.Terms{URI: r.terms, S256: registry.DigestOf(sha256.Sum256(text))}
+		return ask, err
+	}
+	return ask, nil
+}
+
+func (a *app) showRequest(r *grant.Request, walletURL string) error {
+	link := r.Text()
+	if walletURL != "" {
+		link = r.Link(walletURL)
+	}
+	return a.Show(struct {
+		Link    string    `json:"link"`
+		State   string    `json:"state"`
+		Expires time.Time `json:"expires"`
+	}{link, r.State, r.Expires.UTC()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", link) })
+}
