@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -96,14 +97,15 @@ func signKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
 
 // withGrant calls run with the newest grant in a file, and its grantee. A successor is added to the file.
 func (a *asCompany) withGrant(ctx context.Context, file string, run func(*company.Company, *grant.Grant) error) error {
-	lines, err := readWords(file)
+	text, err := readGrants(file)
 	if err != nil {
 		return err
 	}
-	if len(lines) == 0 {
-		return cli.Usagef("%s is empty: expected what dcann fetch grant has printed", file)
+	all := signedText.FindAllString(text, -1)
+	if all == nil {
+		return cli.Usagef("%s has no grant: expected what dcann fetch grant has printed", file)
 	}
-	g, err := grant.Parse(lines[len(lines)-1])
+	g, err := grant.Parse(all[len(all)-1])
 	switch {
 	case err != nil:
 		return cli.Usagef("%s: expected what dcann fetch grant has printed: %v", file, err)
@@ -111,9 +113,9 @@ func (a *asCompany) withGrant(ctx context.Context, file string, run func(*compan
 		return cli.Usagef("%s is an open grant: read its strands with any HTTP client, without a token", file)
 	}
 	replaced := func(_, successor *grant.Grant) {
-		lines = append(lines, successor.Text())
+		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
 		a.Say("the grant was replaced by %s at %s", successor.Name, successor.Aud)
-		if err := rewrite(file, lines); err != nil {
+		if err := rewrite(file, text); err != nil {
 			a.Say("WARNING: %v. Keep this successor in its place, since the old vault may close: %s", err, successor.Text())
 		}
 	}
@@ -131,16 +133,18 @@ func (a *asCompany) withAccess(ctx context.Context, file string, run func(*compa
 	})
 }
 
-// readWords reads a file of ASCII texts, such as grants, as editors and shells save it: also in UTF-16, with a byte
-// order mark, or in quotes.
-func readWords(file string) ([]string, error) {
+// signedText finds a compact JWS, also in quotes or in the output of -o json.
+var signedText = regexp.MustCompile(`[\w-]{20,}\.[\w-]{20,}\.[\w-]*`)
+
+// readGrants reads a file with grants. They are ASCII, so UTF-16 only adds zeros and a mark.
+func readGrants(file string) (string, error) {
 	raw, err := cli.ReadAtMost(file, 1<<20)
-	return strings.FieldsFunc(strings.ReplaceAll(string(raw), "\x00", ""),
-		func(c rune) bool { return c <= ' ' || c > '~' || c == '"' || c == '\'' }), err
+	text := strings.ReplaceAll(string(raw), "\x00", "")
+	return strings.TrimPrefix(strings.TrimPrefix(text, "\xff\xfe"), "\xfe\xff"), err
 }
 
 // rewrite replaces the content of a regular file.
-func rewrite(file string, lines []string) error {
+func rewrite(file, text string) error {
 	info, err := os.Stat(file)
 	if err != nil {
 		return err
@@ -151,5 +155,5 @@ func rewrite(file string, lines []string) error {
 	if file, err = filepath.EvalSymlinks(file); err != nil {
 		return err
 	}
-	return durable.WriteFile(file, []byte(strings.Join(lines, "\n")+"\n"), info.Mode().Perm())
+	return durable.WriteFile(file, []byte(text), info.Mode().Perm())
 }

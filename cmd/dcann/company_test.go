@@ -50,6 +50,8 @@ func TestAShopAsksReadsAndFollowsAMove(t *testing.T) {
 	if g, err := grant.Parse(text); err != nil || g.Consideration.Amount != "2.50" || g.Retention != 30 || g.Frequency.N != 9 || g.Terms == nil {
 		t.Fatalf("%+v, %v", g, err)
 	}
+	m.check(os.WriteFile(file, []byte(shop.must(m.fetch("grant", "-o", "json", link, answer)...)), 0o600))
+	shop.prints("shoes", m.fetch("get", file, "2026.json")...)
 	utf16 := "\xff\xfe" + strings.Join(strings.Split(text+"\r\n", ""), "\x00") + "\x00" // as PowerShell saves it
 	m.check(os.WriteFile(file, []byte(utf16), 0o600))
 
@@ -121,7 +123,7 @@ func TestMistakesOfAShop(t *testing.T) {
 
 	link := shop.must(m.asks()...)
 	shop.fails(cli.ExitUsage, "expected the whole URL", m.fetch("grant", link, "https://shop.example/back")...)
-	for text, content := range map[string]string{"is empty": "\n", "what dcann fetch grant has printed": link} {
+	for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
 		m.check(os.WriteFile(shop.file("grant"), []byte(content), 0o600))
 		shop.fails(cli.ExitUsage, text, m.fetch("ls", shop.file("grant"))...)
 	}
