@@ -1,0 +1,51 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/storagetest"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// TestGateMovesToSharedStores restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
+// them. It is not parallel, because the secrets are in the environment.
+func TestGateMovesToSharedStores(t *testing.T) {
+	endpoint, database := storagetest.S3(t), storagetest.Postgres(t)(t)
+	t.Setenv("PGPASSWORD", storagetest.Password)
+	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
+		"--bucket-endpoint", endpoint}
+	s := newGateScene(t, "")
+	s.start()
+	c := s.settle("")
+	name := c.mustGive()
+	s.says(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))
+	s.stop(syscall.SIGTERM)
+	s.check(os.RemoveAll(s.file("data")))
+	s.says(cli.ExitOK, "restored", append([]string{"restore", s.file("backup")}, shared...)...)
+
+	s.start(append(shared, "--data", s.file("sibling"), "--revocations", s.file("sibling.revocations"), "--admin", "off")...)
+	process, sibling := s.cmd, s.ready.Load()
+	defer func() { _, _ = process.Process.Kill(), process.Wait() }()
+	c.shopGets(name, "")
+	shop := c.under(name)
+	_, err := c.content(shop, "a.txt") // so the shop has a token from the sibling
+	s.check(err)
+
+	s.start(shared...)
+	s.says(cli.ExitOK, "with the content of files", "backup", "--to", s.file("second"))
+	_, err = c.Revoke(t.Context(), name)
+	s.check(err)
+	s.ready.Store(sibling)
+	if _, err := c.content(shop, "a.txt"); grant.ReasonOf(err) != grant.Revoked {
+		t.Errorf("at the other gate, after the revocation: %v", err)
+	}
+	s.says(cli.ExitOK, `"paused": 1`, "restore", "--data", s.file("third"), "--revocations", s.file("sibling.revocations"),
+		"-o", "json", s.file("second"))
+	if strings.Contains(s.log(), storagetest.Password) {
+		t.Error("the log has a secret")
+	}
+}
