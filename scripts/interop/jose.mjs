@@ -11,7 +11,7 @@ const beginnings = {
   ES256: { codec: '8024', info: '3039301306072a8648ce3d020106082a8648ce3d030107032200' },
 }
 
-function publicKey(multikey, alg) {
+export function publicKey(multikey, alg) {
   const hex = toHex(fromBase58(multikey.slice(1))), { codec, info } = beginnings[alg]
   ok(hex.startsWith(codec), `${multikey} is a key for ${alg}`)
   const key = Buffer.from(info + hex.slice(codec.length), 'hex')

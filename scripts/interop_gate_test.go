@@ -1,0 +1,97 @@
+package scripts_test
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// TestInteropGate lets oauth4webapi, jose and curl be a company at a real gate, with a real node and a real wallet.
+func TestInteropGate(t *testing.T) {
+	if os.Getenv("CI") != "true" {
+		t.Skip("SKIPPED: other people's OAuth clients were NOT tried. CI=true go test ./scripts -run InteropGate tries them")
+	}
+	t.Parallel()
+	needNode(t)
+	modules, dir := installModules(t), t.TempDir()
+	node, data := startNode(t)
+	env := []string{"DCANN_REGISTRY=" + node, "DCANN_WALLET=" + filepath.Join(dir, "wallet"), "DCANN_PROOF_WAIT=2m", "DCANN_RETRY=2m"}
+	dcann := func(words string, more ...string) string {
+		t.Helper()
+		return strings.TrimSpace(script(t, dir, env, binary(t), append(strings.Fields(words), more...)...))
+	}
+	save := func(name, text string) {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, key := range []string{"owner.pem", "ed.pem", "es.pem --alg ES256", "gate.pem --alg ES256"} {
+		dcann("key new --out " + key)
+	}
+	address := strings.Replace(quietAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	// The issuer has a path, which moves the metadata (RFC 8414, section 3.1).
+	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint", "http://"+address+"/v1/")
+	shop := dcann("org create --rotation owner.pem --sign-key ed=ed.pem,es=es.pem --name Shop --role recipient " +
+		"--domain shop.example --use Marketing:Interest")
+	for _, id := range []string{vault, shop} {
+		dcann("org status --status active --accreditation-key", filepath.Join(data, "accreditation.pem"), id)
+	}
+	save("trust.txt", dcann("trust")+"\n")
+	env = append(env, "DCANN_TRUST="+filepath.Join(dir, "trust.txt"))
+	dcann("wallet init --sheet sheet.txt")
+	startGate(t, dir, env, "--provider", vault, "--sign-key", "gate.pem", "--http", address)
+	save("likes.txt", "sailing")
+	dcann("vault add likes --class Interest --provider", vault)
+	dcann("vault put likes likes.txt")
+
+	t.Log(script(t, modules, env, "node", "oauth.mjs", binary(t), node, shop,
+		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
+
+	link := dcann("request --key es.pem --purpose Marketing --class Interest --life P1D --redirect-uri https://shop.example/", shop)
+	save("grant", dcann("fetch grant --key es.pem", link, dcann("grant approve --yes", link)))
+	got := script(t, dir, nil, "curl", "-sSf", "--oauth2-bearer", dcann("token --key es.pem grant"), dcann("fetch ls --key es.pem grant"))
+	if got != "sailing" {
+		t.Errorf("curl reads %q", got)
+	}
+}
+
+// startGate runs dcann gate in dir until the test ends.
+func startGate(t *testing.T, dir string, env []string, flags ...string) {
+	t.Helper()
+	var log bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), binary(t), append([]string{"gate", "--data", "gate", "--admin", "off",
+		"--min-free", "1MiB", "--ready-file", "gate.ready"}, flags...)...)
+	cmd.Dir, cmd.Env, cmd.Stderr, cmd.WaitDelay = dir, append(os.Environ(), env...), &log, operatorsPatience
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = cmd.Wait()
+	}()
+	t.Cleanup(func() {
+		if <-ended; t.Failed() {
+			t.Logf("the gate says:\n%s", &log)
+		}
+	})
+	for deadline := time.After(operatorsPatience); ; {
+		if _, err := os.Stat(filepath.Join(dir, "gate.ready")); err == nil {
+			return
+		}
+		select {
+		case <-ended:
+			t.Fatal("the gate ended before it was ready")
+		case <-deadline:
+			t.Fatal("the gate does not get ready")
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+}
