@@ -49,7 +49,8 @@ func short(text string) string { return strings.ReplaceAll(text, module+"/", "")
 func importable(t *testing.T, dir string) map[string]*types.Package {
 	t.Helper()
 	var paths []string
-	for path := range strings.FieldsSeq(goCommand(t, dir, "list", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")) {
+	const libraries = `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`
+	for path := range strings.FieldsSeq(goCommand(t, dir, "list", "-f", libraries, "./...")) {
 		parts := strings.Split(short(path), "/")
 		if parts[0] != "scripts" && !slices.Contains(parts, "internal") {
 			paths = append(paths, path)
