@@ -59,7 +59,9 @@ func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, nil)
 	other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
-	g := s.give(func(c *grant.Content) { c.Frequency, c.Paths = registry.Frequency{N: 2, Per: 30}, []string{s.path, other} })
+	g := s.give(func(c *grant.Content) {
+		c.Frequency, c.Paths = registry.Frequency{N: 2, Per: 30}, []string{s.path, other}
+	})
 	s.is("", s.read(s.under(g)))
 	s.Pass(50 * time.Minute)
 	s.is("", s.read(s.under(g))) // the same access

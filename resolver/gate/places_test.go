@@ -121,7 +121,9 @@ func TestQuotasAndWhatWasDeleted(t *testing.T) {
 	store := must(dir.Open(t.TempDir()))
 	t.Cleanup(func() { store.Close() })
 	blobs := &counted{Blobs: store}
-	s := newScene(t, func(c *gate.Config) { c.Blobs, c.Limits = blobs, gate.Limits{Places: 1, Files: 2, Bytes: 12, FileBytes: 8} })
+	s := newScene(t, func(c *gate.Config) {
+		c.Blobs, c.Limits = blobs, gate.Limits{Places: 1, Files: 2, Bytes: 12, FileBytes: 8}
+	})
 	ctx := t.Context()
 	stream := func(content string) error {
 		return s.holder().Put(ctx, s.path, "b", vault.Upload{Body: io.MultiReader(strings.NewReader(content)), Size: -1})

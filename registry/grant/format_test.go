@@ -1,0 +1,108 @@
+package grant_test
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// seeded is the Ed25519 key whose seed is one byte, 32 times.
+type seeded byte
+
+func (s seeded) private() ed25519.PrivateKey { return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{byte(s)}, 32)) }
+func (s seeded) Public() jws.PublicKey       { return must(jws.NewPublicKey(s.private().Public())) }
+
+func (s seeded) Sign(input []byte) ([]byte, error) { return ed25519.Sign(s.private(), input), nil }
+
+func idOf(name string) registry.ID { return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name)))) }
+
+const (
+	purchases = "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"
+	health    = "https://w3id.org/dpv/pd#Health"
+	purpose   = "https://w3id.org/dpv#ServicePersonalisation"
+)
+
+// The parties of the examples in FORMAT.md.
+var (
+	alice = grant.Signer{ID: idOf("alice"), KeyID: "grant-1", Key: seeded(6)}
+	shop  = grant.Signer{ID: idOf("shop"), KeyID: "sign-1", Key: seeded(9)}
+	vault = grant.Signer{ID: idOf("vault"), KeyID: "sign-1", Key: seeded(10)}
+	now   = time.Unix(1795000000, 0)
+)
+
+func recordOf(s grant.Signer, use registry.Use) *registry.Record {
+	return &registry.Record{Keys: []registry.Key{{ID: s.KeyID, Key: s.Key.Public().Multikey(), Use: []registry.Use{use}}}}
+}
+
+func company() grant.Party {
+	r := recordOf(shop, registry.UseSign)
+	r.Roles, r.Domain = []registry.Role{registry.RoleRecipient}, "shop.example"
+	return grant.Party{Record: r, Standing: registry.OrgActive, Epoch: 4,
+		Uses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}}}
+}
+
+func ask() grant.Ask {
+	return grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "state-1", Nonce: "nonce-1",
+		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose,
+			Frequency: registry.Frequency{N: 4, Per: 30}, Retention: 90, Onward: grant.OnwardNone,
+			Consideration: &grant.Consideration{Kind: "money", Amount: "2.50", Currency: "EUR", Per: "P30D"}}}
+}
+
+func request() *grant.Request { return must(ask().Sign(shop, now, 10*time.Minute)) }
+
+func given() *grant.Grant {
+	c := request().Approve(vault.ID, []string{"s/8f3c"}, 4, 0, now)
+	c.Jti = "AAECAwQFBgcICQoLDA0ODw"
+	return must(c.Sign(alice))
+}
+
+// chain returns receipts of given() with these events.
+func chain(events ...grant.Event) (all []*grant.Receipt) {
+	c := grant.ReceiptContent{Grant: given().Name, Iat: now.Unix()}
+	for _, e := range events {
+		if c.Event, c.Path = e, ""; e == grant.EventRead {
+			c.Path = "s/8f3c"
+		}
+		r := must(c.Sign(vault))
+		all, c.Seq, c.Prev, c.Iat = append(all, r), c.Seq+1, r.Name, c.Iat+60
+	}
+	return all
+}
+
+// TestFormatVectors makes the vectors of FORMAT.md again. Ed25519 signs the same text in the same way.
+func TestFormatVectors(t *testing.T) {
+	told := map[string]string{}
+	for _, m := range regexp.MustCompile(`(?m)^(The [a-z' ]+):\n\n    (.+)$`).FindAllStringSubmatch(string(must(os.ReadFile("../FORMAT.md"))), -1) {
+		told[m[1]] = m[2]
+	}
+	receipts := chain(grant.EventGranted, grant.EventRead)
+	part := func(text string, i int) string { return string(must(jws.DecodeBase64(strings.Split(text, ".")[i]))) }
+	signature := func(text string) string { return strings.Split(text, ".")[2] }
+	want := map[string]string{"The grant's name": string(given().Name), "The answer": request().Approved(given())}
+	for name, text := range map[string]string{"request": request().Text(), "grant": given().Text(),
+		"first receipt": receipts[0].Text(), "second receipt": receipts[1].Text()} {
+		want["The "+name+"'s header"], want["The "+name+"'s payload"] = part(text, 0), part(text, 1)
+		want["The "+name+"'s signature"] = signature(text)
+	}
+	delete(want, "The second receipt's header")
+	for label, text := range want {
+		if told[label] != text {
+			t.Errorf("FORMAT.md should have\n%s:\n\n    %s\n", label, text)
+		}
+	}
+}

@@ -1,0 +1,255 @@
+package grant_test
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// The form of grants and assertions has its table in resolver/gate/testdata.
+
+func facts() *grant.Facts {
+	holder := recordOf(alice, registry.UseGrant)
+	holder.Strands = []registry.Digest{"digest"}
+	return &grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: alice.Key.Public().Multikey()},
+		Path: "s/8f3c", Action: grant.Read, TokenKey: shop.Key.Public().Multikey(),
+		Strands: []grant.Strand{{Digest: "digest", Class: []string{purchases}}, {Digest: "earlier", Class: []string{health}}},
+		Holder:  grant.Party{Record: holder}, Grantee: company(),
+		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}}, Standing: registry.OrgActive}}
+}
+
+// TestTheOrderOfReasons adds one fault after the other, from the last reason to the first. Each must win over
+// all that are there already.
+func TestTheOrderOfReasons(t *testing.T) {
+	g, f := given(), facts()
+	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }
+	for _, step := range []struct {
+		want  grant.Reason
+		fault func()
+	}{
+		{"", func() {}},
+		{grant.TooFrequent, func() { f.Accesses.Recent = []int64{now.Unix() - 9000, now.Unix(), now.Unix(), now.Unix()} }},
+		{grant.ClassChanged, func() { f.Strands[1].Digest = "digest" }},
+		{grant.StrandGone, func() { f.Strands = nil }},
+		{grant.KeyGone, func() { f.Holder.Record.Keys[0].Retired = new(now.Unix() - 1) }},
+		{grant.PassportInactive, func() { f.Holder.Record = nil }},
+		{grant.PassportMoving, func() { f.Holder.Moving = true }},
+		{grant.UseNotAccredited, func() { f.Grantee.Uses[0].Max.Life = 89 }},
+		{grant.EpochChanged, func() { f.Grantee.Epoch++ }},
+		{grant.GranteeInactive, func() { f.Grantee.Standing = registry.OrgPending }},
+		{grant.ProviderInactive, func() { f.Provider.Standing = registry.OrgSuspended }},
+		{grant.Unverifiable, func() { f.Provider.Unproved = unproved(grant.Unverifiable) }},
+		{grant.CountrySuspended, func() { f.Grantee.Unproved = unproved(grant.CountrySuspended) }},
+		{grant.CountryUnreachable, func() { f.Holder.Unproved = unproved(grant.CountryUnreachable) }},
+		{grant.OutsideGrant, func() { f.Action = grant.Append }},
+		{grant.Paused, func() { f.Deposit.Stopped = grant.Paused }},
+		{grant.Expired, func() { f.Now = time.Unix(g.Exp, 0) }},
+		{grant.Replaced, func() { f.Deposit.Stopped = grant.Replaced }},
+		{grant.Revoked, func() { f.Deposit.Stopped = grant.Revoked }},
+	} {
+		step.fault()
+		if err := grant.Check(&g.Content, f); grant.ReasonOf(err) != step.want {
+			t.Fatalf("%q (%v): expected %q", grant.ReasonOf(err), err, step.want)
+		}
+	}
+}
+
+// TestFrequencyAgainstAllTimes holds the few times that Accesses keeps against a list of all.
+func TestFrequencyAgainstAllTimes(t *testing.T) {
+	base := given().Content
+	rapid.Check(t, func(t *rapid.T) {
+		g, f := base, facts()
+		g.Actions = []grant.Action{grant.Read, grant.Append}
+		g.Frequency = registry.Frequency{N: rapid.IntRange(1, 4).Draw(t, "n"), Per: registry.Days(rapid.IntRange(1, 3).Draw(t, "days"))}
+		var all []time.Time
+		var read time.Time
+		for _, pause := range rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 3599, 3600, 82800, 86400}), 1, 40).Draw(t, "pauses") {
+			f.Now, f.Action = f.Now.Add(time.Duration(pause)*time.Second), rapid.SampledFrom(g.Actions).Draw(t, "action")
+			inWindow := 0
+			for _, at := range all {
+				if f.Now.Sub(at) < g.Frequency.Per.Duration() {
+					inWindow++
+				}
+			}
+			goesOn := f.Action == grant.Read && f.Now.Sub(read) < time.Hour
+			err := grant.Check(&g, f)
+			if (err == nil) != (goesOn || inWindow < g.Frequency.N) {
+				t.Fatalf("%d in the window: %v", inWindow, err)
+			}
+			if err == nil && !goesOn {
+				if all, f.Accesses = append(all, f.Now), f.Accesses.Add(f.Action, g.Frequency, f.Now); f.Action == grant.Read {
+					read = f.Now
+				}
+			}
+		}
+	})
+}
+
+func TestWhatAWalletChecksOfARequest(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		edit func(*grant.Ask, *grant.Party, *time.Time)
+		want error
+	}{
+		{"good", func(*grant.Ask, *grant.Party, *time.Time) {}, nil},
+		{"suspended", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Standing = registry.OrgSuspended }, grant.GranteeInactive},
+		{"forged", func(_ *grant.Ask, p *grant.Party, _ *time.Time) {
+			p.Record.Keys[0].Key = seeded(1).Public().Multikey()
+		}, registry.BadSignature},
+		{"key retired", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Record.Keys[0].Retired = new(int64(1)) }, grant.KeyGone},
+		{"expired", func(_ *grant.Ask, _ *grant.Party, at *time.Time) { *at = at.Add(time.Hour) }, registry.Invalid},
+		{"another class", func(a *grant.Ask, _ *grant.Party, _ *time.Time) { a.Class = []string{health} }, grant.UseNotAccredited},
+		{"too long", func(a *grant.Ask, _ *grant.Party, _ *time.Time) { a.Life = 91 }, grant.UseNotAccredited},
+		{"no domain", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Record.Domain = "" }, registry.Forbidden},
+	} {
+		a, p, at := ask(), company(), now
+		c.edit(&a, &p, &at)
+		if err := must(a.Sign(shop, now, 10*time.Minute)).Check(p, at); !errors.Is(err, c.want) {
+			t.Errorf("%s: %v: expected %v", c.name, err, c.want)
+		}
+	}
+}
+
+func TestARedirectStaysOnTheDomain(t *testing.T) {
+	for domain, cases := range map[string]map[string]bool{
+		"shop.example": {"https://shop.example/": true, "https://eu.Shop.example:8443/a?b=c": true, "https://myshop.example/": false,
+			"https://shop.example.evil.example/": false, "https://shop.example@evil.example/": false, "http://shop.example/": false,
+			`https://evil.example\.shop.example/`: false, "https://evil.example#.shop.example": false, "https://shop.example/#a": false,
+			"javascript://shop.example/%0aalert(1)": false, "//shop.example/": false, "http://localhost:80/": false},
+		"localhost:8080": {"http://localhost:8080/back": true, "http://localhost:8081/": false, "https://localhost:8080/": false},
+	} {
+		for address, good := range cases {
+			a, p := ask(), company()
+			a.RedirectURI, p.Record.Domain = address, domain
+			r, err := a.Sign(shop, now, time.Minute)
+			if err == nil {
+				err = r.Check(p, now)
+			}
+			if (err == nil) != good {
+				t.Errorf("%s on %s: %v", address, domain, err)
+			}
+		}
+	}
+}
+
+func TestTheFormOfARequest(t *testing.T) {
+	payload := string(must(jws.DecodeBase64(strings.Split(request().Text(), ".")[1])))
+	for _, c := range []struct{ header, old, new, says string }{
+		{`"alg":"EdDSA","kid":"sign-1"`, `"state"`, `"scope":"openid","nbf":1.5,"state"`, ""},
+		{`"alg":"Ed25519","kid":"sign-1","typ":"dcann-grant+jwt"`, "", "", "header.typ"},
+		{`"alg":"none","kid":"sign-1"`, "", "", "header.alg"},
+		{"", "urn:dcann:wallet", "https://vault.example/", "aud"},
+		{"", `"response_type":"none"`, `"response_type":"code"`, "response_type"},
+		{"", `"retention"`, `"retension"`, "unknown member"},
+		{"", "urn:dcann:strand", "payment", "type"},
+		{"", `"life":"P90D"`, `"life":"P398D"`, "life"},
+		{"", `"nonce":"nonce-1"`, `"nonce":"a\u001b"`, "nonce"},
+		{"", `"state":"state-1"`, `"state":"a","state":"b"`, "duplicate"},
+	} {
+		if c.header == "" {
+			c.header = `"alg":"Ed25519","kid":"sign-1"`
+		}
+		input := jws.EncodeBase64([]byte("{"+c.header+"}")) + "." + jws.EncodeBase64([]byte(strings.Replace(payload, c.old, c.new, 1)))
+		r, err := grant.ParseRequest(input + "." + jws.EncodeBase64(must(shop.Key.Sign([]byte(input)))))
+		if err == nil {
+			err = r.Check(company(), now)
+		}
+		if (err == nil) != (c.says == "") || !strings.Contains(fmt.Sprint(err), c.says) {
+			t.Errorf("%s %s: %v: expected %q", c.header, c.new, err, c.says)
+		}
+	}
+}
+
+func TestLinksAsPeopleCopyThem(t *testing.T) {
+	r := request()
+	link := r.Link("https://wallet.example/")
+	for _, text := range []string{link, r.Text(), " <" + link + ">.\r\n", "\ufeff“" + link + "”", link[:70] + "\r\n  " + link[70:], link + "&utm=1"} {
+		if got, err := grant.ParseLink(text); err != nil || got.Text() != r.Text() {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+	if _, err := grant.ParseLink("https://wallet.example/"); err == nil || !strings.Contains(err.Error(), "#request=") {
+		t.Errorf("a link without its fragment: %v", err)
+	}
+}
+
+func TestTheAnswerKeepsStateAsText(t *testing.T) {
+	a := ask()
+	a.RedirectURI, a.State = "https://shop.example/back?from=mail", "a&grant=x #y"
+	q := must(url.Parse(must(a.Sign(shop, now, time.Minute)).Denied())).Query()
+	if q.Get("state") != a.State || q.Get("from") != "mail" || q.Get("error") != "access_denied" || q.Has("grant") {
+		t.Error(q)
+	}
+}
+
+func TestWhatACompanyCompares(t *testing.T) {
+	for says, edit := range map[string]func(*grant.Content){
+		"":       func(c *grant.Content) { c.Exp -= 86400 },
+		"nonce":  func(c *grant.Content) { c.Nonce = "other" },
+		"terms":  func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} },
+		"longer": func(c *grant.Content) { c.Exp++ },
+		"is for": func(c *grant.Content) { c.Grantee.ID = vault.ID },
+	} {
+		c := given().Content
+		edit(&c)
+		if err := ask().AnsweredBy(&c, shop.ID); (err == nil) != (says == "") || !strings.Contains(fmt.Sprint(err), says) {
+			t.Errorf("%v: expected %q", err, says)
+		}
+	}
+}
+
+func TestChains(t *testing.T) {
+	good := chain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
+	other := chain(grant.EventGranted, grant.EventRevoked)
+	for says, receipts := range map[string][]*grant.Receipt{
+		"":                {good[0], good[1], good[1], good[2], good[3]},
+		"before number 1": {good[1], good[2]},
+		"between 0 and 2": {good[0], good[2], good[3]},
+		"two histories":   {good[0], good[1], other[1]},
+		"signed evidence": good,
+	} {
+		chains, faults := grant.Chains{}, []string{}
+		for _, r := range receipts {
+			if err := chains.Add(must(grant.ParseReceipt(r.Text()))); err != nil {
+				faults = append(faults, err.Error())
+			}
+		}
+		if len(faults) != min(len(says), 1) || !strings.Contains(strings.Join(faults, ""), says) {
+			t.Errorf("%q: expected %q", faults, says)
+		}
+	}
+}
+
+func TestAReceiptNeedsAKeyOfItsTime(t *testing.T) {
+	receipts, record := chain(grant.EventGranted, grant.EventRead), recordOf(vault, registry.UseSign)
+	record.Keys[0].Retired = new(now.Unix())
+	if before, after := receipts[0].Verify(record), receipts[1].Verify(record); before != nil || !errors.Is(after, grant.KeyGone) {
+		t.Errorf("before the key was retired: %v; after: %v", before, after)
+	}
+	if err := receipts[0].Verify(recordOf(shop, registry.UseSign)); !errors.Is(err, registry.BadSignature) {
+		t.Errorf("with another key: %v", err)
+	}
+}
+
+func ExampleContent_Words() {
+	words := given().Words()
+	fmt.Println(strings.Join(words.Enforced, "\n"))
+	fmt.Println(strings.Join(words.Promised, "\n"))
+	// Output:
+	// They may read your data of this kind: Purchases and Spending Habit.
+	// That holds until 16 February 2027, unless you revoke it earlier.
+	// They may come at most 4 times in 30 days, and you get a receipt each time.
+	// They use it only for: Service Personalisation.
+	// They keep it for at most 90 days.
+	// They pass it on to nobody.
+	// You get 2.50 EUR every 30 days.
+}

@@ -1,0 +1,85 @@
+package vault_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"path"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// The client meets honest gates in the tests of resolver/gate. Here it meets dishonest ones.
+func TestAGateThatMisbehaves(t *testing.T) {
+	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
+	key, _ := jws.GenerateKey(jws.Ed25519)
+	token := func(s *vault.Session) error { _, err := s.Token(t.Context()); return err }
+	files := func(s *vault.Session) error { _, err := s.Files(t.Context(), "s/1"); return err }
+	located := func(location string) string {
+		return `{"access_token":"a","authorization_details":[{"locations":["` + location + `"]}]}`
+	}
+	for _, c := range []struct {
+		name, route string
+		status      int
+		body        string
+		call        func(*vault.Session) error
+		want        grant.Reason
+	}{
+		{"a location on another host", "token", 200, located("https://elsewhere.example/s/1/"), token, vault.WrongGate},
+		{"a location that climbs", "token", 200, located("ISSUER../x/"), token, vault.WrongGate},
+		{"a token that is a command", "token", 200, `{"access_token":"a $(b) c"}`, token, vault.WrongGate},
+		{"a redirect", "token", 307, "", token, vault.Unreachable},
+		{"a proxy's page", "token", 502, "<h1>Bad Gateway</h1>", token, vault.Unreachable},
+		{"an escape in a refusal", "token", 400, `{"reason":"revoked","error_description":"\u001b[2J"}`, token, grant.Revoked},
+		{"a name that climbs", "s/1/", 200, `{"items":[{"name":"../.profile"}]}`, files, vault.WrongGate},
+		{"pages without end", "s/1/", 200, `{"items":[],"next":"a"}`, files, vault.WrongGate},
+		{"folders without end", "/", 200, `{"items":[{"name":"` + strings.Repeat("a", 200) + `/"}]}`, files, vault.Invalid},
+	} {
+		var issuer string
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.URL.Path == vault.WellKnown:
+				fmt.Fprintf(w, `{"issuer":%q,"dcann_provider":%q,"token_endpoint":"%sother"}`, issuer, provider, issuer)
+			case r.URL.Path == "/other":
+				t.Errorf("%s: the client went where the gate sent it", c.name)
+			case strings.HasSuffix(r.URL.Path, c.route):
+				w.Header().Set("Location", "/other")
+				w.WriteHeader(c.status)
+				fmt.Fprint(w, strings.ReplaceAll(c.body, "ISSUER", issuer))
+			default:
+				fmt.Fprint(w, `{"access_token":"a","expires_in":300}`)
+			}
+		}))
+		issuer = server.URL + "/"
+		g, err := vault.Discover(t.Context(), provider, &registry.Record{Endpoints: []registry.Endpoint{{URL: issuer}}}, server.Client().Transport)
+		if err == nil {
+			err = c.call(g.As(grant.Signer{ID: provider, KeyID: "k", Key: key}, vault.ScopeHolder))
+		}
+		if !errors.Is(err, c.want) || strings.Contains(err.Error(), "\x1b") {
+			t.Errorf("%s: %q: expected %s", c.name, err, c.want)
+		}
+		server.Close()
+	}
+}
+
+// FuzzCheckName: a name that passes stays below its folder, however a server decodes or cleans it.
+func FuzzCheckName(f *testing.F) {
+	for _, seed := range []string{"a/b.json", "100% ü", "../a", "%2e%2e/a", `..\a`, "a//b", "..;/a"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		if vault.CheckName(name) != nil {
+			return
+		}
+		if again, err := url.PathUnescape(name); err == nil && again != name || path.Join("/s", name) != "/s/"+name {
+			t.Errorf("%q passes", name)
+		}
+	})
+}

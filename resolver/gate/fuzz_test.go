@@ -1,0 +1,65 @@
+package gate
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+func FuzzBearer(f *testing.F) {
+	g := &Gate{secret: []byte("secret"), now: func() time.Time { return time.Unix(1, 0) }}
+	sealed := bearer{vault.ScopeHolder, "did", "key", 2}
+	f.Add("bearer  " + sealed.seal(g.secret))
+	f.Fuzz(func(t *testing.T, header string) {
+		if b, err := g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {header}}}}); err == nil && b != sealed {
+			t.Errorf("%q is a token: %+v", header, b)
+		}
+	})
+}
+
+func FuzzRevocations(f *testing.F) {
+	f.Add(fmt.Sprintf("\na %s ;\n\nb c d %s ;\r\ne", checksum("a"), checksum("b c d")))
+	f.Fuzz(func(t *testing.T, text string) {
+		_ = readRevocations(strings.NewReader(text), func(e ending) error {
+			if e.Grant == "" || (e.Provider == "") != (e.Successor == "") {
+				t.Errorf("%+v", e)
+			}
+			return nil
+		})
+	})
+}
+
+// FuzzRestore: only the backup as it was written is restored. One store serves all inputs, since a failed
+// restore can be repeated.
+func FuzzRestore(f *testing.F) {
+	open := func() *boltdb.Store {
+		rows, err := boltdb.Open(filepath.Join(f.TempDir(), "rows"))
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Cleanup(func() { rows.Close() })
+		return rows
+	}
+	g, to := &Gate{store: store{open()}, now: func() time.Time { return time.Unix(1, 0) }}, open()
+	var backup bytes.Buffer
+	err := g.store.update(f.Context(), "", func(t *rows) error { t.put(grants+"a", grantRow{}); return nil })
+	if err != nil || g.Backup(f.Context(), &backup, false) != nil {
+		f.Fatal("no backup", err)
+	}
+	f.Add(backup.Bytes()[:backup.Len()-1])
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if bytes.HasPrefix(text, backup.Bytes()) {
+			return
+		}
+		if _, err := Restore(t.Context(), bytes.NewReader(text), to, nil); err == nil {
+			t.Errorf("%q was restored", text)
+		}
+	})
+}
