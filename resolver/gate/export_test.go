@@ -1,0 +1,54 @@
+package gate
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
+// another name. It returns tokens for the first copies.
+func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (tokens []string, _ error) {
+	names, order := make([]string, n), make([]int, n)
+	for i := range n {
+		names[i], order[i] = jws.FormatName(sha256.Sum256(fmt.Append(nil, i))), i
+	}
+	slices.SortFunc(order, func(a, b int) int { return slices.Compare([]byte(names[a]), []byte(names[b])) })
+	tokens = make([]string, sample)
+	for some := range slices.Chunk(order, 5000) {
+		err := g.store.update(ctx, "", func(t *rows) error {
+			for _, i := range some {
+				b, err := g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {"Bearer " + tokenOf(i)}}}})
+				if err != nil {
+					return err
+				}
+				var row grantRow
+				var signed, accesses anyValue
+				old, _ := b.grant()
+				t.get(grants+string(old), &row)
+				t.get(texts+string(old), &signed)
+				t.get(grants+string(old)+"/"+row.Content.Paths[0], &accesses)
+				t.put(grants+names[i], row)
+				t.put(texts+names[i], signed)
+				t.put(grants+names[i]+"/"+row.Content.Paths[0], accesses)
+				t.put(grantsOf+string(row.Content.Iss)+"/"+names[i], true)
+				t.schedule(time.Unix(row.Content.Exp, 0), workExpire, names[i])
+				if b.scope, b.expires = vault.ScopeOf(grant.Name(names[i])), b.expires+3600; i < sample {
+					tokens[i] = b.seal(g.secret)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return tokens, nil
+}
