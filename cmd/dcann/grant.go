@@ -88,7 +88,8 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 		}
 		return holder.ErrDeclined
 	})
-	c.Flags().StringSliceVar(&strands, "strand", nil, "the strands to grant, all in one vault (default: all that have only such data)")
+	c.Flags().StringSliceVar(&strands, "strand", nil,
+		"the strands to grant, all in one vault (default: all that have only such data)")
 	days.add(c, 0, "a shorter life than the company asks for")
 	return c
 }

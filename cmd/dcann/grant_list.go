@@ -165,7 +165,8 @@ revocation. If one is, the exit code is 1. Your wallet directory keeps them as e
 					string(r.Grant[:shortName])}
 			})
 			for _, o := range all.Owed {
-				_ = cli.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency, o.Grant[:shortName])
+				_ = cli.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency,
+					o.Grant[:shortName])
 			}
 		})
 		if faults != nil && unreached != nil { // the exit code is that of the fault

@@ -85,7 +85,8 @@ func TestAnInterruptedInitLosesNoPassport(t *testing.T) {
 	p.writes(nil)
 	p.fails(cli.ExitUsage, "wallet init is not finished", "vault", "ls")
 	var stderr bytes.Buffer // the sheet cannot be printed
-	if run(t.Context(), []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}, nil, full{}, &stderr, nil) == 0 {
+	if run(t.Context(), []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}, nil, full{}, &stderr,
+		nil) == 0 {
 		t.Fatal("the sheet was lost, and the exit code is 0")
 	}
 	sheet, err := holder.ParseSheet([]byte(p.must("wallet", "init")))
@@ -175,7 +176,8 @@ func TestRequestsThatAreRefused(t *testing.T) {
 	p.fails(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.request())
 	p.fails(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.request())
 	p.must("vault", "add", "health", "--class", "Health")
-	p.fails(cli.ExitUsage, "strand health has no class, or one beyond", "grant", "approve", "--yes", "--strand", "health", m.request())
+	p.fails(cli.ExitUsage, "strand health has no class, or one beyond", "grant", "approve", "--yes", "--strand", "health",
+		m.request())
 	p.prints("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.request())
 	p.hasGrants()
 	m.approve(p)
@@ -354,7 +356,8 @@ func TestAPassportThatIsFullOfOthersDecoys(t *testing.T) {
 	v, p := m.vault("Vault"), newPerson(t, m.address, "safe")
 	key, err := wallet.ReadKey(p.file("safe"))
 	m.check(err)
-	old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1", Visibility: registry.Granted})
+	old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1",
+		Visibility: registry.Granted})
 	m.check(err)
 	d := wallet.Create("xz", passportOf(key))
 	for len(d.Record.Strands) < registry.MaxStrands-1 {

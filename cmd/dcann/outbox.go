@@ -75,7 +75,8 @@ func (u unanswered) Unwrap() error { return u.cause }
 
 func (u unanswered) Error() string {
 	if u.outbox == nil {
-		return fmt.Sprintf("%v\nIt may have taken effect, as %s of %s: look before you type it again.", u.cause, u.letter.Op, u.letter.ID)
+		return fmt.Sprintf("%v\nIt may have taken effect, as %s of %s: look before you type it again.", u.cause, u.letter.Op,
+			u.letter.ID)
 	}
 	return fmt.Sprintf("%v\n%s", u.cause, outcome(u.letter, u.outbox.Path()))
 }

@@ -47,7 +47,8 @@ func (a *app) own(defaults ownDefaults, c *cobra.Command) *cobra.Command {
 		case err != nil:
 			return cli.ConfigError(err)
 		case len(args) == 0 && !o.Ready():
-			return cli.Usagef("%s expects DID, since your wallet has no passport: see %[1]s --help, or dcann wallet init", c.CommandPath())
+			return cli.Usagef("%s expects DID, since your wallet has no passport: see %[1]s --help, or dcann wallet init",
+				c.CommandPath())
 		case len(args) == 0:
 			args = []string{string(o.Passport)}
 		case !o.Ready() || args[0] != string(o.Passport):

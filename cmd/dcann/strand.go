@@ -140,7 +140,8 @@ func (a *app) checkProvider(ctx context.Context, at desk, id registry.ID) error 
 	case registry.KindOf(err) == registry.Misdirected:
 		a.Say("provider %s is of another country: this registry does not know whether it exists, and cannot lead to it yet", id)
 	case registry.KindOf(err) == registry.NotFound:
-		a.Say("WARNING: --provider %s is not known to the registry, so the strand leads nowhere: see dcann org list --role provider", id)
+		a.Say("WARNING: --provider %s is not known to the registry, so the strand leads nowhere: "+
+			"see dcann org list --role provider", id)
 	case err != nil:
 		return fmt.Errorf("--provider: %w", err)
 	case !slices.Contains(shown(r).Roles, string(registry.RoleProvider)):

@@ -67,7 +67,8 @@ If it is interrupted, type it again: it goes on where it was.`,
 		if err != nil {
 			return err
 		}
-		return a.Did(moved, "%s keeps %s now; %s went along", moved.Strands[0].Vault, counted(len(moved.Strands), "strand", "strands"),
+		return a.Did(moved, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
+			counted(len(moved.Strands), "strand", "strands"),
 			counted(len(moved.Grants), "grant", "grants"))
 	})
 	c.Flags().StringVar(&to, "to", "", "identifier of the new provider")
@@ -86,7 +87,8 @@ func (a *app) revokeStrand(ctx context.Context, passport string, which whichStra
 		if err := h.Open(ctx); err != nil {
 			return err
 		}
-		return h.RevokeStrand(ctx, func(d registry.Disclosure) bool { return d.Strand.ID == which.id || string(d.Digest) == which.digest })
+		return h.RevokeStrand(ctx,
+			func(d registry.Disclosure) bool { return d.Strand.ID == which.id || string(d.Digest) == which.digest })
 	})
 	if err != nil {
 		a.Say("WARNING: the strand's grants are not revoked: %v. They stop with the strand, but would come back with it: "+

@@ -99,7 +99,8 @@ func newVaultLsCommand(a *app) *cobra.Command {
 
 func (a *app) showStrands(list []holder.Strand) error {
 	return showTable(a, list, "STRAND\tVAULT\tVISIBILITY\tCLASS", func(s holder.Strand) []string {
-		return []string{s.ID, s.Vault, string(s.Visibility), strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")}
+		return []string{s.ID, s.Vault, string(s.Visibility),
+			strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")}
 	})
 }
 

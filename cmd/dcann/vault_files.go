@@ -66,7 +66,8 @@ func planUploads(to string, local []string) (files []fileView, _ error) {
 		}
 		switch info, err := os.Stat(file); {
 		case taken[f.Name]:
-			return nil, cli.Usagef("two files would be %s/%s: name a folder, with a slash at its end, and files with different names",
+			return nil, cli.Usagef("two files would be %s/%s: name a folder, with a slash at its end, "+
+				"and files with different names",
 				strand, f.Name)
 		case file == "-" && folder:
 			return nil, cli.Usagef("standard input needs a name: expected %s/%sNAME", strand, name)

@@ -82,9 +82,11 @@ func (a *app) showSheet(s holder.Sheet, file string) error {
 		return a.Show(v, func(w io.Writer) { fmt.Fprint(w, text) })
 	}
 	if err := durable.Create(file, []byte(text), 0o600); err != nil {
-		return fmt.Errorf("the passport exists, but its sheet was not written: %w: type the command again with another --sheet", err)
+		return fmt.Errorf("the passport exists, but its sheet was not written: %w: "+
+			"type the command again with another --sheet", err)
 	}
-	a.Say("your passport exists. Print its recovery sheet, %s, and then delete that file: whoever has it can take the passport", file)
+	a.Say("your passport exists. Print its recovery sheet, %s, and then delete that file: "+
+		"whoever has it can take the passport", file)
 	return a.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.ID) })
 }
 
@@ -189,7 +191,8 @@ func (a *app) recoverWallet(ctx context.Context, h *holder.Holder, r holder.Reco
 	}
 	for _, g := range done.Grants {
 		if g.Status == string(grant.KeyGone) {
-			a.Say("the grant of %s to %s has stopped. To keep it: dcann grant renew %s", g.Issued.Format(time.RFC3339), g.Company, short(g))
+			a.Say("the grant of %s to %s has stopped. To keep it: dcann grant renew %s", g.Issued.Format(time.RFC3339),
+				g.Company, short(g))
 		}
 	}
 	return a.Show(done, func(w io.Writer) { _ = cli.PrintLine(w, "%s", done.ID) })

@@ -38,8 +38,9 @@ func (w *Wallet) KeepKnown(t Proved) error {
 		return registry.Errorf(registry.Gone,
 			"the record was erased without this wallet. With --accept, the wallet gives up its proof of the earlier operations")
 	case len(t.News.Operations) > 0:
-		return registry.Errorf(registry.Conflict, "the record was changed without this wallet. If that was not you, undo it with a "+
-			"stronger key: see dcann passport recover --help. If it was, type: dcann passport check --accept %s", t.Bundle.Record.ID)
+		return registry.Errorf(registry.Conflict, "the record was changed without this wallet. If that was not you, "+
+			"undo it with a stronger key: see dcann passport recover --help, or dcann wallet recover for a recovery sheet. "+
+			"If it was, type: dcann passport check --accept %s", t.Bundle.Record.ID)
 	}
 	return w.keep(t)
 }
@@ -55,7 +56,8 @@ func (w *Wallet) sayNews(t Proved) {
 	id := t.Bundle.Record.ID
 	for _, o := range t.News.Operations {
 		op := o.Operation
-		w.say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", id, op.Seq, op.Act, op.Name, wire.Time(o.Time), op.Signer)
+		w.say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", id, op.Seq, op.Act, op.Name,
+			wire.Time(o.Time), op.Signer)
 	}
 	if t.News.Erasure {
 		w.say("%s: new to this wallet: its erasure, which cannot be undone", id)
@@ -83,7 +85,8 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 		return t, err
 	}
 	if t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, w.now()); err != nil {
-		return t, fmt.Errorf("%w (checked against %s; if the operator has announced a restore or a new key, name the new trust file with --trust)", err, t.trust.From)
+		return t, fmt.Errorf("%w (checked against %s; if the operator has announced a restore or a new key, "+
+			"name the new trust file with --trust)", err, t.trust.From)
 	}
 	if to := t.Bundle.Record.To; to != "" {
 		return t, registry.Errorf(registry.Misdirected,
@@ -104,7 +107,8 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 		return err
 	}
 	file, _ := w.Dir.ProofFiles(id)
-	return fmt.Errorf("%w. Keep %s and the output of dcann prove %s as evidence. To go on with what the registry has now, move that file away", err, file, id)
+	return fmt.Errorf("%w. Keep %s and the output of dcann prove %s as evidence. To go on with what the registry has now, "+
+		"move that file away", err, file, id)
 }
 
 // History fetches and verifies the history of a record, on which an operation is to be signed. The history
@@ -172,7 +176,8 @@ func (w *Wallet) proveWrite(ctx context.Context, c *client.Client, op *registry.
 	s := t.Answer.Record(op.ID)
 	shown := op.Act == registry.Erase && s.Status() == registry.Erased
 	if s.History() != nil {
-		shown = slices.ContainsFunc(s.History().Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name })
+		shown = slices.ContainsFunc(s.History().Operations(),
+			func(o registry.Accepted) bool { return o.Operation.Name == op.Name })
 	}
 	if !shown {
 		return registry.Errorf(registry.Unverifiable, "the published log lacks operation %s", op.Name)

@@ -74,7 +74,8 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		case known || !again && w.now().Unix()-iat < int64(registry.DefaultClockSkew.Seconds()):
 			s.Outbox.Empty()
 			if registry.KindOf(err) == registry.Conflict && !l.IsStatement() {
-				err = fmt.Errorf("%w (somebody changed the record meanwhile: run the command again to build on the new head)", err)
+				err = fmt.Errorf("%w (somebody changed the record meanwhile: run the command again to build on the new head)",
+					err)
 			}
 			return l, result, err
 		default:
@@ -91,7 +92,8 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 		if err := w.keepStrands(l); err != nil {
 			return l, true, Unanswered{err, l}
 		}
-		w.say("%s: sending again what the same command signed before, which is kept in %s until it is answered", l.ID, s.Outbox.path)
+		w.say("%s: sending again what the same command signed before, which is kept in %s until it is answered", l.ID,
+			s.Outbox.path)
 		return l, true, nil
 	}
 	if l, err = s.Sign(ctx, time.Unix(iat, 0)); err != nil {

@@ -57,7 +57,8 @@ func (h *Holder) Open(ctx context.Context) (err error) {
 	case !h.Owner.Ready() && h.Owner.Unfinished != "":
 		return invalid("dcann wallet %s is not finished: type it again", h.Owner.Unfinished)
 	case !h.Owner.Ready():
-		return invalid("the wallet directory %s has no passport: make one with dcann wallet init, or see dcann wallet recover --help",
+		return invalid("the wallet directory %s has no passport: make one with dcann wallet init, "+
+			"or see dcann wallet recover --help",
 			h.Wallet.Dir)
 	}
 	if h.keys, err = h.Owner.Keys.read(h.Wallet.Dir); err != nil {
@@ -156,7 +157,8 @@ func (h *Holder) strand(name string) (registry.Disclosure, error) {
 		names = append(names, d.Strand.ID)
 	}
 	if names == nil {
-		return registry.Disclosure{}, registry.Errorf(registry.NotFound, "your passport has no strand yet: see dcann vault add --help")
+		return registry.Disclosure{}, registry.Errorf(registry.NotFound,
+			"your passport has no strand yet: see dcann vault add --help")
 	}
 	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "your passport has no strand %.40q: it has %s", name,
 		strings.Join(names, ", "))
@@ -199,8 +201,9 @@ func (h *Holder) signer(key jws.PrivateKey, use registry.Use) (grant.Signer, err
 			return grant.Signer{ID: h.Owner.Passport, KeyID: k.ID, Key: key}, nil
 		}
 	}
-	return grant.Signer{}, grant.Errorf(grant.KeyGone, "your passport no longer lists the %s key of this wallet. If you have not "+
-		"removed it, a thief has: type dcann wallet recover at once, for that can be undone for 72 hours only", use)
+	return grant.Signer{}, grant.Errorf(grant.KeyGone,
+		"your passport no longer lists the %s key of this wallet. If you have not "+
+			"removed it, a thief has: type dcann wallet recover at once, for that can be undone for 72 hours only", use)
 }
 
 func (h *Holder) say(format string, args ...any) { h.Wallet.Say(format, args...) }

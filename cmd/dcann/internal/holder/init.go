@@ -56,10 +56,12 @@ func (h *Holder) Init(ctx context.Context, keep func(Sheet) error) error {
 func (h *Holder) mayInit(o Owner) error {
 	switch {
 	case o.Ready():
-		return invalid("the wallet directory %s has a passport already, %s: for another one, name another directory with --wallet",
+		return invalid("the wallet directory %s has a passport already, %s: for another one, "+
+			"name another directory with --wallet",
 			h.Wallet.Dir, o.Passport)
 	case o.Unfinished == "recover":
-		return invalid("dcann wallet recover is not finished in %s: type it again, or name another directory with --wallet", h.Wallet.Dir)
+		return invalid("dcann wallet recover is not finished in %s: type it again, or name another directory with --wallet",
+			h.Wallet.Dir)
 	}
 	return nil
 }

@@ -106,8 +106,9 @@ func (h *Holder) planMoves(names []string, to registry.ID) (moves []*move, err e
 		case m.swapped:
 			m.from = begun.From
 		case begun.From.Provider != d.Strand.Provider:
-			return nil, registry.Errorf(registry.Conflict, "the last move of %s is not finished: type dcann strand move --to %s %[1]s, "+
-				"or delete %[3]s to leave its old place as it is", name, d.Strand.Provider, h.moveFile(name))
+			return nil, registry.Errorf(registry.Conflict,
+				"the last move of %s is not finished: type dcann strand move --to %s %[1]s, "+
+					"or delete %[3]s to leave its old place as it is", name, d.Strand.Provider, h.moveFile(name))
 		}
 		m.to.Provider, moves = to, append(moves, m)
 	}
@@ -134,7 +135,8 @@ func (h *Holder) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			}
 			for _, d := range h.strands() {
 				if g.names(d.Strand) && !slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == d.Strand.ID }) {
-					return nil, invalid("grant %s to %s is also for strand %s, and a grant has one vault: move both with one command, "+
+					return nil, invalid("grant %s to %s is also for strand %s, and a grant has one vault: "+
+						"move both with one command, "+
 						"or revoke it", g.Name, g.Company, d.Strand.ID)
 				}
 			}
@@ -240,7 +242,8 @@ func (m *move) copyFile(ctx context.Context, source, target *vault.Session, name
 		return err
 	}
 	defer file.Body.Close()
-	return target.Put(ctx, m.to.Path, name, vault.Upload{Body: file.Body, Size: file.ContentLength, Type: file.Header.Get("Content-Type")})
+	return target.Put(ctx, m.to.Path, name,
+		vault.Upload{Body: file.Body, Size: file.ContentLength, Type: file.Header.Get("Content-Type")})
 }
 
 // copied reports whether both places have the same content under a name. A vault keeps what is overwritten, so a

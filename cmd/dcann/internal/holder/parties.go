@@ -24,7 +24,8 @@ func (h *Holder) party(ctx context.Context, id registry.ID) (grant.Party, error)
 		if kept == nil {
 			return p, err
 		}
-		p = grant.Party{Record: kept[len(kept)-1], Unproved: grant.Errorf(grant.CountryUnreachable, "%s cannot be proved now: %v", id, err)}
+		p = grant.Party{Record: kept[len(kept)-1],
+			Unproved: grant.Errorf(grant.CountryUnreachable, "%s cannot be proved now: %v", id, err)}
 	}
 	if h.parties == nil {
 		h.parties = map[registry.ID]grant.Party{}
@@ -49,7 +50,8 @@ func (h *Holder) prove(ctx context.Context, id registry.ID) (p grant.Party, err 
 	}
 	if s.Status() == registry.Active {
 		status, _ := s.History().Accreditation()
-		p = grant.Party{Record: s.History().InForce(), Standing: s.Standing(), Epoch: status.Epoch, Uses: s.History().AccreditedUses()}
+		p = grant.Party{Record: s.History().InForce(), Standing: s.Standing(), Epoch: status.Epoch,
+			Uses: s.History().AccreditedUses()}
 	}
 	_ = w.Accept(t) // a full disk must not keep her from revoking
 	return p, nil
@@ -71,7 +73,8 @@ func (h *Holder) trust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, er
 
 // keptRecords returns the records in the kept proof of id, oldest first, if cause is that its registry is out of reach.
 func (h *Holder) keptRecords(id registry.ID, cause error) (records []*registry.Record) {
-	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) && !errors.Is(cause, registry.Misdirected) {
+	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
+		!errors.Is(cause, registry.Misdirected) {
 		return nil
 	}
 	kept, err := h.Wallet.Dir.Kept(id)
@@ -135,7 +138,8 @@ func (h *Holder) activeSession(ctx context.Context, provider registry.ID) (*vaul
 	case p.Unproved != nil:
 		return nil, p.Unproved
 	case !p.ActiveProvider():
-		return nil, grant.Errorf(grant.ProviderInactive, "%s is not an active, accredited provider: see dcann org list --role provider",
+		return nil, grant.Errorf(grant.ProviderInactive,
+			"%s is not an active, accredited provider: see dcann org list --role provider",
 			provider)
 	}
 	return h.session(ctx, provider)

@@ -94,7 +94,8 @@ func (h *Holder) fetchReceipts(ctx context.Context, provider registry.ID, grants
 		}
 		r, err := grant.ParseReceipt(line.Receipt)
 		if err != nil {
-			return errors.Join(faults, registry.Errorf(registry.Unverifiable, "%s has sent something that is no receipt: %v", provider, err))
+			return errors.Join(faults,
+				registry.Errorf(registry.Unverifiable, "%s has sent something that is no receipt: %v", provider, err))
 		}
 		if g := byName[r.Grant]; g != nil {
 			added, err := h.addReceipt(g, r)
@@ -106,7 +107,8 @@ func (h *Holder) fetchReceipts(ctx context.Context, provider registry.ID, grants
 	for _, g := range grants { // a vault may forget a grant that has ended, but no part of one
 		hidden := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
 		if g.Provider == provider && g.held != Missing && hidden >= 0 {
-			h.say("WARNING: %s no longer shows receipt %d of grant %s: it was restored from a backup, or hides it. This wallet keeps it",
+			h.say("WARNING: %s no longer shows receipt %d of grant %s: it was restored from a backup, or hides it. "+
+				"This wallet keeps it",
 				g.Vault, g.receipts[hidden].Seq, g.Name)
 		}
 	}
@@ -125,7 +127,8 @@ func (h *Holder) addReceipt(g *Grant, r *grant.Receipt) (added bool, err error) 
 		err = fmt.Errorf("it is one of %s", r.Iss)
 	}
 	if err != nil {
-		return false, registry.Errorf(registry.Unverifiable, "receipt %d of grant %s is not signed by %s: %v", r.Seq, g.Name, g.Provider, err)
+		return false, registry.Errorf(registry.Unverifiable, "receipt %d of grant %s is not signed by %s: %v", r.Seq, g.Name,
+			g.Provider, err)
 	}
 	g.receipts = slices.Insert(g.receipts, at, r)
 	return true, nil

@@ -12,7 +12,8 @@ func TestWhatSheIsOwed(t *testing.T) {
 	on := func(days int64, e grant.Event) *grant.Receipt {
 		return &grant.Receipt{ReceiptContent: grant.ReceiptContent{Event: e, Iat: days * day}}
 	}
-	used := []*grant.Receipt{on(0, grant.EventGranted), on(1, grant.EventRead), on(2, grant.EventAppended), on(3, grant.EventRead)}
+	used := []*grant.Receipt{on(0, grant.EventGranted), on(1, grant.EventRead), on(2, grant.EventAppended),
+		on(3, grant.EventRead)}
 	for _, test := range []struct {
 		amount, per string
 		replaces    grant.Name

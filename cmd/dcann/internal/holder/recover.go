@@ -85,7 +85,8 @@ func (h *Holder) Recover(ctx context.Context, r Recovery) (done Recovered, err e
 		_ = (&wallet.Wallet{Dir: h.Wallet.Dir}).Accept(t) // she has just reviewed the history
 	}
 	if err := h.findStrands(ctx); err != nil {
-		return done, fmt.Errorf("the passport is yours again, but its strands were not found: %w: type the same command again", err)
+		return done, fmt.Errorf("the passport is yours again, but its strands were not found: %w: "+
+			"type the same command again", err)
 	}
 	if err := h.finish(); err != nil {
 		return done, err

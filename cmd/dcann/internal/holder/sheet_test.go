@@ -19,7 +19,8 @@ import (
 // example has the words of the seed of 32 bytes 0x7f.
 var example = Sheet{
 	Passport: registry.NewID("xz", registry.OpIDOf([32]byte{1})),
-	Words:    strings.Fields(strings.Repeat("legal winner thank year wave sausage worth useful ", 2) + "legal winner thank year wave sausage worth title"),
+	Words: strings.Fields(strings.Repeat("legal winner thank year wave sausage worth useful ", 2) +
+		"legal winner thank year wave sausage worth title"),
 }
 
 func exampleKey(t testing.TB) jws.Multikey {
@@ -118,7 +119,8 @@ func FuzzParseSheet(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := ParseSheet([]byte(s.line())); err != nil || again.Passport != s.Passport || !slices.Equal(again.Words, s.Words) {
+		if again, err := ParseSheet([]byte(s.line())); err != nil || again.Passport != s.Passport ||
+			!slices.Equal(again.Words, s.Words) {
 			t.Errorf("%v is read again as %v, %v", s, again, err)
 		}
 	})

@@ -1,0 +1,186 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Grants returns her grants, oldest first: those that her vaults list, and those that the wallet keeps. The error
+// tells of vaults that were not reached, whose grants are Unknown.
+func (h *Holder) Grants(ctx context.Context) (all []*Grant, unreached error) {
+	all, err := h.keptGrants()
+	if err != nil {
+		return nil, err
+	}
+	providers := h.providers()
+	for _, g := range all {
+		if g.end() == nil && h.Wallet.Now().Before(g.Expires) {
+			providers = append(providers, g.Provider)
+		}
+	}
+	for _, provider := range unique(providers) {
+		if all, err = h.merge(ctx, all, provider); err != nil && !errors.Is(err, vault.WrongGate) {
+			unreached = errors.Join(unreached, err)
+		} else if err != nil { // a provider need not run a gate
+			h.say("%v", err)
+		}
+		if errors.Is(err, grant.KeyGone) {
+			break // all vaults would say so
+		}
+	}
+	return h.describe(ctx, all), unreached
+}
+
+// grantsAt is Grants for one vault.
+func (h *Holder) grantsAt(ctx context.Context, provider registry.ID) ([]*Grant, error) {
+	all, err := h.keptGrants()
+	if err == nil {
+		all, err = h.merge(ctx, slices.DeleteFunc(all, func(g *Grant) bool { return g.Provider != provider }), provider)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return h.describe(ctx, all), nil
+}
+
+// merge adds what a vault lists to the grants.
+func (h *Holder) merge(ctx context.Context, all []*Grant, provider registry.ID) ([]*Grant, error) {
+	s, err := h.session(ctx, provider)
+	if err != nil {
+		return all, err
+	}
+	listed, err := s.Holder(ctx)
+	if err != nil {
+		return all, err
+	}
+	byText := map[string]*Grant{}
+	for _, g := range all {
+		if g.Provider == provider {
+			g.held, byText[g.Text] = Missing, g
+		}
+	}
+	for _, held := range listed.Grants {
+		g := byText[held.Grant]
+		if g == nil {
+			if g, err = h.parseGrant(held.Grant); err != nil || g.Provider != provider {
+				h.say("WARNING: %s lists a grant that you have not given there: it is left out", provider)
+				continue
+			}
+			all, byText[g.Text] = append(all, g), g
+			h.keep(g)
+		}
+		if g.held = held.Status; g.atGate() && g.end() != nil {
+			h.say("WARNING: %s has signed that grant %s was %s, and lists it as %s: type dcann grant revoke %[2]s",
+				provider, g.Name, g.end().Event, g.held)
+		}
+	}
+	return all, nil
+}
+
+// describe completes and sorts grants.
+func (h *Holder) describe(ctx context.Context, list []*Grant) []*Grant {
+	for _, g := range list {
+		g.Company, g.Vault, g.Status, g.Strands = h.nameOf(ctx, g.Grantee), h.nameOf(ctx, g.Provider), h.status(g), nil
+		for _, path := range g.grant.Paths {
+			g.Strands = append(g.Strands, h.strandAt(g.Provider, path))
+		}
+	}
+	slices.SortStableFunc(list, func(a, b *Grant) int { return cmp.Compare(a.grant.Iat, b.grant.Iat) })
+	return list
+}
+
+// strandAt returns the name of the strand at a path, or else the path.
+func (h *Holder) strandAt(provider registry.ID, path string) string {
+	for _, d := range h.known {
+		if d.Strand.Provider == provider && d.Strand.Path == path {
+			return d.Strand.ID
+		}
+	}
+	return path
+}
+
+// status says whether a grant allows anything, and why not. It needs the parties that describe has looked up.
+func (h *Holder) status(g *Grant) string {
+	switch {
+	case g.end() != nil:
+		return string(g.end().Event)
+	case !g.atGate() && g.held != Unknown && g.held != Missing:
+		return g.held
+	case !h.Wallet.Now().Before(g.Expires):
+		return string(grant.Expired)
+	case g.held == Unknown:
+		return Unknown
+	case !slices.ContainsFunc(h.record.Keys, func(k registry.Key) bool { return k.Key == g.key }):
+		return string(grant.KeyGone)
+	case g.held != vault.Live:
+		return g.held
+	}
+	f := grant.Facts{Now: h.Wallet.Now(), Deposit: grant.Deposit{Time: g.grant.Iat, Key: g.key},
+		Provider: h.parties[g.Provider], Grantee: h.parties[g.Grantee], Holder: grant.Party{Record: h.record}}
+	if _, proved := h.parties[g.Grantee]; !proved && !g.grant.Open() || f.Provider.Unproved != nil || f.Grantee.Unproved != nil {
+		return vault.Live // as far as the wallet can tell
+	}
+	var refusal error
+	for _, f.Path = range g.grant.Paths {
+		f.Strands = nil
+		for _, d := range h.strands() {
+			if s := d.Strand; s.Provider == g.Provider && s.Path == f.Path {
+				f.Strands = append(f.Strands,
+					grant.Strand{Digest: d.Digest, Public: s.Visibility == registry.Public, Class: s.Class})
+			}
+		}
+		if refusal = grant.Check(&g.grant.Content, &f); refusal == nil {
+			return vault.Live
+		}
+	}
+	return string(grant.ReasonOf(refusal))
+}
+
+// Find returns the grants that words name. A word is the beginning of a grant's name, or the identifier of a company
+// for its grants that have not ended. The result may be good in part: the error then tells of a vault that was not
+// reached, where a company may have more.
+func (h *Holder) Find(ctx context.Context, words ...string) ([]*Grant, error) {
+	return h.find(ctx, words, func(g *Grant) bool { return !g.Ended() || g.atGate() })
+}
+
+// History is Find with a company's ended grants. Without words, it returns all.
+func (h *Holder) History(ctx context.Context, words ...string) ([]*Grant, error) {
+	if len(words) == 0 {
+		return h.Grants(ctx)
+	}
+	return h.find(ctx, words, func(*Grant) bool { return true })
+}
+
+func (h *Holder) find(ctx context.Context, words []string, counts func(*Grant) bool) (found []*Grant, incomplete error) {
+	all, unreached := h.Grants(ctx)
+	for _, word := range words {
+		company := word == string(grant.Anyone) || strings.HasPrefix(word, "did:")
+		named := slices.DeleteFunc(slices.Clone(all), func(g *Grant) bool {
+			if company {
+				return word != string(g.Grantee) || !counts(g)
+			}
+			return len(word) < minName || !strings.HasPrefix(string(g.Name), word)
+		})
+		switch {
+		case len(named) == 0:
+			return nil, cmp.Or(unreached,
+				registry.Errorf(registry.NotFound, "you have no grant %.80q: see dcann grant list", word))
+		case len(named) > 1 && !company:
+			return nil, invalid("the names of %d grants begin with %s: type more of it", len(named), word)
+		case company:
+			incomplete = unreached
+		}
+		found = append(found, slices.DeleteFunc(named, func(g *Grant) bool { return slices.Contains(found, g) })...)
+	}
+	return found, incomplete
+}
+
+// minName is how much of a grant's name must be typed. The first four characters of all names are the same.
+const minName = 6
