@@ -20,8 +20,8 @@ Your vault keeps it and enforces it. No registry sees it.
 
 GRANT is the name of a grant, or its beginning as dcann grant list shows it. The identifier
 of a company stands for all grants to it that have not ended.`,
-		newGrantApproveCommand(a), newGrantDenyCommand(a), newGrantListCommand(a), newGrantShowCommand(a), newGrantRenewCommand(a),
-		newGrantRevokeCommand(a), newGrantConfirmCommand(a), newGrantOpenCommand(a))
+		newGrantApproveCommand(a), newGrantDenyCommand(a), newGrantListCommand(a), newGrantShowCommand(a),
+		newGrantRenewCommand(a), newGrantRevokeCommand(a), newGrantConfirmCommand(a), newGrantOpenCommand(a))
 }
 
 // lifeFlag is --days.
