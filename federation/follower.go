@@ -269,3 +269,17 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	r.Signers, err = z.Signers(c)
 	return r, err
 }
+
+// Remaining implements resolver.Federation.
+func (f *Follower) Remaining(left registry.Country) (all []registry.Country) {
+	z := f.Zone()
+	if z == nil || z.Find(left) == nil || z.Find(left).Status.Status != Left {
+		return nil
+	}
+	for _, c := range z.Countries.Countries {
+		if c.Serves() {
+			all = append(all, c.Code)
+		}
+	}
+	return all
+}

@@ -40,7 +40,10 @@ func TestResolvingUnderAZone(t *testing.T) {
 
 	w.setStatus(federation.Active)
 	w.registry.Follow(w.published().Version)
-	w.refuses(failure(resolve(time.Minute)), resolver.Stale, "targets 4 of the root zone, and this resolver has only 1 and 3")
+	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
+		t.Error("the country follows a later zone, and its last answer is not marked")
+	}
+	w.refuses(failure(resolve(proof.MaxAge)), resolver.Stale, "targets 4 of the root zone, and this resolver has only 1 and 3")
 	w.must(w.follower.Refresh(t.Context()))
 	if rogue.Must(resolve(0)).Proof.ZoneStale || !rogue.Must(resolve(25*time.Hour)).Proof.ZoneStale {
 		t.Error("expected the mark only after the timestamp has expired")
@@ -94,7 +97,65 @@ func TestACompanyDemandsMoreThanTheZone(t *testing.T) {
 		text := "log " + log + "\nwitness own " + cosigner("shop.example", rogue.NewKey()).Key + "\nquorum own"
 		return failure(w.resolving(resolver.Demanding(w.follower, rogue.Must(proof.ParseTrust([]byte(text)))))(0))
 	}
-	w.refuses(under(w.registry.Key()), resolver.Unverifiable, `quorum "own"`)
+	w.refuses(under(w.registry.Key()), resolver.Unreachable, `quorum "own"`)
 	w.refuses(under(rogue.New().Key()), resolver.Untrusted, "root zone lacks")
 	w.must(under(country("xa").Logs[0].Key))
+}
+
+func TestARestoreFromBeforeTheLastDecisions(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	resolve := w.resolving(w.follower)
+	w.registry.Follow(w.published().Version)
+	backup := w.registry.Fork()
+	for _, status := range []federation.Status{federation.Leaving, federation.Active} {
+		w.setStatus(status)
+		w.must(w.follower.Refresh(t.Context()))
+		w.registry.Follow(w.published().Version)
+		w.must(failure(resolve(time.Minute)))
+	}
+	backup.Origin, backup.Epoch, backup.Skew = backup.Origin+"/2", 2, w.registry.Skew
+	w.registry = backup
+	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
+		t.Error("the zone lacks the new log, and the last answer is not marked")
+	}
+	w.change(func(c *federation.Country) { c.Logs = []federation.Log{{Key: backup.Key()}} })
+	if p := rogue.Must(resolve(time.Minute)).Proof; p.Stale || p.Origin != backup.Origin {
+		t.Errorf("after the board has listed the new log: %+v", p)
+	}
+}
+
+// change publishes a decision about the registry's country, and follows it.
+func (w *world) change(edit func(*federation.Country)) {
+	w.Helper()
+	p := w.propose()
+	c := *p.Countries.Find(rogue.Country)
+	edit(&c)
+	p.SetCountry(c, w.period(""))
+	w.must(w.publish(p, "anna", "ben"))
+	w.must(w.follower.Refresh(w.Context()))
+}
+
+func TestTheLastAnswerOutlastsADecisionThatRemovesNoKey(t *testing.T) {
+	t.Parallel()
+	other := country("xb").Accreditation
+	for name, c := range map[string]struct {
+		edit   func(*federation.Country)
+		stands bool
+	}{
+		"a key is added":     {func(c *federation.Country) { c.Accreditation = append(other, c.Accreditation...) }, true},
+		"a key is removed":   {func(c *federation.Country) { c.Accreditation = other }, false},
+		"the log's key ends": {func(c *federation.Country) { c.Logs = country(rogue.Country).Logs }, false},
+	} {
+		w := newWorld(t)
+		r := resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
+		w.node.Show(w.registry.Seal())
+		w.must(failure(r.Resolve(t.Context(), string(w.registry.Alice))))
+		w.change(c.edit)
+		w.node.Fail(registry.Unavailable)
+		if found, err := r.Resolve(t.Context(), string(w.registry.Alice)); (err == nil) != c.stands || c.stands && !found.Proof.Stale {
+			t.Errorf("%s: %+v, %v", name, found, err)
+		}
+		r.Close()
+	}
 }

@@ -25,11 +25,14 @@ type answer struct {
 	Format   int                                 `json:"v,omitzero"` // answerFormat, of an organisation
 	Foreign  []foreign                           `json:"foreign,omitempty"`
 	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // in the countries that a passport has left
+	Own      uint64                              `json:"own,omitzero"`       // see sumCounts
+	Keys     []uint32                            `json:"keys,omitempty"`     // see keysOf
 
 	country registry.Country // that has answered
+	mark    []byte           // of a stored answer: see markOf
 	fetched time.Time
 	strands []merkle.Key
-	counts  uint64 // sum over restsOn; since no count falls, it changes if any does
+	counts  uint64 // see sumCounts; since no count falls, it changes if any does
 }
 
 // answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses.
@@ -44,74 +47,77 @@ func (a *answer) complete() bool {
 	return a.Format <= answerFormat
 }
 
-// restsOn returns the subjects that other answers may prove more of: the record, its strands, and their
-// providers.
-func (a *answer) restsOn() []merkle.Key {
-	keys := append(slices.Clip(a.strands), merkle.RecordKey(string(a.ID)))
+// sumCounts adds up the counts of the subjects that other answers may prove more of. own has the record and its
+// strands, and all also their providers.
+func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64, err error) {
+	add := func(k merkle.Key) {
+		n, failed := of(k)
+		all, err = all+n, cmp.Or(err, failed)
+	}
+	for _, k := range a.strands {
+		add(k)
+	}
+	add(merkle.RecordKey(string(a.ID)))
+	own = all
 	for _, s := range a.Strands {
 		if s.Provider.Country() == a.country {
-			keys = append(keys, merkle.RecordKey(string(s.Provider)))
+			add(merkle.RecordKey(string(s.Provider)))
 		}
 	}
-	return keys
+	return own, all, err
 }
 
 // markOf ties a stored answer to its record, and to the trust file that it was verified by.
 func markOf(id registry.ID, signers *proof.Trust) []byte {
 	sum := signers.Sum()
 	sum = sha256.Sum256(append(sum[:], id...))
-	return sum[:8]
+	return sum[:markSize]
 }
 
-// answer returns the stored answer, or nil if there is none, or if anything that was learned since speaks
-// against it.
-func (s shelves) answer(id registry.ID, signers *proof.Trust) *answer {
-	raw, _ := s.Get(Answers, s.answerKey(id))
-	if raw == nil {
-		raw, _ = s.of.absent.Get(Answers, s.answerKey(id))
-	}
-	raw, ok := bytes.CutPrefix(raw, markOf(id, signers))
-	if !ok {
-		return nil
-	}
-	r := bytes.NewBuffer(raw)
-	fetched, _ := binary.ReadUvarint(r)
-	a := &answer{Result: Result{ID: id}, country: s.country, fetched: time.UnixMilli(int64(fetched))}
-	a.counts, _ = binary.ReadUvarint(r)
-	for n, _ := r.ReadByte(); n > 0 && r.Len() >= len(Key{}); n-- {
-		a.strands = append(a.strands, Key(r.Next(len(Key{}))))
-	}
-	_, decoder := coders()
-	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
-	if err != nil || json.Unmarshal(text, a) != nil || !a.complete() || !s.stillHolds(a, signers) {
-		return nil
-	}
-	return a
-}
+const markSize = 8
 
-func (s shelves) stillHolds(a *answer, signers *proof.Trust) bool {
-	var sum uint64
-	for _, k := range a.restsOn() {
-		c, err := s.count(k)
-		if sum += c.Count; err != nil {
-			return false
+// keysOf returns short hashes of the keys that a root zone admits for a log and its accreditations. It returns nil
+// without a root zone. A log that a restore has ended keeps its keys.
+func keysOf(signers *proof.Trust, origin string) (hashes []uint32) {
+	zone := signers.Zone()
+	if zone == nil {
+		return nil
+	}
+	add := func(key string) {
+		sum := keyOf(key)
+		hashes = append(hashes, binary.BigEndian.Uint32(sum[:]))
+	}
+	for _, key := range zone.Accreditation {
+		add(string(key))
+	}
+	country, epoch := proof.SplitOrigin(origin)
+	later := func(log proof.Log) bool { _, e := proof.SplitOrigin(log.Origin); return e > epoch }
+	if !signers.Names(origin) && zone.Ever != nil && slices.ContainsFunc(signers.Logs(), later) {
+		signers = cmp.Or(zone.Ever(country), signers)
+	}
+	for _, log := range signers.Logs() {
+		if log.Origin == origin {
+			for _, key := range log.Keys {
+				add(key)
+			}
 		}
 	}
-	var p present
-	_, err := s.read(Logs, keyOf(string(a.country)), &p)
-	return sum == a.counts && err == nil && p.Origin == a.Proof.Origin && s.checkEvidence(p.Origin, signers) == nil
+	return hashes
 }
 
-// keepAnswer stores an answer. If that fails, it is fetched again.
-func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
+// marshal returns the stored form, or nil if there is none.
+func (a *answer) marshal(signers *proof.Trust) []byte {
 	result := *a
 	result.ID = ""
 	if a.Organisation != nil {
 		result.Format = answerFormat
 	}
+	if len(a.Strands) == 0 {
+		result.Own = 0 // it equals counts
+	}
 	text, err := json.Marshal(&result, jsontext.PreserveRawStrings(true))
 	if err != nil {
-		return
+		return nil
 	}
 	raw := binary.AppendUvarint(binary.AppendUvarint(markOf(a.ID, signers), uint64(a.fetched.UnixMilli())), a.counts)
 	raw = append(raw, byte(len(a.strands)))
@@ -119,28 +125,25 @@ func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
 		raw = append(raw, k[:]...)
 	}
 	encoder, _ := coders()
-	raw = encoder.EncodeAll(text, raw)
-	var place Cache = s
-	if a.Status == "" {
-		place = s.of.absent
-	}
-	_ = place.Update(Answers, s.answerKey(a.ID), func([]byte) []byte { return raw })
+	return encoder.EncodeAll(text, raw)
 }
 
-// dropAnswer removes the stored answer, and ends the stamps that rest on it.
-func (s shelves) dropAnswer(id registry.ID) (err error) {
-	key := s.answerKey(id)
-	for _, place := range []Cache{s, s.of.absent} {
-		if old, unread := place.Get(Answers, key); old != nil || unread != nil {
-			err = cmp.Or(err, place.Update(Answers, key, func([]byte) []byte { return nil }))
-			s.of.versions[slotOf(key)].Add(1) // also for an absence, which is not in the Cache
-		}
+// parseAnswer reads the stored form. It returns nil if that is damaged or incomplete.
+func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
+	r := bytes.NewBuffer(raw)
+	a := &answer{Result: Result{ID: id}, country: country, mark: r.Next(markSize)}
+	fetched, _ := binary.ReadUvarint(r)
+	a.fetched = time.UnixMilli(int64(fetched))
+	a.counts, _ = binary.ReadUvarint(r)
+	for n, _ := r.ReadByte(); n > 0 && r.Len() >= len(Key{}); n-- {
+		a.strands = append(a.strands, Key(r.Next(len(Key{}))))
 	}
-	return err
-}
-
-func (s shelves) answerKey(id registry.ID) Key {
-	return SubjectKey(s.country, merkle.RecordKey(string(id)))
+	_, decoder := coders()
+	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
+	if err != nil || json.Unmarshal(text, a) != nil || !a.complete() {
+		return nil
+	}
+	return a
 }
 
 // goodFor returns when the answer was fetched less than within ago, and its seal is at most maxAge old.

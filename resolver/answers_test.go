@@ -3,6 +3,7 @@ package resolver
 import (
 	"bytes"
 	"testing"
+	"time"
 )
 
 // An earlier release stored no accredited uses. Its answer about a recipient must not be read as one that has none.
@@ -14,7 +15,7 @@ func TestAStoredAnswerWithoutAccreditedUsesIsNotUsed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := w.resolver.shelves(w.Vault.Country(), new(Stamp))
+	s := w.resolver.store.shelves(w.Vault.Country(), new(Stamp))
 	encoder, decoder := coders()
 	raw, _ := s.Get(Answers, s.answerKey(w.Vault))
 	at := bytes.Index(raw[8:], []byte("\x28\xb5\x2f\xfd")) + 8 // where a frame of zstd begins
@@ -30,7 +31,7 @@ func TestAStoredAnswerWithoutAccreditedUsesIsNotUsed(t *testing.T) {
 		changed := bytes.Replace(text, []byte(`,"v":1`), []byte(c.version), 1)
 		changed = bytes.Replace(changed, []byte(`"roles"`), []byte(c.uses+`"roles"`), 1)
 		err := s.Update(Answers, s.answerKey(w.Vault), func([]byte) []byte { return encoder.EncodeAll(changed, raw[:at:at]) })
-		if used := s.answer(w.Vault, home.Signers) != nil; err != nil || used != c.used {
+		if used := w.resolver.answers.recent(s, w.Vault, home, time.Hour) != nil; err != nil || used != c.used {
 			t.Errorf("%s: used %v, %v: expected %v", changed, used, err, c.used)
 		}
 	}

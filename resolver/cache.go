@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"errors"
+	"hash/maphash"
+	"sync/atomic"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -40,15 +42,29 @@ const (
 	Unproved Shelf = "unproved" // of each log, the last two checkpoints that a node did not connect
 )
 
+// store is a Cache with what one process keeps beside it. All layers use it.
+type store struct {
+	cache       Cache
+	absent      *Memory                     // answers about records that do not exist; a flood must not push out the others
+	versions    [versionSlots]atomic.Uint32 // see Stamp
+	forgettings forgettings
+}
+
+func newStore(c Cache) *store {
+	s := &store{cache: c, absent: NewMemory(DefaultAnswers)}
+	s.forgettings.seed = maphash.MakeSeed()
+	return s
+}
+
 // shelves reads and writes the values of a Cache that are about one country.
 type shelves struct {
-	of      *Resolver
+	of      *store
 	country registry.Country
 	stamp   *Stamp // can be nil
 }
 
-func (r *Resolver) shelves(country registry.Country, stamp *Stamp) shelves {
-	return shelves{r, country, stamp}
+func (s *store) shelves(country registry.Country, stamp *Stamp) shelves {
+	return shelves{s, country, stamp}
 }
 
 // SubjectKey returns the key of a subject on the shelves Answers and Counts. It depends on the country: a

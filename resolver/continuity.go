@@ -135,7 +135,7 @@ func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string)
 func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) error {
 	c, err := s.Open(l.signers)
 	if err != nil {
-		return fmt.Errorf("%w (after a restore or a new key, get the new trust file from the operator)", refusal)
+		return l.unknownSigner(s, refusal)
 	}
 	var known largest
 	if _, err := l.cache.read(Logs, keyOf(c.Origin), &known); err != nil {
@@ -157,6 +157,29 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 		return fmt.Errorf("%w, or has lost it in a restore; that ends when its author signs it again", refusal)
 	}
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
+}
+
+// unknownSigner explains a checkpoint that no key of the trust file has signed. A restored registry has a later
+// log, which the trust file or the root zone names only some time after. Until then, that is an outage.
+func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
+	if l.zone != nil {
+		l.zone.Behind()
+	}
+	refusal = fmt.Errorf("%w (after a restore or a new key, get the new trust file from the operator)", refusal)
+	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
+	host, _, _ := strings.Cut(c.Origin, "/")
+	_, epoch := proof.SplitOrigin(c.Origin)
+	restored := false
+	for _, log := range l.signers.Logs() {
+		if _, known := proof.SplitOrigin(log.Origin); log.Country == l.country && known >= epoch {
+			return refusal
+		}
+		restored = restored || log.Country == l.country && strings.HasPrefix(log.Origin, host+"/")
+	}
+	if restored {
+		return errorf(Unreachable, "%v", refusal)
+	}
+	return refusal
 }
 
 func isLie(err error) bool { return err != nil && classify(err).Lie != nil }

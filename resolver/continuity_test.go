@@ -93,16 +93,16 @@ func TestAProvedWithdrawalStays(t *testing.T) {
 
 		backup.Origin, backup.Epoch = w.Origin+"/2", 2
 		w.node.Show(backup.Seal())
-		w.fails(w.Vault, Unverifiable, "new trust file")
+		w.fails(w.Vault, Unreachable, "new trust file")
 		w.trustFile += "log " + backup.Key() + "\n"
 		w.restart()
 		if p := w.resolves(w.Vault).Proof; p.Restarted != w.Origin || p.Origin != backup.Origin {
 			w.Errorf("after a restore: %+v", p)
 		}
-		w.fails(w.Alice, Unverifiable, "hides a change")
+		w.leadsTo(string(registry.CountryUnverifiable))
 		w.pass(DefaultRefresh)
 		w.publish()
-		w.fails(w.Vault, Stale, "which has ended")
+		w.failsAfresh(w.Vault, Stale, "which has ended")
 	})
 }
 
@@ -134,7 +134,7 @@ func TestANodeThatIsBehindIsNoLiar(t *testing.T) {
 		})
 		w.pass(DefaultRefresh)
 		w.resolves(w.Vault)
-		w.fails(w.Alice, Stale, "less than was proved")
+		w.failsAfresh(w.Alice, Stale, "less than was proved")
 		catchesUp.Store(true)
 		w.resolves(w.Alice)
 	})

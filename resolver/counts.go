@@ -46,11 +46,22 @@ func (s shelves) count(k merkle.Key) (count, error) {
 	return c, cacheError(Counts, k, err)
 }
 
-// subject returns what proof.Verify must know of a subject for a bundle under this checkpoint. held can be
-// nil.
-func (s shelves) subject(k merkle.Key, under proof.Checkpoint, held *proof.Subject) (*proof.Subject, error) {
+func (s shelves) entries(k merkle.Key) (uint64, error) {
 	c, err := s.count(k)
-	if err != nil || c.Count == 0 {
+	return c.Count, err
+}
+
+// countrywide reports whether all answers of the country rest on a subject. If a restore has lost a change of
+// such a subject, the count begins again: whoever trusts the new log has accepted its policy and its zone.
+func (s shelves) countrywide(k merkle.Key) bool {
+	return k == merkle.ZoneKey() || k == merkle.PolicyKey(string(s.country))
+}
+
+// subject returns what proof.Verify must know of a subject for a bundle under this checkpoint. held can be
+// nil. What an earlier log has proved binds only the subject that was asked for: keepCounts compares the others.
+func (s shelves) subject(k, asked merkle.Key, under proof.Checkpoint, held *proof.Subject) (*proof.Subject, error) {
+	c, err := s.count(k)
+	if err != nil || c.Count == 0 || c.epoch < under.Epoch && (k != asked || s.countrywide(k)) {
 		return held, err
 	}
 	if c.epoch != under.Epoch {
@@ -59,21 +70,50 @@ func (s shelves) subject(k merkle.Key, under proof.Checkpoint, held *proof.Subje
 	return proof.Remembered(k, c.Opening, under.Origin, held), nil
 }
 
-// keepCounts raises the counts of all subjects in the answer about a record. The error is errBehind if
-// another call has proved more meanwhile.
-func (s shelves) keepCounts(id registry.ID, a *proof.Answer) error {
-	iats := map[merkle.Key]uint64{}
+// keepCounts raises the counts of all subjects in the answer about a record. Strands and providers of which a
+// restore has lost a change keep their counts, and are added to lost. The error is errBehind if another call has
+// proved more meanwhile.
+func (s shelves) keepCounts(id registry.ID, a *proof.Answer, lost map[merkle.Key]uint64) error {
+	iats, providers := map[merkle.Key]uint64{}, map[merkle.Key]bool{}
 	for _, strand := range strandsOf(a) {
-		if strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != s.country {
-			iats[merkle.StrandKey(string(id), strand.Text)] = uint64(strand.Last.Iat)
+		key := merkle.StrandKey(string(id), strand.Text)
+		if iats[key] = 0; strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != s.country {
+			iats[key] = uint64(strand.Last.Iat)
+		}
+		if strand.Strand.Provider != id {
+			providers[merkle.RecordKey(string(strand.Strand.Provider))] = true
 		}
 	}
 	for subject := range a.Subjects() {
-		if err := s.raise(subject.Key, count{subject.Opening, a.Epoch, iats[subject.Key]}); err != nil {
+		iat, strand := iats[subject.Key]
+		proved := count{subject.Opening, a.Epoch, iat}
+		if provider := providers[subject.Key]; strand || provider {
+			known, err := s.count(subject.Key)
+			if err != nil {
+				return err
+			}
+			if known.lostIn(proved, provider) {
+				lost[subject.Key] = known.Count
+				continue
+			}
+		}
+		if err := s.raise(subject.Key, proved); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// lostIn reports whether a later log lacks something that was proved. The erasure and the revocation of a record
+// are final, however many entries it has later.
+func (c count) lostIn(proved count, record bool) bool {
+	if c.epoch >= proved.epoch {
+		return false
+	}
+	_, refusal := c.after(proved)
+	was, is := c.Standing, proved.Standing
+	return refusal != nil || record && (was.Record() == merkle.Erased && is.Record() != merkle.Erased ||
+		was.Organisation() == merkle.OrgRevoked && is.Organisation() != merkle.OrgRevoked)
 }
 
 func (s shelves) raise(k merkle.Key, proved count) error {
@@ -81,12 +121,16 @@ func (s shelves) raise(k merkle.Key, proved count) error {
 	if err != nil {
 		return err
 	}
+	after := count.after
+	if s.countrywide(k) {
+		after = count.afterOrAnew
+	}
 	k = SubjectKey(s.country, k)
-	next, refusal := known.after(proved)
-	if next != known && next.Count > 0 { // absent subjects take no room
+	next, refusal := after(known, proved)
+	if next != known && next.Count+known.Count > 0 { // absent subjects take no room
 		err = s.Update(Counts, k, func(old []byte) []byte {
 			known, _ = parseCount(old)
-			next, refusal = known.after(proved)
+			next, refusal = after(known, proved)
 			return next.bytes()
 		})
 	}
@@ -104,4 +148,12 @@ func (c count) after(proved count) (count, error) {
 	}
 	proved.iat = max(proved.iat, c.iat)
 	return proved, nil
+}
+
+// afterOrAnew is after for a count that begins again with each log.
+func (c count) afterOrAnew(proved count) (count, error) {
+	if c.epoch < proved.epoch {
+		return proved, nil
+	}
+	return c.after(proved)
 }

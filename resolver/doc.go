@@ -18,7 +18,7 @@
 //     One must show one, unless all say that they have none.
 //     So a fork that is shown only to newcomers is found.
 //   - No subject may have fewer entries than were proved before, even after a restore. So a proved withdrawal
-//     stays.
+//     stays. If a restore has lost a change of a strand or its provider, only that strand is withheld.
 //   - After a restore, the registry has a log with a new origin, which the trust file must name. Once that log
 //     was seen, the old one is refused, and results say Restarted.
 //
@@ -27,14 +27,23 @@
 // # Freshness
 //
 // A result is as of a seal that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
-// and longer only while no node can be reached: then it says Proof.Stale, and may be as old as
-// Options.MaxStale. An answer that cannot be verified removes the cached one.
+// and longer only during an outage: then it says Proof.Stale, and may be as old as Options.MaxStale. An outage
+// is a failure that says nothing against the registry: no answer, an answer of another server, a proof that is
+// too old, or one that only lacks cosignatures. A false answer removes the cached one.
 //
 // # Several countries
 //
-// A passport that has moved is followed to its new country. A provider in another country is proved there. At
-// most 32 fetches for one country are under way, and callers who want the same record share one.
+// A passport that has moved is followed to its new country, also after the old one has left a [Federation].
+// A provider in another country is proved there. At most
+// 32 fetches for one country are under way, and callers who want the same record share one.
 //
-// Start reading at Resolver.Find. guard.go limits the fetches, lookup.go asks one node, continuity.go
-// compares checkpoints, and counts.go compares subjects.
+// # Layers
+//
+// Start reading at Resolver.Find. There are three layers, and each calls only the one below it:
+//
+//   - find.go follows moves. search.go finds a passport whose country has left, and providers.go proves the
+//     providers of other countries.
+//   - cached.go answers for one country from the cache, and alone reads and writes cached answers.
+//   - fetch.go asks the nodes of one country, within the limits of guard.go. lookup.go verifies what one node
+//     says, continuity.go compares checkpoints, and counts.go compares subjects.
 package resolver

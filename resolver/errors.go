@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -19,7 +20,7 @@ const (
 	Invalid      Kind = "invalid"      // the text is no identifier
 	Untrusted    Kind = "untrusted"    // the Trust has no registry for its country
 	Suspended    Kind = "suspended"    // the root zone has suspended its country, or that has left
-	Unreachable  Kind = "unreachable"  // no node has answered, or no witness at the first time; try again
+	Unreachable  Kind = "unreachable"  // an outage: no node has answered, or witnesses are missing; try again
 	Absent       Kind = "absent"       // proved: there never was such a record
 	Gone         Kind = "gone"         // proved: it is deactivated or erased
 	Moved        Kind = "moved"        // proved: it has left one country, and has not arrived in the next
@@ -29,6 +30,9 @@ const (
 )
 
 func (k Kind) Error() string { return string(k) }
+
+// outage reports whether a failure says nothing against the last proved answer.
+func (k Kind) outage() bool { return k == Unreachable || k == Stale }
 
 // Error is the type of the errors of Resolve.
 type Error struct {
@@ -73,6 +77,8 @@ func classify(err error) *Error {
 	switch kind := registry.KindOf(err); {
 	case errors.Is(err, proof.ErrStale):
 		e.Kind = Stale
+	case e.Lie == nil && (errors.Is(err, proof.ErrNoQuorum) || errors.Is(err, client.ErrNoRegistry)):
+		e.Kind = Unreachable
 	case kind == registry.Unavailable, kind == registry.Quota, kind == registry.Internal:
 		e.Kind = Unreachable
 	case kind != registry.Unverifiable:

@@ -10,8 +10,9 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/wire"
 )
+
+// This file is the top layer: it follows a passport from country to country. It asks answerCache.
 
 // Query has the settings of one call of Find. The zero Query is that of Resolve.
 type Query struct {
@@ -20,12 +21,16 @@ type Query struct {
 	Version registry.OpID
 	Time    registry.Millis
 
-	// Fresh forbids answers from the cache.
+	// Fresh forbids answers from the cache. During an outage the call fails, and the cached answer stays.
 	Fresh bool
 
 	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. Their
 	// strands have no endpoints then.
 	RecordOnly bool
+
+	// Hint is where the asker believes a passport to live. It is asked first if a country on the passport's way has
+	// left the federation, and is not used otherwise. A wrong hint changes no result.
+	Hint registry.Country
 
 	// Miss is called before a registry is asked. If it returns an error, Find returns that as it is. It may
 	// be nil.
@@ -33,6 +38,8 @@ type Query struct {
 
 	// Stamp is set to what the result rests on: see Resolver.Current. It may be nil.
 	Stamp *Stamp
+
+	byHash bool // the country learns the identifier only after it has proved that it knows its hash
 }
 
 func (q Query) past() bool { return q.Version != "" || q.Time != 0 }
@@ -66,15 +73,20 @@ type mismatch struct{ error }
 // passport was last proved to live, so a country that it has left cannot hold it up. Cached answers may be as
 // old as within.
 func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within time.Duration) (*answer, error) {
-	key := keyOf(string(id))
-	known, err := r.shelves("", q.Stamp).Get(Homes, key)
+	known, err := r.home(id, q.Stamp)
 	if err != nil {
-		return nil, cacheError(Homes, key, err)
+		return nil, err
 	}
 	var donors []*answer
-	for country := cmp.Or(registry.Country(known), id.Country()); len(donors) <= registry.MaxMoves; {
-		a, err := r.at(ctx, country, id, q, within)
+	var left registry.Country // the country on the way that has left the federation
+	for country := known; len(donors) <= registry.MaxMoves; {
+		a, err := r.answers.at(ctx, country, id, q, within)
 		switch {
+		case errors.Is(err, Suspended) && left == "":
+			left = country
+			if country, err = r.search(ctx, id, left, err, q, within); err != nil {
+				return nil, err
+			}
 		case donors != nil && errors.Is(err, Untrusted) && donors[len(donors)-1].purged():
 			return nil, r.misled(donors)
 		case err != nil:
@@ -84,21 +96,32 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 				return nil, r.inCircle(append(donors, a))
 			}
 			donors, country = append(donors, a), a.To
-		case donors == nil:
+		case donors == nil && left == "":
 			return a, nil
-		case a.Status == "":
+		case a.Status == "" && donors != nil:
 			return nil, r.inTransit(donors, donors[len(donors)-1])
-		case a.Status == registry.Erased: // no history shows that it lived here, so the way is not remembered
+		case a.Head == "": // it is erased: no history shows that it lived here, so the way is not remembered
 			return a, nil
 		default:
 			if err := a.continues(donors); err != nil {
 				return nil, err
 			}
-			return a, cacheError(Homes, key,
-				r.shelves("", nil).Update(Homes, key, func([]byte) []byte { return []byte(country) }))
+			return a, r.keepHome(id, country)
 		}
 	}
 	return nil, errorf(Unverifiable, "%s is said to have moved more than %d times", id, registry.MaxMoves)
+}
+
+// home returns the country in which a record was last proved to live, or else that of its identifier.
+func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) {
+	key := keyOf(string(id))
+	known, err := r.store.shelves("", stamp).Get(Homes, key)
+	return cmp.Or(registry.Country(known), id.Country()), cacheError(Homes, key, err)
+}
+
+func (r *Resolver) keepHome(id registry.ID, country registry.Country) error {
+	key := keyOf(string(id))
+	return cacheError(Homes, key, r.store.shelves("", nil).Update(Homes, key, func([]byte) []byte { return []byte(country) }))
 }
 
 // purged reports whether a donor's answer has no history. Its To is then only the word of a node.
@@ -108,9 +131,8 @@ func (a *answer) purged() bool { return a.Head == "" }
 // try asks other nodes.
 func (r *Resolver) misled(donors []*answer) error {
 	for _, d := range donors {
-		if home, err := r.trust.Registry(r.life, d.country); err == nil && d.purged() {
-			_ = r.shelves(d.country, nil).dropAnswer(d.ID) // or it ends with its age
-			r.passOver(d.country, home.Nodes, r.firstOf(d.country, home.Nodes))
+		if d.purged() {
+			r.answers.doubt(d.country, d.ID)
 		}
 	}
 	return mismatch{errorf(Unverifiable, "%s has moved, and is not where a node of its old country says", donors[0].ID)}
@@ -151,131 +173,4 @@ func (a *answer) continues(donors []*answer) error {
 		}
 	}
 	return nil
-}
-
-// withheldFor says why a strand has no endpoint if its foreign provider is not proved.
-var withheldFor = map[Kind]registry.Withheld{
-	Untrusted: registry.ProviderForeign, Suspended: registry.CountrySuspended, Unverifiable: registry.CountryUnverifiable,
-	Unreachable: registry.CountryUnreachable, Stale: registry.CountryUnreachable,
-}
-
-// placeAbroad proves the providers of other countries, and fills in their strands. A country that fails
-// withholds only the strands with its own providers.
-func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
-	q.Version, q.Time = "", 0
-	byCountry := map[registry.Country][]foreign{}
-	for _, said := range a.Foreign {
-		country := a.Strands[said.Strand].Provider.Country()
-		byCountry[country] = append(byCountry[country], said)
-	}
-	for country, all := range byCountry {
-		share := ctx
-		if end, ok := ctx.Deadline(); ok { // a country that hangs leaves time for the others
-			var cancel func()
-			share, cancel = context.WithTimeout(ctx, time.Until(end)/time.Duration(len(byCountry)))
-			defer cancel()
-		}
-		if err := r.placeIn(share, a, all, q); err != nil {
-			return err
-		}
-		delete(byCountry, country)
-	}
-	return nil
-}
-
-func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Query) error {
-	for _, said := range all {
-		s := &a.Strands[said.Strand]
-		provider, err := r.at(ctx, s.Provider.Country(), s.Provider, q, r.options.Refresh)
-		if e, ok := errors.AsType[*Error](err); ok && withheldFor[e.Kind] != "" {
-			s.Withheld = withheldFor[e.Kind]
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		said.place(s, &provider.Result)
-		a.Proof.AsOf, a.Proof.Stale = min(a.Proof.AsOf, provider.Proof.AsOf), a.Proof.Stale || provider.Proof.Stale
-	}
-	return nil
-}
-
-// foreign is the acceptance of a provider of another country. The log has it; its signature is not checked
-// yet.
-type foreign struct {
-	Strand    int             `json:"strand"` // index in Result.Strands
-	Statement string          `json:"statement"`
-	Logged    registry.Millis `json:"logged"`
-}
-
-func (f foreign) place(s *wire.Strand, provider *Result) {
-	record := provider.content()
-	var accepted *registry.AcceptanceState
-	if statement, err := registry.ParseAcceptance([]byte(f.Statement)); err == nil {
-		if s.Accepted, _ = statement.Stands(&registry.Record{Keys: record.Keys}, f.Logged); s.Accepted {
-			accepted = &registry.AcceptanceState{Accepted: true}
-		}
-	}
-	view := registry.ProviderView{Reachable: true, Status: provider.Status, Endpoints: record.Endpoints}
-	if provider.Organisation != nil {
-		view.Known, view.Standing = true, provider.Organisation.Status
-	}
-	if s.Withheld = registry.Withhold(accepted, view); s.Withheld == "" {
-		for _, e := range view.Endpoints {
-			s.Endpoint = append(s.Endpoint, registry.Strand{Path: s.Path}.Endpoint(e))
-		}
-	}
-}
-
-// at returns what one country says of a record: from the cache, from its nodes, or stale if they do not
-// answer.
-func (r *Resolver) at(ctx context.Context, country registry.Country, id registry.ID, q Query,
-	within time.Duration) (a *answer, _ error) {
-	home, err := r.trust.Registry(ctx, country)
-	if err != nil {
-		q.Stamp.spoil()
-		return nil, classify(err)
-	}
-	cached := func() *answer {
-		if r.options.Refresh < 0 || q.Fresh || q.past() || r.compareZones(country, home.Zone) != nil {
-			return nil
-		}
-		return r.shelves(country, q.Stamp).answer(id, home.Signers)
-	}
-	if a = cached(); a != nil {
-		if a.Status == "" {
-			within = min(within, DefaultRefresh)
-		}
-		if good := a.goodFor(within, r.options.MaxAge); good.has(r.options.Now()) {
-			q.Stamp.limit(good, country, home)
-			return a.under(home), nil
-		}
-	}
-	if q.Stamp.spoil(); q.Miss != nil && !r.guardOf(country).pauses(r.options.Now()) {
-		if err := q.Miss(country); err != nil {
-			return nil, err
-		}
-	}
-	a, failure := r.fetchOnce(ctx, country, id, home, q)
-	if failure == nil {
-		return a.under(home), nil
-	}
-	if failure.Kind != Unreachable {
-		return nil, failure
-	}
-	if a = cached(); a == nil || !r.mayBeStale(a) {
-		return nil, failure
-	}
-	a.Proof.Stale = true
-	return a.under(home), nil
-}
-
-// mayBeStale reports whether an answer may stand in for one that cannot be fetched. Beyond MaxAge, nobody is
-// said to be suspended or revoked. An absence never stands in: it is an error, which has no mark.
-func (r *Resolver) mayBeStale(a *answer) bool {
-	age, standing := r.options.MaxStale, cmp.Or(a.Organisation, new(wire.Standing)).Status
-	if standing == registry.OrgSuspended || standing == registry.OrgRevoked {
-		age = r.options.MaxAge
-	}
-	return a.Status != "" && a.goodFor(age, age).has(r.options.Now())
 }

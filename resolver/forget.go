@@ -1,7 +1,7 @@
 package resolver
 
 import (
-	"errors"
+	"cmp"
 	"hash/maphash"
 	"sync"
 
@@ -21,26 +21,9 @@ func (r *Resolver) Forget(id registry.ID) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return errorf(Invalid, "%v", err)
 	}
-	f := r.forgettings.of(id)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.times++
-	// A passport may have answers in each country that it has lived in. This process has asked the countries
-	// that have a guard. The Cache may be older, so the first country and the last known one count too.
-	key := keyOf(string(id))
-	home, err := r.shelves("", nil).Get(Homes, key)
-	countries := map[registry.Country]bool{id.Country(): true}
-	if home != nil {
-		countries[registry.Country(home)] = true
-	}
-	for country, g := range r.guards.Range {
-		countries[country.(registry.Country)] = true
-		g.(*guard).forget(id)
-	}
-	for country := range countries {
-		err = errors.Join(err, r.shelves(country, nil).dropAnswer(id))
-	}
-	return cacheError(Answers, key, err)
+	// The Cache may be older than this process, so the first country and the last known one count too.
+	home, err := r.home(id, nil)
+	return cmp.Or(r.answers.forget(id, id.Country(), home), err)
 }
 
 // forgettings counts the calls of Forget. Identifiers share the slots, which only costs a fetch now and then.
@@ -79,11 +62,4 @@ func (t turn) keep(store func()) {
 	if t.of.times == t.times {
 		store()
 	}
-}
-
-// forget drops the remembered failure of a record.
-func (g *guard) forget(id registry.ID) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	delete(g.records, id)
 }

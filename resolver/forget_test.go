@@ -55,7 +55,7 @@ func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
 		if w.fails(id, Absent, ""); asked.Load() != 2 {
 			w.Errorf("%d requests: expected one before Forget and one after it", asked.Load())
 		}
-		*node = says(wire.TypeJSON, "{}")
+		*node = says(wire.TypeJSON, `{"v":1}`)
 		w.fails(w.Alice, Unverifiable, "")
 		*node = w.Seal()
 		w.fails(w.Alice, Unverifiable, "")
@@ -73,7 +73,7 @@ func TestAFetchFromBeforeForget(t *testing.T) {
 			serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
 				seq, old, release := w.resolves(w.Alice).Seq, *node, make(chan struct{})
 				if c.fails {
-					old = says(wire.TypeJSON, "{}")
+					old = says(wire.TypeJSON, `{"v":1}`)
 				}
 				*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 					<-release

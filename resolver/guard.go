@@ -2,7 +2,6 @@ package resolver
 
 import (
 	"context"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,75 +24,8 @@ const (
 	shortestPause, longestPause = time.Second, 5 * time.Minute
 )
 
-// fetchOnce lets all who want the same record at the same time share one fetch. That goes on when its callers
-// have given up, so that the next one finds the answer.
-func (r *Resolver) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry,
-	q Query) (*answer, *Error) {
-	if q.Fresh || q.past() || r.options.Refresh < 0 || ctx.Err() != nil {
-		return r.fetchGuarded(ctx, country, id, home, q)
-	}
-	sum := home.Signers.Sum()
-	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(r.forgettings.turn(id).times, 10)
-	flight := r.flights.DoChan(name, func() (_ any, err error) {
-		defer func() {
-			if p := recover(); p != nil { // no caller could recover it, so it would end the process
-				err = errorf(Unverifiable, "a defect of this resolver, while it read an answer of country %s: %v", country, p)
-			}
-		}()
-		r.flying.RLock()
-		defer r.flying.RUnlock()
-		a, failure := r.fetchGuarded(r.life, country, id, home, Query{})
-		if failure != nil {
-			return nil, failure
-		}
-		return a, nil
-	})
-	select {
-	case <-ctx.Done():
-		return nil, late(country)
-	case done := <-flight:
-		if done.Err != nil {
-			return nil, new(*classify(done.Err))
-		}
-		return done.Val.(*answer).clone(), nil
-	}
-}
-
 func late(country registry.Country) *Error {
 	return errorf(Unreachable, "no node of country %s has answered in time", country)
-}
-
-// fetchGuarded is fetch behind the bulkhead and the breaker of the country.
-func (r *Resolver) fetchGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
-	q Query) (*answer, *Error) {
-	g := r.guardOf(country)
-	defer g.queued.Add(-1)
-	if g.queued.Add(1) > fetchesQueued {
-		return nil, errorf(Unreachable, "more than %d requests wait for country %s", fetchesQueued, country)
-	}
-	select {
-	case g.slots <- struct{}{}:
-		defer func() { <-g.slots }()
-	case <-ctx.Done():
-	}
-	if ctx.Err() != nil {
-		return nil, late(country)
-	}
-	if failure := g.admit(id, home.Signers, r.options.Now()); failure != nil {
-		return nil, failure
-	}
-	began := r.forgettings.turn(id)
-	a, failure := r.fetch(ctx, country, id, home, q)
-	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // the caller has gone, which says nothing
-		return nil, failure
-	}
-	if r.options.Backoff {
-		began.keep(func() { g.note(id, failure, r.options.Now()) })
-	}
-	if r.options.OnFetch != nil {
-		r.options.OnFetch(country, failure)
-	}
-	return a, failure
 }
 
 // guard is the bulkhead and the breaker of one country.
@@ -109,10 +41,10 @@ type guard struct {
 	records   map[registry.ID]outage
 }
 
-func (r *Resolver) guardOf(country registry.Country) *guard {
-	known, ok := r.guards.Load(country)
+func (f *fetcher) guardOf(country registry.Country) *guard {
+	known, ok := f.guards.Load(country)
 	if !ok {
-		known, _ = r.guards.LoadOrStore(country, &guard{slots: make(chan struct{}, fetchesAtOnce), long: make(chan struct{}, 1)})
+		known, _ = f.guards.LoadOrStore(country, &guard{slots: make(chan struct{}, fetchesAtOnce), long: make(chan struct{}, 1)})
 	}
 	return known.(*guard)
 }
@@ -175,7 +107,7 @@ func (g *guard) note(id registry.ID, failure *Error, now time.Time) {
 		g.unreached, g.country = 0, outage{}
 	} else if _, again := g.records[id]; !again { // one record that always fails must not stop its country
 		if g.unreached++; g.unreached >= breakAfter { // the text goes to other callers, so it names no record
-			g.country = g.country.prolonged(*errorf(Unreachable, "no node of this country has answered lately"), now)
+			g.country = g.country.prolonged(*errorf(Unreachable, "no node of this country has answered with a proof lately"), now)
 		}
 	}
 	if failure == nil || gravity[failure.Kind] == 0 {
@@ -186,4 +118,11 @@ func (g *guard) note(id registry.ID, failure *Error, now time.Time) {
 		clear(g.records)
 	}
 	g.records[registry.ID(strings.Clone(string(id)))] = g.records[id].prolonged(*failure, now)
+}
+
+// forget drops the remembered failure of a record.
+func (g *guard) forget(id registry.ID) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.records, id)
 }

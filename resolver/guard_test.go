@@ -130,7 +130,7 @@ func TestADayWithoutACountry(t *testing.T) {
 
 func TestAWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
 	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
-		*node = says(wire.TypeJSON, "{}")
+		*node = says(wire.TypeJSON, `{"v":1}`)
 		w.fails(w.Alice, Unverifiable, "")
 		*node = w.Seal()
 		if e := w.fails(w.Alice, Unverifiable, ""); asked.Load() != 1 || e.RetryAfter != shortestPause {
@@ -144,7 +144,7 @@ func TestAWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
 
 func TestAFloodOfUnknownIdentifiers(t *testing.T) {
 	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
-		w.resolver.absent.room = 100
+		w.resolver.store.absent.room = 100
 		w.leadsTo(endpoint)
 		stored := maps.Clone(w.resolver.options.Cache.(*Memory).shelves[Counts])
 		for i := range 500 {
@@ -152,9 +152,9 @@ func TestAFloodOfUnknownIdentifiers(t *testing.T) {
 				w.fails(nobody("xz", i), Absent, "")
 			}
 		}
-		if w.leadsTo(endpoint); asked.Load() != 502 || len(w.resolver.absent.shelves[Answers]) > 100 ||
+		if w.leadsTo(endpoint); asked.Load() != 502 || len(w.resolver.store.absent.shelves[Answers]) > 100 ||
 			!reflect.DeepEqual(stored, w.resolver.options.Cache.(*Memory).shelves[Counts]) {
-			w.Errorf("%d requests, %d absences kept", asked.Load(), len(w.resolver.absent.shelves[Answers]))
+			w.Errorf("%d requests, %d absences kept", asked.Load(), len(w.resolver.store.absent.shelves[Answers]))
 		}
 	})
 }
@@ -162,9 +162,9 @@ func TestAFloodOfUnknownIdentifiers(t *testing.T) {
 func TestAnotherCountrysBundleAndAnOlderPolicy(t *testing.T) {
 	serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
-		rogue.Must(0, w.resolver.shelves("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}}))
+		rogue.Must(0, w.resolver.store.shelves("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
 		w.resolves(w.Vault) // what the log of xa says of that subject is its own affair
-		rogue.Must(0, w.resolver.shelves("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}}))
+		rogue.Must(0, w.resolver.store.shelves("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
 		w.fails(w.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 		w.Origin = "other.example/xa"
 		*node = w.Seal()
@@ -176,7 +176,8 @@ func TestAnOldSealLeavesTheStaleAnswer(t *testing.T) {
 	serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
 		w.leadsTo(endpoint)
 		time.Sleep(time.Hour)
-		w.fails(w.Alice, Stale, "old")
+		w.failsAfresh(w.Alice, Stale, "old")
+		w.leadsTo(endpoint)
 		time.Sleep(time.Hour)
 		*node = nil
 		w.leadsTo(endpoint)
@@ -185,7 +186,7 @@ func TestAnOldSealLeavesTheStaleAnswer(t *testing.T) {
 
 func TestCallersWithLittleTimeGetPastNodesThatHang(t *testing.T) {
 	serving(t, func(w *world, _ *http.Handler, _ *atomic.Int64) {
-		w.resolver.trust = rogue.Must(Pinned([]byte("log "+w.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
+		w.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+w.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
 		for _, want := range []error{Unreachable, nil} {
 			ctx, cancel := context.WithTimeout(w.Context(), DefaultTimeout*3/2)
 			defer cancel()
@@ -217,5 +218,32 @@ func TestOnlyOneFetchTakesEndlessPages(t *testing.T) {
 		if all.Wait(); asked.Load() != 4+3*2 {
 			w.Errorf("%d pages: expected four for one fetch, and two for the others", asked.Load())
 		}
+	})
+}
+
+// withoutXA is a Trust whose country xa has left.
+type withoutXA struct{ Trust }
+
+func (w withoutXA) Registry(ctx context.Context, c registry.Country) (Registry, error) {
+	if c == "xa" {
+		return Registry{}, errorf(Suspended, "it has left")
+	}
+	return w.Trust.Registry(ctx, c)
+}
+
+func (withoutXA) Remaining(registry.Country) []registry.Country { return []registry.Country{"xz"} }
+
+func TestSearchesHaveABudget(t *testing.T) {
+	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
+		w.resolver.trust = withoutXA{w.resolver.trust}
+		w.resolver.answers.trust, *node = w.resolver.trust, nil
+		w.resolver.searches.take(true, time.Now())
+		w.resolver.searches.spent = questionsPerMinute
+		if e := w.fails(nobody("xa", 1), Unreachable, "too many searches"); e.RetryAfter != time.Minute || asked.Load() > 0 {
+			w.Errorf("%+v, after %d requests", e, asked.Load())
+		}
+		w.failsWith(Query{Hint: "xz"}, nobody("xa", 2), Unreachable, "did not answer")
+		time.Sleep(time.Minute)
+		w.fails(nobody("xa", 3), Unreachable, "did not answer")
 	})
 }

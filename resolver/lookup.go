@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -18,7 +18,7 @@ import (
 
 // lookup is one try to resolve at one node.
 type lookup struct {
-	*Resolver
+	*fetcher
 	country   registry.Country
 	cache     shelves
 	zone      *Zone
@@ -29,15 +29,25 @@ type lookup struct {
 
 	histories map[merkle.Key]*proof.Subject // fetched or continued in this lookup, all of one log
 	epoch     uint64                        // of that log
+
+	lost map[merkle.Key]uint64 // strands and providers of which a restore has lost a change, with their proved counts
 }
 
 // errBehind says that an answer is genuine, and older than what is known.
 var errBehind = fmt.Errorf("it shows less than was proved before: %w", proof.ErrStale)
 
+// errArrived says that a passport is in the log of a country. A node that has denied that is behind.
+var errArrived = fmt.Errorf("it has the passport after all: %w", errBehind)
+
 // resolve proves a record, and the providers of its strands.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	if err := l.checkZone(ctx); err != nil {
 		return nil, err
+	}
+	if q.byHash {
+		if absent, err := l.notArrived(ctx, id); !errors.Is(err, errArrived) {
+			return absent, err
+		}
 	}
 	b, a, err := l.prove(ctx, id, "")
 	if errors.Is(err, registry.Misdirected) && id.Country() != l.country {
@@ -53,7 +63,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	if err != nil {
 		return nil, err
 	}
-	if providers := unproved(a); len(providers) > 0 {
+	if providers := l.unproved(a); len(providers) > 0 {
 		for _, provider := range providers {
 			if _, _, err := l.prove(ctx, provider, ""); err != nil {
 				return nil, fmt.Errorf("its provider %s: %w", provider, err)
@@ -63,12 +73,13 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 			return nil, err
 		}
 	}
-	if len(unproved(a)) > 0 { // a provider has changed in between
+	if len(l.unproved(a)) > 0 { // a provider has changed in between
 		return nil, errBehind
 	}
 	found := l.answerOf(id, a, version)
 	if found.Status == registry.Moved {
 		found.To, found.Openings = b.Record.To, map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
+		maps.Copy(found.Openings, a.Record(id).Left())
 	}
 	return found, nil
 }
@@ -80,7 +91,7 @@ func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error
 		return nil, err
 	}
 	if a.Record(id).Opening.Count > 0 {
-		return nil, errBehind
+		return nil, errArrived
 	}
 	return l.answerOf(id, a, ""), nil
 }
@@ -90,23 +101,29 @@ func (l *lookup) answerOf(id registry.ID, a *proof.Answer, version registry.OpID
 		fetched: l.options.Now()}
 	found.Proof = l.proofOf(a)
 	for i, s := range strandsOf(a)[:len(found.Strands)] {
-		found.strands = append(found.strands, merkle.StrandKey(string(id), s.Text))
-		if s.Withheld == registry.ProviderForeign {
+		key := merkle.StrandKey(string(id), s.Text)
+		found.strands = append(found.strands, key)
+		switch {
+		case l.lost[key] > 0 || l.lostProvider(s):
+			withhold(&found.Strands[i], registry.CountryUnverifiable)
+		case s.Withheld == registry.ProviderForeign:
 			found.Foreign = append(found.Foreign, foreign{i, string(s.Last.Bytes()), s.Logged})
 		}
 	}
-	for _, k := range found.restsOn() {
-		if s := a.Subject(k); s != nil {
-			found.counts += s.Opening.Count
-		}
-	}
+	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {
+		return cmp.Or(l.lost[k], cmp.Or(a.Subject(k), new(proof.Subject)).Opening.Count), nil
+	})
 	return found
 }
 
+func (l *lookup) lostProvider(s proof.Strand) bool {
+	return l.lost[merkle.RecordKey(string(s.Strand.Provider))] > 0
+}
+
 // unproved returns the providers whose histories are needed for their endpoints.
-func unproved(a *proof.Answer) (providers []registry.ID) {
+func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 	for _, s := range strandsOf(a) {
-		if s.Withheld == proof.ProviderUnproved && !slices.Contains(providers, s.Strand.Provider) {
+		if s.Withheld == proof.ProviderUnproved && !l.lostProvider(s) && !slices.Contains(providers, s.Strand.Provider) {
 			providers = append(providers, s.Strand.Provider)
 		}
 	}
@@ -168,10 +185,15 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		clear(l.histories)
 	}
 	var unread error
+	id := cmp.Or(b.Record, new(proof.History)).ID
+	asked := merkle.RecordKey(string(id))
+	if b.Record == nil && b.Subject != nil {
+		asked = merkle.Key(b.Subject.Key)
+	}
 	now := l.options.Now()
 	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow has led to it
 	a, err := proof.VerifyAt(here, b, l.signers, func(k merkle.Key) *proof.Subject {
-		s, err := l.cache.subject(k, claimed, l.history(k))
+		s, err := l.cache.subject(k, asked, claimed, l.history(k))
 		unread = cmp.Or(unread, err)
 		return s
 	}, now)
@@ -184,8 +206,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if err := l.advance(ctx, b.Sealed(), a.Checkpoint); err != nil {
 		return nil, l.cache.keepEvidence(err, l.signers)
 	}
-	id := cmp.Or(b.Record, new(proof.History)).ID
-	if err := l.cache.keepCounts(id, a); err != nil {
+	if err := l.cache.keepCounts(id, a, l.lost); err != nil {
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {
@@ -195,36 +216,4 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		l.histories[s.Key] = s
 	}
 	return a, nil
-}
-
-// held has the whole histories of policies and organisations. Many passports share them, so they are fetched
-// once, and then only continued.
-type held struct {
-	mu       sync.RWMutex
-	subjects map[merkle.Key]heldSubject
-	entries  uint64 // of all of them
-}
-
-type heldSubject struct {
-	*proof.Subject
-	epoch   uint64 // of the log that has proved it
-	signers *proof.Trust
-}
-
-// maxHeld is how many entries are held, of about 4 KB each.
-const maxHeld = 20_000
-
-func (h *held) get(k merkle.Key) heldSubject {
-	h.mu.RLock()
-	defer h.mu.RUnlock()
-	return h.subjects[k]
-}
-
-func (h *held) put(s heldSubject) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.entries -= h.subjects[s.Key].From(); h.subjects == nil || h.entries > maxHeld {
-		h.subjects, h.entries = map[merkle.Key]heldSubject{}, 0
-	}
-	h.subjects[s.Key], h.entries = s, h.entries+s.From()
 }

@@ -31,7 +31,7 @@ func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosu
 // BenchmarkMemory stores what a resolver stores for b.N usual passports, without fetching them.
 func BenchmarkMemory(b *testing.B) {
 	r := rogue.New()
-	cache, signers := New(nil, Options{Cache: NewMemory(b.N)}).shelves("xz",
+	cache, signers := New(nil, Options{Cache: NewMemory(b.N)}).store.shelves("xz",
 		nil), rogue.Must(proof.ParseLogs([]byte("log "+r.Key())))
 	op, d := UsualPassport(r.Vault)
 	now := wire.Time(time.Now().UnixMilli())

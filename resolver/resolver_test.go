@@ -78,13 +78,8 @@ func TestACachedAnswerHidesNothing(t *testing.T) {
 	for name, learn := range map[string]func(*world){
 		"a wrong answer": func(w *world) {
 			w.pass(DefaultRefresh)
-			w.node.Show(says(wire.TypeJSON, "{}"))
+			w.node.Show(says(wire.TypeJSON, `{"v":1}`))
 			w.fails(w.Alice, Unverifiable, "")
-		},
-		"a provider that was proved to be revoked": func(w *world) {
-			w.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
-			w.publish()
-			w.resolves(w.Vault)
 		},
 		"a withdrawal that another process has proved": func(w *world) {
 			first := w.resolver
@@ -164,7 +159,7 @@ func TestHostileNodes(t *testing.T) {
 			endless(" ", 10*time.Millisecond)(w)
 		}, Unreachable, "in time"},
 		"endless body": {endless(strings.Repeat(" ", 1<<16), time.Microsecond), Unverifiable, "longer than"},
-		"wrong type":   {altered("text/html", func(*world, *proof.Bundle) {}), Unverifiable, "text/html"},
+		"wrong type":   {altered("text/html", func(*world, *proof.Bundle) {}), Unreachable, "text/html"},
 		"a bundle for another subject": {altered(wire.TypeJSON, func(w *world, b *proof.Bundle) {
 			*b = *w.Seal().Bundle(w.Vault, proof.Query{})
 		}), Unverifiable, "something else"},
@@ -177,7 +172,7 @@ func TestHostileNodes(t *testing.T) {
 		}), Unverifiable, "expected at most"},
 		"a page that repeats": {altered(wire.TypeJSON,
 			func(_ *world, b *proof.Bundle) { b.Record.More = true }), Unverifiable, "repeats"},
-		"a redirect":          {func(w *world) { w.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) }, Unverifiable, "302"},
+		"a redirect":          {func(w *world) { w.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) }, Unreachable, "302"},
 		"404 without a proof": {func(w *world) { w.node.Fail(registry.NotFound) }, Unverifiable, "only says"},
 		"410 without a proof": {func(w *world) { w.node.Fail(registry.Gone) }, Unverifiable, "only says"},
 		"421 without a proof": {func(w *world) { w.node.Fail(registry.Misdirected) }, Unverifiable, "only says"},
@@ -229,15 +224,18 @@ func TestOnlyAQuorumCounts(t *testing.T) {
 		shown.Note += by(one, 0) + by(auditor, 0) + lines
 		w.node.Show(shown)
 	}
-	for name, c := range map[string]struct{ line, text string }{
-		"one cosigner twice":           {by(one, time.Second), "2 good cosignatures"},
-		"the auditor as a witness":     {strings.Replace(by(auditor, 0), "auditor.example", "two.example", 1), "2 good cosignatures"},
-		"another origin's cosignature": {rogue.Must(two.Cosign("other."+v.Note, v.Time)), "not for this text"},
-		"a late cosignature":           {by(two, 6*time.Minute), "that of two does not count"},
+	for name, c := range map[string]struct {
+		line, text string
+		kind       Kind
+	}{
+		"one cosigner twice":           {by(one, time.Second), "2 good cosignatures", Unreachable},
+		"the auditor as a witness":     {strings.Replace(by(auditor, 0), "auditor.example", "two.example", 1), "2 good cosignatures", Unreachable},
+		"another origin's cosignature": {rogue.Must(two.Cosign("other."+v.Note, v.Time)), "not for this text", Unverifiable},
+		"a late cosignature":           {by(two, 6*time.Minute), "that of two does not count", Unreachable},
 	} {
 		t.Log(name)
 		show(c.line)
-		w.fails(w.Alice, Unverifiable, c.text)
+		w.fails(w.Alice, c.kind, c.text)
 	}
 	show(by(two, 0))
 	if p := w.resolves(w.Alice).Proof; p.Quorum != "both" {

@@ -50,14 +50,14 @@ func (s *Stamp) limit(good period, country registry.Country, home Registry) {
 
 // Current reports whether Find would return the same result again. It reads nothing from the Cache.
 func (r *Resolver) Current(s *Stamp) bool {
-	if s.spoilt || slices.ContainsFunc(s.read, func(x seen) bool { return r.versions[x.slot].Load() != x.version }) {
+	if s.spoilt || slices.ContainsFunc(s.read, func(x seen) bool { return r.store.versions[x.slot].Load() != x.version }) {
 		return false
 	}
 	now := r.options.Now()
 	for _, a := range s.asked {
-		home, err := r.trust.Registry(r.life, a.country)
+		home, err := r.trust.Registry(r.answers.life, a.country)
 		if err != nil || !a.good.has(now) || home.Signers != a.signers || home.zoneStale() != a.zoneStale ||
-			r.compareZones(a.country, home.Zone) != nil {
+			r.fetcher.compareZones(a.country, home.Zone) != nil {
 			return false
 		}
 	}
@@ -73,11 +73,11 @@ func (s shelves) Get(shelf Shelf, k Key) ([]byte, error) {
 	if s.stamp != nil {
 		s.stamp.read = append(s.stamp.read, seen{slotOf(k), s.of.versions[slotOf(k)].Load()})
 	}
-	return s.of.options.Cache.Get(shelf, k)
+	return s.of.cache.Get(shelf, k)
 }
 
 // Update is Cache.Update, and ends all stamps that have the value.
 func (s shelves) Update(shelf Shelf, k Key, change func([]byte) []byte) error {
 	defer s.of.versions[slotOf(k)].Add(1)
-	return s.of.options.Cache.Update(shelf, k, change)
+	return s.of.cache.Update(shelf, k, change)
 }

@@ -26,6 +26,24 @@ type Registry struct {
 
 	Zone      *Zone             // nil without a root zone
 	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
+
+	demanded bool // Signers are those of a trust file, although there is a root zone
+}
+
+// Federation is a Trust that knows which countries have left. With it, a passport is still found after a country
+// on its way has left. A federation.Follower is one.
+type Federation interface {
+	Trust
+
+	// Remaining returns the countries that are resolved, if this one has left. Otherwise it returns nil.
+	Remaining(left registry.Country) []registry.Country
+}
+
+func remaining(t Trust, left registry.Country) []registry.Country {
+	if f, ok := t.(Federation); ok {
+		return f.Remaining(left)
+	}
+	return nil
 }
 
 // Pinned returns the Trust of one trust file (C2SP tlog-policy; package proof has an example). nodes are the
@@ -94,13 +112,17 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 		if log.Country != country {
 			continue
 		}
-		if r.Signers = d.in(admitted.Zone(), country); slices.ContainsFunc(log.Keys,
-			func(key string) bool { return !admitted.HasKey(key) }) {
+		r.Signers, r.demanded = d.in(admitted.Zone(), country), true
+		if slices.ContainsFunc(log.Keys, func(key string) bool { return !admitted.HasKey(key) }) {
 			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
 				log.Origin)
 		}
 	}
 	return r, nil
+}
+
+func (d demanding) Remaining(left registry.Country) []registry.Country {
+	return remaining(d.Trust, left)
 }
 
 // in returns the same value for as long as the zone is the same: what was proved is tied to it.

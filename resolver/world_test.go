@@ -86,7 +86,17 @@ const endpoint = "https://vault.example/s/8f3c/"
 
 func (w *world) fails(id registry.ID, kind Kind, text string) *Error {
 	w.Helper()
-	r, err := w.resolver.Resolve(w.Context(), string(id))
+	return w.failsWith(Query{}, id, kind, text)
+}
+
+func (w *world) failsAfresh(id registry.ID, kind Kind, text string) *Error {
+	w.Helper()
+	return w.failsWith(Query{Fresh: true}, id, kind, text)
+}
+
+func (w *world) failsWith(q Query, id registry.ID, kind Kind, text string) *Error {
+	w.Helper()
+	r, err := w.resolver.Find(w.Context(), string(id), q)
 	e, ok := errors.AsType[*Error](err)
 	if !ok || r != nil || !errors.Is(err, kind) || !strings.Contains(e.Detail, text) {
 		w.Fatalf("%+v, %#v: expected an error of kind %s with %q", r, e, kind, text)

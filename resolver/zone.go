@@ -63,8 +63,8 @@ func (l *lookup) checkZone(ctx context.Context) error {
 
 // compareZones refuses a registry that was proved to follow a later or another zone than ours. Only that
 // registry's answers are refused: otherwise one country could stop all with a version that it has made up.
-func (r *Resolver) compareZones(country registry.Country, ours *Zone) error {
-	known, ok := r.zones.Load(country)
+func (f *fetcher) compareZones(country registry.Country, ours *Zone) error {
+	known, ok := f.zones.Load(country)
 	if !ok || ours == nil {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Pro
 	if err != nil {
 		return p, z, classify(err)
 	}
-	_, failure := r.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
+	_, failure := r.fetcher.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
 		a, err := l.askZone(ctx)
 		if err != nil {
 			return err

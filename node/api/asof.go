@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// asOf holds the values of Dcann-Index, Dcann-Staleness, Dcann-Sealed and Dcann-Stale, which say how current
-// an answer is. They are ready to be assigned.
-type asOf struct{ index, staleness, sealed, stale []string }
+// asOf holds the values of Dcann-Index, Dcann-Staleness, Dcann-Sealed, Dcann-Stale and Dcann-Incomplete, which say
+// how current an answer is. They are ready to be assigned.
+type asOf struct{ index, staleness, sealed, stale, incomplete []string }
 
 func (at asOf) put(h http.Header) {
 	h["Dcann-Index"] = at.index
@@ -24,7 +24,13 @@ func (at asOf) put(h http.Header) {
 		h[wire.HeaderSealed] = at.sealed
 	}
 	if at.stale != nil {
-		h[wire.HeaderStale], h["Access-Control-Expose-Headers"] = at.stale, []string{valueExposed[0] + ", " + wire.HeaderStale}
+		h[wire.HeaderStale] = at.stale
+	}
+	if at.incomplete != nil {
+		h[wire.HeaderIncomplete] = at.incomplete
+	}
+	if at.stale != nil || at.incomplete != nil {
+		h["Access-Control-Expose-Headers"] = []string{valueExposed[0] + ", " + wire.HeaderStale + ", " + wire.HeaderIncomplete}
 	}
 }
 
@@ -35,6 +41,9 @@ func (s *Server) proved(at asOf, p *state.ProofView) asOf {
 	}
 	if at.staleness = stalenessValue(time.Duration(s.records.now()-p.AsOf)*time.Millisecond, true); p.Stale {
 		at.stale = []string{"true"}
+	}
+	if p.Incomplete != "" {
+		at.incomplete = []string{string(p.Incomplete)}
 	}
 	return at
 }

@@ -18,7 +18,7 @@ func (s *Server) dereference(c echo.Context, req *resolution, v *state.View, at 
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
 		if !ok {
-			return refused(wire.DIDNotFound, "the document has no service "+quoted(req.service))
+			return missingPart(v, req.service, "the document has no service "+quoted(req.service))
 		}
 		location, err := locate(chosen.url(), req.relativeRef, req.fragment)
 		if err != nil {
@@ -34,7 +34,7 @@ func (s *Server) dereference(c echo.Context, req *resolution, v *state.View, at 
 	if req.fragment == "" {
 		body = appendDocument(nil, v, form.context, req.service)
 	} else if body = appendPart(nil, v, form.part, req.service, req.fragment); body == nil {
-		return refused(wire.DIDNotFound, "the document has no "+quoted("#"+req.fragment))
+		return missingPart(v, req.fragment, "the document has no "+quoted("#"+req.fragment))
 	}
 	if req.as == asDereferenced {
 		body = dereferenced(body, v, now)

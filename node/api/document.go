@@ -119,6 +119,9 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if v.FinalAt != 0 && now <= v.FinalAt {
 		dst = appendSecond(appendName(dst, "finalAt"), v.FinalAt)
 	}
+	if why := incomplete(v); why != "" {
+		dst = appendMember(dst, "incomplete", why)
+	}
 	return closeProved(dst, "proved", v)
 }
 

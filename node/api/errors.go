@@ -97,7 +97,7 @@ func (s *Server) reply(c echo.Context, rt *route, err error) {
 	h := c.Response().Header()
 	var at asOf
 	if out.status == http.StatusNotFound { // see asOf.failed
-		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale]}
+		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale], nil}
 	}
 	if out.again != nil {
 		out, at = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}, s.records.asOf()

@@ -192,6 +192,7 @@ paths:
             Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
             Dcann-Stale: {$ref: "#/components/headers/Stale"}
+            Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Record"}}
         "304": {$ref: "#/components/responses/NotModified"}
@@ -1071,6 +1072,10 @@ components:
       description: A country cannot be reached, so this is an earlier answer. Dcann-Staleness has its age
       x-dcann-resolver: only
       schema: {type: string, const: "true"}
+    Incomplete:
+      description: A strand is withheld, because there is no proof from the country of its provider
+      x-dcann-resolver: only
+      schema: {$ref: "#/components/schemas/Incomplete"}
     ETag:
       description: A hash of the answer, the same on every node
       required: true
@@ -1126,6 +1131,7 @@ components:
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
+        Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/Resolution"}}
         application/did: {schema: {$ref: "#/components/schemas/DocumentOrPart"}}
@@ -1142,6 +1148,7 @@ components:
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
+        Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
     NotModified:
       description: The client has it
       headers:
@@ -1151,6 +1158,7 @@ components:
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
+        Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
     FileNotModified:
       description: The client has it
       headers:
@@ -1167,6 +1175,7 @@ components:
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
+        Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
     Deactivated:
       description: Deactivated or erased. The document is null and the metadata say deactivated
       headers:
@@ -1177,6 +1186,7 @@ components:
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
+        Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/DeactivatedResolution"}}
         application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/DeactivatedDereferencing"}}
@@ -1225,6 +1235,7 @@ components:
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
         Dcann-Stale: {$ref: "#/components/headers/Stale"}
+        Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
       content:
         application/did-resolution: {schema: {$ref: "#/components/schemas/FailedResolution"}}
         application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
@@ -2601,7 +2612,12 @@ components:
         undone: {type: boolean, const: true, description: A recovery took this version off}
         finalAt: {$ref: "#/components/schemas/Second", description: Until then a stronger key can still undo}
         deactivated: {type: boolean, const: true}
+        incomplete: {$ref: "#/components/schemas/Incomplete"}
         proved: {$ref: "#/components/schemas/Proof"}
+    Incomplete:
+      description: Only from a resolver. Why the document may lack a service. Dereferencing that service is 503, 403 or 502
+      type: string
+      enum: [country-unreachable, country-suspended, country-unverifiable]
     DeactivatedMetadata:
       allOf:
         - $ref: "#/components/schemas/DocumentMetadata"

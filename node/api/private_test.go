@@ -21,7 +21,9 @@ func (f *fixture) withGranted() (*party, registry.Disclosure) {
 	alice, vault, public := f.placed("http://localhost:8080/")
 	hidden := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "health", Provider: vault.id, Path: "s/hidden",
 		Visibility: registry.Granted}))
-	alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands([]registry.Digest{public.Digest, hidden.Digest}) }, hidden)
+	alice.update(func(r *registry.Record) {
+		r.Strands = registry.PadStrands([]registry.Digest{public.Digest, hidden.Digest})
+	}, hidden)
 	return alice, hidden
 }
 

@@ -118,7 +118,7 @@ func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
 		return nil, err
 	}
 	v := viewOf(found)
-	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale,
+	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: incomplete(v),
 		Current: func() bool { return p.Resolver.Current(stamp) }}
 	v.Proof.JSON, err = wire.Encode(found.Proof)
 	return v, err

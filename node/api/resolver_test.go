@@ -174,6 +174,39 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	}
 }
 
+func TestAServiceWhoseCountryGivesNoProofIsNotAbsent(t *testing.T) {
+	b := newBorder(t, -1)
+	alice, _, d := b.home.placed("https://a.example/")
+	b.move(t, alice, d)
+	path := wire.PathIdentifiers + string(alice.id)
+	b.ask(t, path).want(t, http.StatusOK)
+	for kind, want := range map[resolver.Kind]registry.Kind{resolver.Unreachable: registry.Unavailable,
+		resolver.Suspended: registry.Suspended, resolver.Unverifiable: registry.Unverifiable} {
+		b.failure.Store(kind)
+		b.ask(t, path+"?noCache=true&service="+d.Strand.ID+"&relativeRef=x").problem(t, want)
+		b.ask(t, path+"%23"+d.Strand.ID+"?noCache=true").problem(t, want)
+		b.ask(t, path+"?noCache=true&service=another&relativeRef=x").want(t, http.StatusNotFound)
+		a, why := b.ask(t, path+"?noCache=true").want(t, http.StatusOK), "country-"+string(kind)
+		if a.Header.Get(wire.HeaderIncomplete) != why || !bytes.Contains(a.body, []byte(`"incomplete":"`+why)) {
+			t.Errorf("%v %s: expected the mark %s", a.Header, a.body, why)
+		}
+	}
+}
+
+// move takes a passport with one strand from home to abroad.
+func (b *border) move(t *testing.T, alice *party, d registry.Disclosure) {
+	record := wire.RecordPath(alice.id)
+	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
+	s := b.home.store
+	for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
+		<-grown
+	}
+	pages := b.home.post(record+wire.SuffixBundle+"?sealed=true", wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
+		http.StatusOK).body
+	arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country, time.Now()))
+	b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
+}
+
 func TestABatchOfSeveralCountriesAndTheBudgetOfMisses(t *testing.T) {
 	b := newBorder(t, 1)
 	alice, _, _ := b.home.placed("https://a.example/")

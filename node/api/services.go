@@ -47,6 +47,32 @@ func findService(v *state.View, fragment string) (found service, ok bool) {
 	return found, false
 }
 
+// unprovedServices has the reasons to withhold a strand that leave open whether its service exists, and the kind of
+// the refusal for each. Only a resolver gives them.
+var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
+	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
+
+// incomplete returns why the document of v may lack a service, or "".
+func incomplete(v *state.View) registry.Withheld {
+	for i := range v.Strands {
+		if why := v.Strands[i].Withheld; why != "" && unprovedServices[why] != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+// missingPart returns the error for a service or a fragment that the document lacks.
+func missingPart(v *state.View, fragment, detail string) error {
+	for i := range v.Strands {
+		if s := &v.Strands[i]; s.Strand.ID == fragment && unprovedServices[s.Withheld] != "" {
+			return registry.Errorf(unprovedServices[s.Withheld], "the service %s is withheld (%s): there is no proof from country %s, "+
+				"where its provider is", quoted(fragment), s.Withheld, s.Strand.Provider.Country())
+		}
+	}
+	return refused(wire.DIDNotFound, detail)
+}
+
 // providerEndpoints returns the endpoints of an organisation with active status. A DID document cannot say
 // that a provider is pending or suspended. So the endpoints of such a provider are withheld, and so are
 // the endpoints of the strands that it stores.

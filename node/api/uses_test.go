@@ -28,7 +28,9 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 			}
 		}
 	}
-	shop.update(func(r *registry.Record) { r.Roles, r.Uses = append(r.Roles, registry.RoleRecipient), []registry.Purpose{old} })
+	shop.update(func(r *registry.Record) {
+		r.Roles, r.Uses = append(r.Roles, registry.RoleRecipient), []registry.Purpose{old}
+	})
 	expect()
 	shop.accredit(registry.OrgActive)
 	expect(old)

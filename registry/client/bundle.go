@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -31,7 +32,7 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		if err != nil {
 			return nil, nil, err
 		}
-		page, err := proof.ParseBundle(body)
+		page, err := parseBundle(body)
 		if err == nil && (page.Record == nil || page.Record.ID != id || !showsVersion(page, q.Version)) {
 			err = registry.Errorf(registry.Unverifiable, "asked for the proof of %s: the registry answered about something else", id)
 		}
@@ -54,6 +55,15 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		}
 	}
 	return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: expected at most %d pages and %d bytes", id, proof.MaxPages, proof.MaxPagesBytes)
+}
+
+// parseBundle tells a wrong bundle from the JSON of another server, which has no version.
+func parseBundle(body []byte) (*proof.Bundle, error) {
+	b, err := proof.ParseBundle(body)
+	if err != nil && !bytes.Contains(body, []byte(`"v"`)) {
+		return nil, noRegistryf("expected a bundle, and got %.60q: this is a proxy or another web server, not a registry", body)
+	}
+	return b, err
 }
 
 // disclosing puts disclosures into the body of a request for a bundle. In its address, proxies would log
@@ -84,7 +94,7 @@ func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed b
 	if err != nil {
 		return nil, err
 	}
-	return proof.ParseBundle(body)
+	return parseBundle(body)
 }
 
 // ErrNoLog says that a registry has published no checkpoint. Its kind is Unavailable.
@@ -115,7 +125,7 @@ func (c *Client) fetch(ctx context.Context, r call, limit int64) (body []byte, e
 		r.base = c.Base()
 		var res *http.Response
 		if body, res, err = c.once(ctx, r, limit); err == nil && !wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
-			return registry.Errorf(registry.Unverifiable, "%s", notARegistry(r, res, nil))
+			return noRegistryf("%s", notARegistry(r, res, nil))
 		}
 		return err
 	})

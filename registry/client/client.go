@@ -209,6 +209,8 @@ func (c *Client) once(ctx context.Context, r call, limit int64) ([]byte, *http.R
 	switch {
 	case err != nil:
 		return nil, nil, unreachable(r.base, err)
+	case int64(len(body)) > limit && !wire.IsMediaType(res.Header.Get("Content-Type"), r.accept):
+		return nil, nil, noRegistryf("%s, and its answer is longer than %d bytes", notARegistry(r, res, nil), limit)
 	case int64(len(body)) > limit:
 		return nil, nil, registry.Errorf(registry.Unverifiable, "the registry's answer is longer than %d bytes", limit)
 	}

@@ -24,7 +24,26 @@ func (c *Client) refused(r call, res *http.Response, body []byte) error {
 	if err.MinIndex != "" {
 		c.index.CompareAndSwap(r.waits, nil)
 	}
+	if err.Kind == registry.Unverifiable && res.StatusCode != http.StatusBadGateway { // a registry names another kind
+		return noRegistry{err}
+	}
 	return err
+}
+
+// ErrNoRegistry is wrapped by errors of kind Unverifiable if the answer was not that of a registry: the page of a
+// proxy, a redirect, another protocol, or a certificate that is not trusted. Such an answer says nothing against
+// the registry.
+var ErrNoRegistry = errors.New("the answer is not that of a registry")
+
+// noRegistry adds ErrNoRegistry to an error, and leaves its text as it is.
+type noRegistry struct{ cause error }
+
+func (n noRegistry) Error() string        { return n.cause.Error() }
+func (n noRegistry) Unwrap() error        { return n.cause }
+func (n noRegistry) Is(target error) bool { return target == ErrNoRegistry }
+
+func noRegistryf(format string, args ...any) error {
+	return noRegistry{registry.Errorf(registry.Unverifiable, format, args...)}
 }
 
 // misread returns the error for a successful answer whose body could not be decoded. Mostly the address is
@@ -33,7 +52,7 @@ func misread(r call, res *http.Response, err error) error {
 	if err == nil || wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
 		return err
 	}
-	return registry.Errorf(registry.Unverifiable, "%s", notARegistry(r, res, nil))
+	return noRegistryf("%s", notARegistry(r, res, nil))
 }
 
 // notARegistry describes the server that answered instead of a registry, with what helps to find the right
@@ -71,11 +90,11 @@ func unreachable(base string, err error) error {
 	_, noTLS := errors.AsType[tls.RecordHeaderError](err)
 	switch {
 	case unproved:
-		return registry.Errorf(registry.Unverifiable, "registry %s: %v", base, err)
+		return noRegistryf("registry %s: %v", base, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return registry.Errorf(registry.Unverifiable, "registry %s speaks http, not https: expected http%s", base, strings.TrimPrefix(base, "https"))
+		return noRegistryf("registry %s speaks http, not https: expected http%s", base, strings.TrimPrefix(base, "https"))
 	case noTLS, strings.Contains(err.Error(), "malformed HTTP response"): // net/http has no type for it
-		return registry.Errorf(registry.Unverifiable, "registry %s speaks another protocol than its URL says: %v", base, err)
+		return noRegistryf("registry %s speaks another protocol than its URL says: %v", base, err)
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("registry %s: %w", base, err)
 	}

@@ -81,7 +81,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 			continue
 		}
 		if line[0] != '{' && !wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
-			return registry.Errorf(registry.Unverifiable, "%s", notARegistry(r, res, nil))
+			return noRegistryf("%s", notARegistry(r, res, nil))
 		}
 		if err := each(line); err != nil {
 			return err

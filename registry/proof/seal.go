@@ -183,7 +183,8 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 	if missing != nil {
 		others += "; there is none of " + strings.Join(missing, ", ")
 	}
-	return time.Time{}, wrong("the checkpoint has %d good cosignatures: expected the quorum %q%s", len(counted), t.quorum, others)
+	lack := wrong("the checkpoint has %d good cosignatures: expected the quorum %q%s", len(counted), t.quorum, others)
+	return time.Time{}, because{lack, ErrNoQuorum}
 }
 
 func wrong(format string, args ...any) error {
@@ -194,6 +195,9 @@ func wrong(format string, args ...any) error {
 var (
 	ErrStale = errors.New("the seal is too old")           // signed and cosigned, but more than MaxAge ago
 	ErrFewer = errors.New("a subject has too few entries") // fewer than were proved before
+
+	// ErrNoQuorum says that the checkpoint lacks cosignatures, and that nothing else is wrong with the bundle.
+	ErrNoQuorum = errors.New("the checkpoint lacks cosignatures")
 )
 
 // because adds a reason to an error, and leaves its text as it is.

@@ -1,6 +1,9 @@
 package proof
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"iter"
 	"maps"
 	"time"
@@ -54,16 +57,20 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 // bundle has no history to show that the passport ever lived there.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	c, err := b.Sealed().open(trust)
-	if err == nil {
-		err = c.checkTime(c.Time, trust, now)
-	}
 	if err != nil {
 		return nil, err
 	}
+	unsigned := c.checkTime(c.Time, trust, now)
+	if unsigned != nil && !errors.Is(unsigned, ErrNoQuorum) {
+		return nil, unsigned
+	}
 	v := newVerifier(c, b.Seal, trust, known)
 	v.home = home
-	if err := v.all(b); err != nil {
-		return nil, err
+	switch err := v.all(b); {
+	case err != nil && unsigned != nil: // without ErrNoQuorum: absent witnesses do not excuse a false bundle
+		return nil, fmt.Errorf("%v; and %w", unsigned, err)
+	case err != nil || unsigned != nil:
+		return nil, cmp.Or(err, unsigned)
 	}
 	return v.answer, nil
 }

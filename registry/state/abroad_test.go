@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,6 +23,9 @@ type network struct {
 	xa, xb, xc *world
 	trust      *proof.Trust
 	failing    map[registry.Country]resolver.Kind // towards a resolver
+
+	serving sync.Mutex
+	asked   []string // by a resolver: country and path
 }
 
 func newNetwork(t *testing.T) *network {

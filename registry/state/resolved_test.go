@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -28,15 +29,33 @@ import (
 
 // Registry implements resolver.Trust.
 func (n *network) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
-	if kind := n.failing[c]; kind == resolver.Suspended || kind == resolver.Untrusted {
+	if kind := n.failing[c]; kind == hasLeft {
+		return resolver.Registry{}, &resolver.Error{Kind: resolver.Suspended}
+	} else if kind == resolver.Suspended || kind == resolver.Untrusted {
 		return resolver.Registry{}, &resolver.Error{Kind: kind}
 	}
 	return resolver.Registry{Nodes: []string{"http://" + string(c)}, Signers: n.trust, Transport: n}, nil
 }
 
+// hasLeft is the failure of a country that has left the federation.
+const hasLeft resolver.Kind = "left"
+
+// Remaining implements resolver.Federation.
+func (n *network) Remaining(left registry.Country) (all []registry.Country) {
+	for _, w := range n.all() {
+		if n.failing[left] == hasLeft && n.failing[w.country] != hasLeft {
+			all = append(all, w.country)
+		}
+	}
+	return all
+}
+
 // RoundTrip answers as a node of the country in the host name.
 func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	w, out := n.all()[r.URL.Host[1]-'a'], httptest.NewRecorder()
+	n.serving.Lock()
+	defer n.serving.Unlock()
+	n.asked = append(n.asked, r.URL.Host+r.URL.Path)
 	typ, body, err := w.serve(r)
 	switch n.failing[w.country] {
 	case resolver.Unreachable:
@@ -211,4 +230,63 @@ func TestANodeThatPointsTheWrongWay(t *testing.T) {
 	n.resolves(r, alice, resolver.Unverifiable)
 	clear(n.failing)
 	n.resolves(r, alice, "")
+}
+
+func TestAPassportOutlivesItsOldCountry(t *testing.T) {
+	n := newNetwork(t)
+	movedOut, stayed, moving, far := n.xa.create(), n.xa.create(), n.xa.create(), n.xa.create()
+	n.move(movedOut, n.xa, n.xc)
+	n.move(far, n.xa, n.xb)
+	n.move(far, n.xb, n.xc)
+	n.move(moving, n.xa, n.xb)
+	n.close(moving, n.xb, n.xc)
+	n.failing["xa"] = hasLeft
+	r := n.resolver()
+	for _, p := range []*person{movedOut, far} {
+		if found, _ := n.resolves(r, p, ""); found.Head != p.head || found.Proof.Origin != n.xc.s.Log().Published().Origin {
+			t.Errorf("%+v: expected it in xc", found)
+		}
+	}
+	n.resolves(r, moving, resolver.Moved)
+	n.resolves(r, stayed, resolver.Suspended)
+	r.Close() // no question is under way any more
+	for _, asked := range n.asked {
+		if strings.Contains(asked, string(stayed.id)) || strings.HasPrefix(asked, "xb") && strings.Contains(asked, string(movedOut.id)) {
+			t.Errorf("%s: a country has learned an identifier that it never had", asked)
+		}
+	}
+
+	for hint, others := range map[registry.Country]bool{"xc": false, "xb": true, "xa": true, "zz": true} {
+		r, n.asked = n.resolver(), nil
+		_, err := r.Find(t.Context(), string(movedOut.id), resolver.Query{Hint: hint})
+		r.Close()
+		if err != nil || !others && slices.ContainsFunc(n.asked, func(s string) bool { return !strings.HasPrefix(s, "xc") }) {
+			t.Errorf("with the hint %s: %v, after %v", hint, err, n.asked)
+		}
+	}
+
+	n.failing["xb"] = resolver.Unreachable
+	n.resolves(n.resolver(), movedOut, "")
+	n.resolves(n.resolver(), stayed, resolver.Unreachable) // it may be there
+	n.failing["xb"] = hasLeft
+	n.resolves(n.resolver(), far, "")
+	n.failing["xa"] = resolver.Suspended
+	n.resolves(n.resolver(), movedOut, resolver.Suspended)
+}
+
+func TestAPassportThatMovedBackFromACountryThatHasLeft(t *testing.T) {
+	n := newNetwork(t)
+	back, stayed, r := n.xa.create(), n.xa.create(), n.resolver()
+	for _, p := range []*person{back, stayed} {
+		n.move(p, n.xa, n.xb)
+		n.resolves(r, p, "")
+	}
+	n.move(back, n.xb, n.xa)
+	n.pass(time.Hour)
+	n.failing["xb"] = hasLeft
+	if found, _ := n.resolves(r, back, ""); found.Head != back.head {
+		t.Errorf("%+v: expected its newest operation", found)
+	}
+	n.resolves(r, stayed, resolver.Suspended)
+	n.resolves(n.resolver(), stayed, resolver.Suspended)
 }

@@ -53,6 +53,8 @@ type ProofView struct {
 	AsOf    registry.Millis
 	Stale   bool
 	Current func() bool // as Store.Current
+
+	Incomplete registry.Withheld // wire.DocumentMetadata.Incomplete
 }
 
 // StrandView is a disclosed strand, with the state of its acceptance and the provider's endpoints.

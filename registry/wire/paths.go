@@ -68,6 +68,8 @@ const (
 	// HeaderStale is "true" if a resolver gives an earlier answer, because a country cannot be reached.
 	// HeaderStaleness has its age.
 	HeaderStale = "Dcann-Stale"
+	// HeaderIncomplete has DocumentMetadata.Incomplete, also for the answers of a resolver that have no metadata.
+	HeaderIncomplete = "Dcann-Incomplete"
 	// HeaderSealed is the size of the published log: entries at lower positions can be proved. It is absent
 	// while nothing is published.
 	HeaderSealed = "Dcann-Sealed"

@@ -35,6 +35,10 @@ type DocumentMetadata struct {
 	Undone        bool          `json:"undone,omitzero"`  // extension: a recovery undid this version
 	FinalAt       string        `json:"finalAt,omitzero"` // extension: until then the head can be undone
 	Proved        *Proof        `json:"proved,omitzero"`  // extension: only from a resolver
+
+	// Incomplete is an extension, only from a resolver: the document lacks a service, because there is no proof from
+	// its provider's country. It is registry.CountryUnreachable, CountrySuspended or CountryUnverifiable.
+	Incomplete registry.Withheld `json:"incomplete,omitzero"`
 }
 
 // Dereferencing is the result of dereferencing a DID URL. Content is JSON null if there is none.

@@ -114,7 +114,7 @@ func (s *stage) honest(r *rogue.Registry) {
 func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
 	s.node.Show(*v)
 	if p == company || p == newcomer {
-		_, err := s.run(p, "resolve", string(passport))
+		_, err := s.run(p, "resolve", "--retry", "0", string(passport))
 		return err
 	}
 	err := v.Cosign(s.ctx, s.urls[p])

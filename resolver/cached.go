@@ -1,0 +1,256 @@
+package resolver
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// answerCache is the middle layer: it says what one country says of one record, and asks the fetcher only if it
+// must. Only this file reads and writes the shelf Answers.
+type answerCache struct {
+	trust   Trust
+	options Options
+	store   *store
+	fetcher *fetcher
+
+	flights singleflight.Group
+	flying  sync.RWMutex    // each flight holds it for reading
+	life    context.Context // of flights
+	end     context.CancelFunc
+}
+
+func newAnswerCache(trust Trust, f *fetcher) *answerCache {
+	c := &answerCache{trust: trust, options: f.options, store: f.store, fetcher: f}
+	c.life, c.end = context.WithCancel(context.Background())
+	return c
+}
+
+// close ends all flights, and waits for them.
+func (c *answerCache) close() {
+	c.end()
+	c.flying.Lock()
+	defer c.flying.Unlock()
+}
+
+// at returns what one country says of a record: from the cache if that was fetched less than within ago, from its
+// nodes, or stale during an outage.
+func (c *answerCache) at(ctx context.Context, country registry.Country, id registry.ID, q Query,
+	within time.Duration) (*answer, error) {
+	home, err := c.trust.Registry(ctx, country)
+	if err != nil {
+		q.Stamp.spoil()
+		return nil, classify(err)
+	}
+	cacheable := c.options.Refresh > 0 && !q.Fresh && !q.past()
+	if cacheable {
+		if a := c.recent(c.store.shelves(country, q.Stamp), id, home, within); a != nil {
+			return a.under(home), nil
+		}
+	}
+	q.Stamp.spoil()
+	if q.Miss != nil && !c.fetcher.guardOf(country).pauses(c.options.Now()) {
+		if err := q.Miss(country); err != nil {
+			return nil, err
+		}
+	}
+	a, failure := c.fetchOnce(ctx, country, id, home, q)
+	if failure == nil {
+		return a.under(home), nil
+	}
+	if cacheable && failure.Kind.outage() {
+		if a := c.standIn(c.store.shelves(country, nil), id, home); a != nil {
+			return a.under(home), nil
+		}
+	}
+	return nil, failure
+}
+
+// recent returns the stored answer, unless it is too old, or anything that was learned since speaks against it.
+func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within time.Duration) *answer {
+	a, log := s.answer(id, home.Signers)
+	if a == nil || !bytes.Equal(a.mark, markOf(id, home.Signers)) || log.Origin != a.Proof.Origin ||
+		c.fetcher.compareZones(s.country, home.Zone) != nil {
+		return nil
+	}
+	if a.Status == "" {
+		within = min(within, DefaultRefresh)
+	}
+	good := a.goodFor(within, c.options.MaxAge)
+	if _, all, err := a.sumCounts(s.entries); err != nil || all != a.counts || !good.has(c.options.Now()) {
+		return nil
+	}
+	s.stamp.limit(good, s.country, home)
+	return a
+}
+
+// standIn returns the stored answer, marked as stale, if it may stand in during an outage. It outlasts what is
+// routine: a change of the root zone that removes none of its keys, a restore, and a change of a provider, whose
+// strands it then withholds.
+func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer {
+	a, log := s.answer(id, home.Signers)
+	if a == nil || !c.mayBeStale(a) || !a.stillTrusted(home) || log.Origin != a.Proof.Origin && log.Restarted != a.Proof.Origin ||
+		errors.Is(c.fetcher.compareZones(s.country, home.Zone), Unverifiable) {
+		return nil
+	}
+	own, all, err := a.sumCounts(s.entries)
+	if err != nil || all != a.counts && own != a.Own {
+		return nil
+	}
+	for i := range a.Strands {
+		if all != a.counts && a.Strands[i].Provider.Country() == s.country {
+			withhold(&a.Strands[i], registry.CountryUnreachable)
+		}
+	}
+	a.Proof.Stale = true
+	return a
+}
+
+// mayBeStale reports whether an answer is young enough to stand in. Beyond MaxAge, nobody is said to be suspended
+// or revoked. An absence never stands in: it is an error, which has no mark.
+func (c *answerCache) mayBeStale(a *answer) bool {
+	age, standing := c.options.MaxStale, cmp.Or(a.Organisation, new(wire.Standing)).Status
+	if standing == registry.OrgSuspended || standing == registry.OrgRevoked {
+		age = c.options.MaxAge
+	}
+	return a.Status != "" && a.goodFor(age, age).has(c.options.Now())
+}
+
+// stillTrusted reports whether a stored answer was verified by these signers, or under a root zone whose keys for
+// it are all still admitted.
+func (a *answer) stillTrusted(home Registry) bool {
+	if bytes.Equal(a.mark, markOf(a.ID, home.Signers)) {
+		return true
+	}
+	admitted := keysOf(home.Signers, a.Proof.Origin)
+	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, func(k uint32) bool { return !slices.Contains(admitted, k) })
+}
+
+// fetchOnce lets all who want the same record at the same time share one fetch. That goes on when its callers
+// have given up, so that the next one finds the answer.
+func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+	q Query) (*answer, *Error) {
+	if q.Fresh || q.past() || c.options.Refresh < 0 || ctx.Err() != nil {
+		return c.fetch(ctx, country, id, home, q)
+	}
+	sum := home.Signers.Sum()
+	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(c.store.forgettings.turn(id).times, 10)
+	flight := c.flights.DoChan(name, func() (_ any, err error) {
+		defer func() {
+			if p := recover(); p != nil { // no caller could recover it, so it would end the process
+				err = errorf(Unverifiable, "a defect of this resolver, while it read an answer of country %s: %v", country, p)
+			}
+		}()
+		c.flying.RLock()
+		defer c.flying.RUnlock()
+		a, failure := c.fetch(c.life, country, id, home, Query{byHash: q.byHash})
+		if failure != nil {
+			return nil, failure
+		}
+		return a, nil
+	})
+	select {
+	case <-ctx.Done():
+		return nil, late(country)
+	case done := <-flight:
+		if done.Err != nil {
+			return nil, new(*classify(done.Err))
+		}
+		return done.Val.(*answer).clone(), nil
+	}
+}
+
+// fetch asks the fetcher, and stores the answer. A wrong answer removes the stored one; an outage leaves it.
+func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
+	s, began := c.store.shelves(country, nil), c.store.forgettings.turn(id)
+	a, failure := c.fetcher.fetch(ctx, country, id, home, q)
+	switch {
+	case failure == nil:
+		if c.options.Refresh > 0 && a.Version == nil {
+			began.keep(func() { s.keepAnswer(a, home.Signers) })
+		}
+	case failure.Kind == Unverifiable || failure.Kind == CacheFailed:
+		_ = s.dropAnswer(id) // the failure says more
+	}
+	return a, failure
+}
+
+// doubt drops an answer that rests on the word of a node. The next fetch asks another node.
+func (c *answerCache) doubt(country registry.Country, id registry.ID) {
+	_ = c.store.shelves(country, nil).dropAnswer(id) // or it ends with its age
+	if home, err := c.trust.Registry(c.life, country); err == nil {
+		c.fetcher.passOver(country, home.Nodes, c.fetcher.firstOf(country, home.Nodes))
+	}
+}
+
+// forget drops the answers about a record, in these countries and in all that this process has asked.
+func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err error) {
+	f := c.store.forgettings.of(id)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.times++
+	for country, g := range c.fetcher.guards.Range {
+		countries = append(countries, country.(registry.Country))
+		g.(*guard).forget(id)
+	}
+	for _, country := range countries {
+		err = errors.Join(err, c.store.shelves(country, nil).dropAnswer(id))
+	}
+	return cacheError(Answers, keyOf(string(id)), err)
+}
+
+// answer returns the stored answer, and the present log of its country. It returns nil if there is none, or if its
+// log has lied.
+func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log present) {
+	raw, _ := s.Get(Answers, s.answerKey(id))
+	if raw == nil {
+		raw, _ = s.of.absent.Get(Answers, s.answerKey(id))
+	}
+	if raw == nil {
+		return nil, log
+	}
+	a = parseAnswer(raw, s.country, id)
+	if _, err := s.read(Logs, keyOf(string(s.country)), &log); a == nil || err != nil ||
+		s.checkEvidence(a.Proof.Origin, signers) != nil || log.Origin != a.Proof.Origin && s.checkEvidence(log.Origin, signers) != nil {
+		return nil, log
+	}
+	return a, log
+}
+
+// keepAnswer stores an answer. If that fails, it is fetched again.
+func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
+	var place Cache = s
+	if a.Status == "" {
+		place = s.of.absent
+	}
+	raw := a.marshal(signers)
+	_ = place.Update(Answers, s.answerKey(a.ID), func([]byte) []byte { return raw })
+}
+
+// dropAnswer removes the stored answer, and ends the stamps that rest on it.
+func (s shelves) dropAnswer(id registry.ID) (err error) {
+	key := s.answerKey(id)
+	for _, place := range []Cache{s, s.of.absent} {
+		if old, unread := place.Get(Answers, key); old != nil || unread != nil {
+			err = cmp.Or(err, place.Update(Answers, key, func([]byte) []byte { return nil }))
+			s.of.versions[slotOf(key)].Add(1) // also for an absence, which is not in the Cache
+		}
+	}
+	return err
+}
+
+func (s shelves) answerKey(id registry.ID) Key {
+	return SubjectKey(s.country, merkle.RecordKey(string(id)))
+}

@@ -1,0 +1,154 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// fetcher is the lowest layer: it asks the nodes of one country, and verifies what they say. It reads and writes
+// what was proved (checkpoints, counts, evidence), and knows nothing of cached answers or of moves.
+type fetcher struct {
+	options   Options
+	store     *store
+	held      held
+	first     sync.Map // by country: the URL of the node to ask first
+	zones     sync.Map // by country: followed
+	guards    sync.Map // by country: *guard
+	consulted sync.Map // by country: see mayConsult
+}
+
+// fetch asks the nodes of a country for a record, behind the bulkhead and the breaker of that country.
+func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
+	g := f.guardOf(country)
+	defer g.queued.Add(-1)
+	if g.queued.Add(1) > fetchesQueued {
+		return nil, errorf(Unreachable, "more than %d requests wait for country %s", fetchesQueued, country)
+	}
+	select {
+	case g.slots <- struct{}{}:
+		defer func() { <-g.slots }()
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil {
+		return nil, late(country)
+	}
+	if failure := g.admit(id, home.Signers, f.options.Now()); failure != nil {
+		return nil, failure
+	}
+	began := f.store.forgettings.turn(id)
+	var a *answer
+	refused, failure := f.ask(ctx, country, home, func(ctx context.Context, l *lookup) (err error) {
+		if a, err = l.resolve(ctx, id, q); err == nil {
+			a.Keys = keysOf(home.Signers, a.Proof.Origin)
+		}
+		return err
+	})
+	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // the caller has gone, which says nothing
+		return nil, failure
+	}
+	if f.options.Backoff {
+		began.keep(func() { g.note(id, failure, f.options.Now()) })
+	}
+	if f.options.OnFetch != nil {
+		f.options.OnFetch(country, failure)
+	}
+	if failure != nil {
+		return nil, failure
+	}
+	a.Refused = refused
+	return a, nil
+}
+
+// gravity orders the failures of nodes after which the next node is asked.
+var gravity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
+
+// question is what is asked of one node.
+type question func(context.Context, *lookup) error
+
+// ask puts a question to one node after the other. refused has the wrong answers before the good one.
+func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q question) (refused []error, worst *Error) {
+	first := f.firstOf(country, home.Nodes)
+	worst = errorf(Unreachable, "no node of country %s is known", country)
+	for i, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
+		l := &lookup{fetcher: f, country: country, cache: f.store.shelves(country, nil), signers: home.Signers, zone: home.Zone,
+			transport: cmp.Or(home.Transport, f.options.Transport)}
+		err := l.askNode(ctx, url, q)
+		if err == nil {
+			f.first.Store(country, url)
+			return refused, nil
+		}
+		if ctx.Err() == nil { // the caller may have no time left for a node that works
+			f.passOver(country, home.Nodes, first+i)
+		}
+		e := classify(err)
+		if e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock || gravity[e.Kind] == 0 {
+			return nil, e
+		}
+		if !strings.Contains(e.Detail, url) {
+			e.Detail = "node " + url + ": " + e.Detail
+		}
+		if e.Kind == Unverifiable {
+			refused = append(refused, e)
+		}
+		if gravity[e.Kind] >= gravity[worst.Kind] {
+			worst = e
+		}
+	}
+	return nil, worst
+}
+
+// firstOf returns the index of the node to ask first.
+func (f *fetcher) firstOf(country registry.Country, nodes []string) int {
+	first, _ := f.first.Load(country)
+	return max(0, slices.IndexFunc(nodes, func(url string) bool { return url == first }))
+}
+
+// passOver makes later calls begin after the node with this index.
+func (f *fetcher) passOver(country registry.Country, nodes []string, i int) {
+	f.first.Store(country, nodes[(i+1)%len(nodes)])
+}
+
+// askNode puts a question to one node. A node that is behind is asked again, to catch up first.
+func (l *lookup) askNode(ctx context.Context, url string, q question) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
+	defer cancel()
+	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
+		if l.node, err = client.New(url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
+			Consistency: how, Long: l.guardOf(l.country).takeLong}); err != nil {
+			return errorf(Invalid, "%v", err)
+		}
+		l.histories, l.lost = map[merkle.Key]*proof.Subject{}, map[merkle.Key]uint64{}
+		for err = q(ctx, l); waitedForQuota(ctx, err); {
+			err = q(ctx, l)
+		}
+		if !errors.Is(err, errBehind) {
+			break
+		}
+	}
+	return err
+}
+
+// waitedForQuota pauses if a node limits the rate of requests, unless that takes longer than ctx allows.
+func waitedForQuota(ctx context.Context, err error) bool {
+	e, ok := errors.AsType[*registry.Error](err)
+	if end, _ := ctx.Deadline(); !ok || e.Kind != registry.Quota || e.RetryAfter <= 0 || e.RetryAfter > time.Until(end) {
+		return false
+	}
+	select {
+	case <-time.After(e.RetryAfter):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
