@@ -174,7 +174,8 @@ func TestGateOnAFullDisk(t *testing.T) {
 		t.Errorf("an upload below --min-free: %v", err)
 	}
 	s.until(func() error {
-		if status, text := s.get(&s.transport, s.ready.Load().Monitor+"/readyz"); status != http.StatusOK || !strings.Contains(text, "nearly full") {
+		status, text := s.get(&s.transport, s.ready.Load().Monitor+"/readyz")
+		if status != http.StatusOK || !strings.Contains(text, "nearly full") {
 			return fmt.Errorf("readyz: %d %s", status, text)
 		}
 		return nil

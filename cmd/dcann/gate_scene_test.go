@@ -67,9 +67,9 @@ func newGateScene(t *testing.T, data string) *gateScene {
 	}
 	s.config = s.file("gate.yaml")
 	s.check(os.WriteFile(s.file("trust.txt"), []byte(s.must("trust")+"\n"), 0o600))
-	s.check(os.WriteFile(s.config, fmt.Appendf(nil, `{provider: %q, sign-key: sign-1=sign.pem, trust: trust.txt, registry: %q, data: %q,
-http: "127.0.0.1:0", monitor: "127.0.0.1:0", admin: "unix:%s/s", revocations: revocations, ready-file: ready, min-free: 1MiB,
-refresh: 1s, requests-per-second: -1, lookups-per-second: -1, max-grants: 100000, max-deposits: 100000}`,
+	s.check(os.WriteFile(s.config, fmt.Appendf(nil, `{provider: %q, sign-key: sign-1=sign.pem, trust: trust.txt, registry: %q,
+data: %q, http: "127.0.0.1:0", monitor: "127.0.0.1:0", admin: "unix:%s/s", revocations: revocations, ready-file: ready,
+min-free: 1MiB, refresh: 1s, requests-per-second: -1, lookups-per-second: -1, max-grants: 100000, max-deposits: 100000}`,
 		s.provider, address, data, short), 0o600))
 	t.Cleanup(func() {
 		s.stop(syscall.SIGKILL)
@@ -194,7 +194,8 @@ func (s *gateScene) client() *gateClient {
 	s.t.Helper()
 	g, err := vault.Discover(s.t.Context(), s.provider, &registry.Record{Endpoints: []registry.Endpoint{{URL: gateIssuer}}}, s)
 	s.check(err)
-	return &gateClient{scene: s, Session: g.As(grant.Signer{ID: s.alice, KeyID: "auth-1", Key: s.key("auth.pem")}, vault.ScopeHolder),
+	return &gateClient{scene: s,
+		Session:  g.As(grant.Signer{ID: s.alice, KeyID: "auth-1", Key: s.key("auth.pem")}, vault.ScopeHolder),
 		grantKey: grant.Signer{ID: s.alice, KeyID: "grant-1", Key: s.key("grant.pem")},
 		shop:     grant.Signer{ID: s.shop, KeyID: "sign-1", Key: s.key("shop-sign.pem")}}
 }
@@ -243,7 +244,8 @@ func (c *gateClient) give() (grant.Name, error) {
 	now := time.Now().Unix()
 	g, err := grant.Content{Aud: c.scene.provider, Grantee: grant.Grantee{ID: c.shop.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 86400,
 		Paths: []string{c.scene.path}, Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Append},
-			Class: []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"}, Purpose: dpv.PurposePrefix + "ServicePersonalisation"},
+			Class:   []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"},
+			Purpose: dpv.PurposePrefix + "ServicePersonalisation"},
 	}.Sign(c.grantKey)
 	if err != nil {
 		return "", err

@@ -42,7 +42,8 @@ func TestGateProviderCommands(t *testing.T) {
 		t.Errorf("a file above --max-file-bytes: %v", err)
 	}
 	name := c.mustGive()
-	if list := s.says(cli.ExitOK, "", "place", "list"); !regexp.MustCompile(alice + ` +purchases +` + s.path + ` +1 +5 bytes`).MatchString(list) {
+	list := s.says(cli.ExitOK, "", "place", "list")
+	if !regexp.MustCompile(alice + ` +purchases +` + s.path + ` +1 +5 bytes`).MatchString(list) {
 		t.Errorf("the list is\n%s", list)
 	}
 
@@ -162,7 +163,8 @@ func TestGateUnderAServiceManager(t *testing.T) {
 		t.Errorf("readyz: %d %s", status, text)
 	}
 	_, metrics := s.get(&s.transport, monitor+"/metrics")
-	if !strings.Contains(metrics, `dcann_gate_requests_total{code="201",reason="",route="data"} 1`) || strings.Contains(metrics, "did:") {
+	if !strings.Contains(metrics, `dcann_gate_requests_total{code="201",reason="",route="data"} 1`) ||
+		strings.Contains(metrics, "did:") {
 		t.Errorf("the metrics are\n%s", metrics)
 	}
 	page, err := os.ReadFile("../../docs/gate.md")
@@ -233,7 +235,8 @@ func TestGateKeepsItsSecrets(t *testing.T) {
 	} {
 		cmd := exec.Command("dcann", append([]string{"gate", "--config", s.config}, args...)...)
 		cmd.Env = []string{"AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=" + secret}
-		if said, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(said), args[0]) || strings.Contains(string(said), secret) {
+		said, err := cmd.CombinedOutput()
+		if err == nil || !strings.Contains(string(said), args[0]) || strings.Contains(string(said), secret) {
 			t.Errorf("%q: %v: %s", args, err, said)
 		}
 	}

@@ -33,7 +33,8 @@ restore takes them from the gate's file of --revocations.`,
 		Args: cli.Exactly(),
 	}
 	to := c.Flags().String("to", "", "new file to write, or - for standard output")
-	withoutFiles := c.Flags().Bool("without-files", false, "leave out the content of files, for a bucket that has backups of its own")
+	withoutFiles := c.Flags().Bool("without-files", false,
+		"leave out the content of files, for a bucket that has backups of its own")
 	atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var got gate.Restored
 		var size int64

@@ -71,7 +71,8 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 	}
 	answer, err := (&http.Transport{DisableKeepAlives: true, DialContext: o.dial}).RoundTrip(r)
 	if err != nil {
-		return nil, registry.Errorf(registry.Unavailable, "no gate answers at its operator's socket: %v: does it run, and as this user?", err)
+		return nil, registry.Errorf(registry.Unavailable,
+			"no gate answers at its operator's socket: %v: does it run, and as this user?", err)
 	}
 	if answer.StatusCode == http.StatusOK {
 		return &answerBody{answer: answer}, nil

@@ -74,7 +74,8 @@ is your customer's. No place may contain another. The command can be repeated.`,
 		if err != nil {
 			return err
 		}
-		return o.change(ctx, pathAddPlace, call{Passport: id, ID: args[1], Path: args[2]}, "%s has the place %s at %s", id, args[1], args[2])
+		return o.change(ctx, pathAddPlace, call{Passport: id, ID: args[1], Path: args[2]},
+			"%s has the place %s at %s", id, args[1], args[2])
 	})
 	remove := atGate(a, &cobra.Command{
 		Use:   "remove PATH",
@@ -133,7 +134,8 @@ func printPlaces(w io.Writer, places []gate.PlaceInfo) {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "PASSPORT\tID\tPATH\tFILES\tSIZE\tCREATED")
 	for _, p := range places {
-		columns := []string{string(p.Passport), p.ID, p.Path, fmt.Sprint(p.Files), cli.ByteCount(p.Bytes), p.Created.Format(time.DateOnly)}
+		columns := []string{string(p.Passport), p.ID, p.Path, fmt.Sprint(p.Files), cli.ByteCount(p.Bytes),
+			p.Created.Format(time.DateOnly)}
 		if p.Deleted {
 			columns = append(columns, "deleted")
 		}
@@ -173,7 +175,8 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 	}, func(ctx context.Context, o *operator, args []string) error {
 		return o.change(ctx, pathRemoveFile, call{Path: args[0]}, "removed %s", args[0])
 	})
-	c := cli.Group("file", "remove a customer's file", "A provider may have to remove a file, for example by an order of a court.", remove)
+	c := cli.Group("file", "remove a customer's file",
+		"A provider may have to remove a file, for example by an order of a court.", remove)
 	c.Example = remove.Example
 	return c
 }

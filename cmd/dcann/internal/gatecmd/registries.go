@@ -33,13 +33,15 @@ type registrySettings struct {
 }
 
 func (s *registrySettings) add(f *pflag.FlagSet) {
-	f.StringVar(&s.trust, "trust", "", "trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
+	f.StringVar(&s.trust, "trust", "",
+		"trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
 	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
 	f.StringVar(&s.ca, "ca", "", "PEM file with the authorities that sign the certificates of registries (default: the system's)")
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
 	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a proved record is used without asking again: 1s to 5m")
-	f.DurationVar(&s.outage, "outage", gate.DefaultOutage, "how long reads under a grant go on while a country is unreachable: 5m to 12h")
+	f.DurationVar(&s.outage, "outage", gate.DefaultOutage,
+		"how long reads under a grant go on while a country is unreachable: 5m to 12h")
 	process.Mark(f, process.IsPath, "trust", "ca", "zone-root")
 }
 
