@@ -204,6 +204,7 @@ func (t *trial) awaitEnoughFaults(ctx context.Context) {
 			return
 		case <-time.After(wait):
 		}
+		t.nemesis.Finish(t.minFaults)
 		done := t.nemesis.Done()
 		if !slices.ContainsFunc(t.wanted(), func(k nemesis.Kind) bool { return done[k] < t.minFaults }) {
 			return

@@ -36,6 +36,7 @@ type Nemesis struct {
 
 	mu   sync.Mutex
 	done map[Kind]int
+	goal int // kinds that have struck this often strike no more; 0: no limit
 }
 
 // fault is one kind of fault. strike breaks something, repairs it, and returns nil. It returns errSkipped if
@@ -122,6 +123,19 @@ func (n *Nemesis) Done() map[Kind]int {
 	return done
 }
 
+// Finish stops each kind of fault once it has struck this often. The missing kinds then have the nodes to themselves.
+func (n *Nemesis) Finish(times int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.goal = times
+}
+
+func (n *Nemesis) finished(kind Kind) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.goal > 0 && n.done[kind] >= n.goal
+}
+
 func (l *lane) run(ctx context.Context) error {
 	for {
 		for _, i := range l.random.Perm(len(l.faults)) {
@@ -129,6 +143,9 @@ func (l *lane) run(ctx context.Context) error {
 			l.pause(ctx, l.least, l.most)
 			if ctx.Err() != nil {
 				return nil
+			}
+			if l.finished(f.kind) {
+				continue
 			}
 			began := time.Now()
 			err := f.strike(ctx, l)
