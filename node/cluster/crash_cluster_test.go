@@ -21,7 +21,7 @@ import (
 	court "github.com/dcann/dcann/scripts/chaos/check"
 )
 
-// A long run is go test ./node/cluster -run CrashCluster -crashes 20000; .ci/run makes one of 1000. With
+// A long run is go test ./node/cluster -run CrashCluster -crashes 20000; .ci/run makes one of 600. With
 // -seed, a run repeats the faults of an earlier one. The default is several times what
 // TestCrashClusterFindsSeededBugs needs to find the rarest bug.
 var (
