@@ -10,7 +10,8 @@ import (
 func TestAskIsGoodForAMinuteEitherWay(t *testing.T) {
 	t.Parallel()
 	now := start.Unix()
-	for iat, good := range map[int64]bool{now - 61: false, now - 60: true, now + 60: true, now + 61: false, math.MaxInt64: false} {
+	for iat, good := range map[int64]bool{now - 61: false, now - 60: true, now + 60: true, now + 61: false,
+		math.MaxInt64: false} {
 		text := must(AskContent{Iss: provider(), Aud: "de", Iat: iat}.Sign(key(t, "b")))(t).Compact()
 		err := must(ParseAsk([]byte(text)))(t).Check("de", start+999, passport(t, "a b"))
 		if good != (err == nil) {

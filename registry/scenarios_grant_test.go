@@ -42,17 +42,20 @@ var grantScenarios = map[string]scenario{
 	})},
 	"invalid_bounds": {"bounds have one spelling, and max is not empty (DESIGN 5)", atLevel7(func(s *scene) {
 		r := shop(s, use(&Bounds{Life: 90, Frequency: Frequency{4, 30}}, purchases))
-		for _, bad := range []string{"", "P0D", "P090D", "P+90D", "P-1D", "P36501D", "p90d", "90", "P3M", "PT90D", "P1.5D", " P90D", "P90DT"} {
+		for _, bad := range []string{"", "P0D", "P090D", "P+90D", "P-1D", "P36501D", "p90d", "90",
+			"P3M", "PT90D", "P1.5D", " P90D", "P90DT"} {
 			s.edits(r, "like P90D", `"P90D"`, `"`+bad+`"`)
 		}
-		for _, bad := range []string{"", "4", "4/", "/P30D", "0/P30D", "04/P30D", "1001/P30D", "4/P0D", "4 / P30D", "4/P30D/P30D"} {
+		for _, bad := range []string{"", "4", "4/", "/P30D", "0/P30D", "04/P30D", "1001/P30D",
+			"4/P0D", "4 / P30D", "4/P30D/P30D"} {
 			s.edits(r, "like 4/P30D", `"4/P30D"`, `"`+bad+`"`)
 		}
 		s.edits(r, "string", `"P90D"`, `90`, `"4/P30D"`, `{"N":4,"Per":"P30D"}`)
 		s.edits(r, "unknown member", `"life"`, `"lifetime"`)
 		s.edits(r, "max is empty", `"life":"P90D","frequency":"4/P30D"`, ``)
 	})},
-	"valid_accredited_uses": {"a use is accredited while it stands in the record in force and in the one that the status names (DESIGN 6)",
+	"valid_accredited_uses": {
+		"a use is accredited while it stands in the record in force and in the one that the status names (DESIGN 6)",
 		atLevel7(func(s *scene) {
 			old, added := use(&Bounds{Life: 90}, purchases, biometric), use(nil, purchases)
 			s.do("a", s.draft(Create, shop(s, old)))
@@ -63,7 +66,8 @@ var grantScenarios = map[string]scenario{
 			s.do("a", s.draft(Update, shop(s, added, turned)))
 			s.standing(OrgActive)
 			s.accredited(turned)
-			for _, other := range []Purpose{use(nil, purchases, biometric), use(&Bounds{Life: 91}, purchases, biometric), use(old.Max, purchases)} {
+			for _, other := range []Purpose{use(nil, purchases, biometric), use(&Bounds{Life: 91}, purchases, biometric),
+				use(old.Max, purchases)} {
 				s.do("a", s.draft(Update, shop(s, other)))
 				s.accredited()
 			}
@@ -92,7 +96,8 @@ var grantScenarios = map[string]scenario{
 		r.Domain = "localhost:1"
 		s.do("a", s.draft(Create, r))
 		r = organisation(s, "a", "Vault")
-		r.Endpoints = append(r.Endpoints, Endpoint{protocol, "http://localhost:8080/"}, Endpoint{protocol, "http://localhost:65535/a/b/"})
+		r.Endpoints = append(r.Endpoints, Endpoint{protocol, "http://localhost:8080/"},
+			Endpoint{protocol, "http://localhost:65535/a/b/"})
 		s.do("a", s.draft(Update, r))
 	})},
 	"invalid_localhost": {"http is only for localhost with a port (DESIGN 5)", atLevel7(func(s *scene) {

@@ -20,7 +20,8 @@ func TestInteropGate(t *testing.T) {
 	needNode(t)
 	modules, dir := installModules(t), t.TempDir()
 	node, data := startNode(t)
-	env := []string{"DCANN_REGISTRY=" + node, "DCANN_WALLET=" + filepath.Join(dir, "wallet"), "DCANN_PROOF_WAIT=2m", "DCANN_RETRY=2m"}
+	env := []string{"DCANN_REGISTRY=" + node, "DCANN_WALLET=" + filepath.Join(dir, "wallet"),
+		"DCANN_PROOF_WAIT=2m", "DCANN_RETRY=2m"}
 	dcann := func(words string, more ...string) string {
 		t.Helper()
 		return strings.TrimSpace(script(t, dir, env, binary(t), append(strings.Fields(words), more...)...))
@@ -36,7 +37,8 @@ func TestInteropGate(t *testing.T) {
 	}
 	address := strings.Replace(quietAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 	// The issuer has a path, which moves the metadata (RFC 8414, section 3.1).
-	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint", "http://"+address+"/v1/")
+	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint",
+		"http://"+address+"/v1/")
 	shop := dcann("org create --rotation owner.pem --sign-key ed=ed.pem,es=es.pem --name Shop --role recipient " +
 		"--domain shop.example --use Marketing:Interest")
 	for _, id := range []string{vault, shop} {
@@ -53,9 +55,11 @@ func TestInteropGate(t *testing.T) {
 	t.Log(script(t, modules, env, "node", "oauth.mjs", binary(t), node, shop,
 		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
 
-	link := dcann("request --key es.pem --purpose Marketing --class Interest --life P1D --redirect-uri https://shop.example/", shop)
+	link := dcann("request --key es.pem --purpose Marketing --class Interest --life P1D --redirect-uri https://shop.example/",
+		shop)
 	save("grant", dcann("fetch grant --key es.pem", link, dcann("grant approve --yes", link)))
-	got := script(t, dir, nil, "curl", "-sSf", "--oauth2-bearer", dcann("token --key es.pem grant"), dcann("fetch ls --key es.pem grant"))
+	got := script(t, dir, nil, "curl", "-sSf", "--oauth2-bearer", dcann("token --key es.pem grant"),
+		dcann("fetch ls --key es.pem grant"))
 	if got != "sailing" {
 		t.Errorf("curl reads %q", got)
 	}

@@ -48,7 +48,8 @@ func atVault(a *app, c *cobra.Command, run func(context.Context, *asCompany, []s
 }
 
 // with calls run with the company id. replaced is company.Options.OnReplaced.
-func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant), run func(*company.Company) error) error {
+func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
+	run func(*company.Company) error) error {
 	key, err := a.Key(a.keyFile)
 	if err != nil {
 		return err
@@ -92,7 +93,8 @@ func signKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
 		}
 	}
 	return grant.Signer{}, registry.Errorf(registry.Forbidden,
-		"%s is not a sign key that %s has in use: name one that is, or list it with dcann org update --sign-key", key.File, own.ID)
+		"%s is not a sign key that %s has in use: name one that is, or list it with dcann org update --sign-key",
+		key.File, own.ID)
 }
 
 // withGrant calls run with the newest grant in a file, and its grantee. A successor is added to the file.

@@ -59,7 +59,8 @@ signed it, and it says what was asked. If she said no, the exit code is 1.`,
 				Expires   time.Time   `json:"expires"`
 				Locations []string    `json:"locations"`
 				Grant     string      `json:"grant"`
-			}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
+			}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text()},
+				func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
 		})
 	})
 }

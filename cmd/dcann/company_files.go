@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"mime"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -81,21 +83,47 @@ grant has one strand, the file's name is enough.`,
 				}
 				address = fileURL(location, address)
 			}
-			r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-			if err != nil {
-				return cli.Usage(err)
-			}
-			answer, err := access.Client().Transport.RoundTrip(r) // the client would put the URL into each error
-			if err != nil {
-				return unreached(err)
-			}
-			if answer.StatusCode != http.StatusOK {
-				return vault.Refusal(answer)
-			}
-			defer answer.Body.Close()
-			return a.PrintContent(answer.Body)
+			return a.printFile(ctx, access, address)
 		})
 	})
+}
+
+// printFile copies a file to the output. The vault may be silent for --timeout at a time.
+func (a *asCompany) printFile(ctx context.Context, access *company.Access, address string) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	silence := time.AfterFunc(a.Timeout, func() { cancel(fmt.Errorf("it was silent for %s (--timeout)", a.Timeout)) })
+	defer silence.Stop()
+	answer, err := access.Client().Transport.RoundTrip(r) // the client would put the URL into each error
+	if err != nil {
+		return unreached(err)
+	}
+	if answer.StatusCode != http.StatusOK {
+		return vault.Refusal(answer)
+	}
+	defer answer.Body.Close()
+	return a.PrintContent(watchedBody{answer.Body, silence, a.Timeout})
+}
+
+// watchedBody lets a timer run only while it waits for the vault, since the reader of the output may take its time.
+type watchedBody struct {
+	body     io.Reader
+	silence  *time.Timer
+	patience time.Duration
+}
+
+func (w watchedBody) Read(p []byte) (int, error) {
+	w.silence.Reset(w.patience)
+	defer w.silence.Stop()
+	n, err := w.body.Read(p)
+	if err != nil && err != io.EOF {
+		err = unreached(err)
+	}
+	return n, err
 }
 
 // unreached gives an error of the network a reason.
@@ -103,7 +131,7 @@ func unreached(err error) error {
 	if grant.ReasonOf(err) != "" {
 		return err
 	}
-	return grant.Errorf(vault.Unreachable, "the vault does not answer: %v", err)
+	return grant.Errorf(vault.Unreachable, "no whole answer came from the vault: %v", err)
 }
 
 func newFetchAppendCommand(a *app) *cobra.Command {

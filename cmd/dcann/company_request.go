@@ -81,7 +81,8 @@ func (r *requestFlags) add(f *pflag.FlagSet) {
 	f.IntVar(&r.discount, "discount", 0, "promise a discount of so many `percent`")
 	f.StringVar(&r.RedirectURI, "redirect-uri", "", "`URL` that gets the answer, on your accredited domain")
 	f.StringVar(&r.State, "state", "", "comes back in the answer (default: random)")
-	f.StringVar(&r.walletURL, "wallet-url", "", "`URL` of a wallet that the link opens (default: print the request alone, to be copied)")
+	f.StringVar(&r.walletURL, "wallet-url", "",
+		"`URL` of a wallet that the link opens (default: print the request alone, to be copied)")
 	f.DurationVar(&r.valid, "valid", time.Hour, "how long the request can be answered, at most 720h")
 }
 
@@ -92,7 +93,8 @@ func (r *requestFlags) ask(f *pflag.FlagSet) (grant.Ask, error) {
 	for _, action := range r.actions {
 		ask.Actions = append(ask.Actions, grant.Action(action))
 	}
-	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency, "retention": &ask.Retention} {
+	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency,
+		"retention": &ask.Retention} {
 		if flag := f.Lookup(name); flag.Changed {
 			if err := value.UnmarshalText([]byte(flag.Value.String())); err != nil {
 				return ask, cli.Usagef("--%s %v", name, err)

@@ -47,7 +47,8 @@ func TestAShopAsksReadsAndFollowsAMove(t *testing.T) {
 	answer := alice.must("grant", "approve", "--yes", link)
 	shop.fails(cli.ExitRefused, "wrong-answer", m.fetch("grant", shop.must(m.asks()...), answer)...)
 	text := shop.must(m.fetch("grant", link, answer)...)
-	if g, err := grant.Parse(text); err != nil || g.Consideration.Amount != "2.50" || g.Retention != 30 || g.Frequency.N != 9 || g.Terms == nil {
+	if g, err := grant.Parse(text); err != nil || g.Consideration.Amount != "2.50" || g.Retention != 30 ||
+		g.Frequency.N != 9 || g.Terms == nil {
 		t.Fatalf("%+v, %v", g, err)
 	}
 	m.check(os.WriteFile(file, []byte(shop.must(m.fetch("grant", "-o", "json", link, answer)...)), 0o600))
@@ -85,6 +86,17 @@ func TestAShopAsksReadsAndFollowsAMove(t *testing.T) {
 	}
 	second.disturb(silent)
 	shop.fails(cli.ExitUnavailable, "unreachable", m.fetch("get", file, "2026.json")...)
+	second.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if !strings.HasSuffix(r.URL.Path, "2026.json") {
+			pass.ServeHTTP(w, r)
+			return
+		}
+		_, _ = w.Write([]byte("sho"))
+		_ = http.NewResponseController(w).Flush()
+		<-r.Context().Done()
+	})
+	// On a busy machine an earlier step may run out of time, with the same exit code.
+	shop.fails(cli.ExitUnavailable, "", m.fetch("get", "--timeout", "1s", file, "2026.json")...)
 	second.disturb(nil)
 
 	shop.must(m.fetch("give-up", file)...)

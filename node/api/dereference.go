@@ -79,7 +79,7 @@ func redirect(c echo.Context, location string, at asOf) {
 	c.Response().WriteHeader(http.StatusSeeOther)
 }
 
-// locate resolves ref against endpoint as RFC 3986 says. endpoint is an https URL whose path ends in /.
+// locate resolves ref against endpoint as RFC 3986 says. endpoint is an absolute URL whose path ends in /.
 // locate refuses every result outside the endpoint: another authority, or a path that is not below the
 // endpoint's. That includes a path that would leave the endpoint if a server on the way decoded it once too
 // often. fragment is added unless it is empty. The error's kind is Invalid.

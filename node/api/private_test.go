@@ -42,10 +42,12 @@ func TestOnlyARotationKeyInForceReadsGrantedStrands(t *testing.T) {
 	}
 	good, other := ask(alice.rotation[0], alice.id, country, 0), ask(alice.rotation[0], alice.id, country, time.Hour)
 	a := post(good).want(t, http.StatusOK)
-	if !bytes.Contains(a.body, []byte(hidden.Text)) || a.Header.Get("Cache-Control") != "private, no-store" || a.Header.Get("Etag") != "" {
+	if !bytes.Contains(a.body, []byte(hidden.Text)) || a.Header.Get("Cache-Control") != "private, no-store" ||
+		a.Header.Get("Etag") != "" {
 		t.Errorf("the holder gets %v %s", a.Header, a.body)
 	}
-	if public := f.get(wire.RecordPath(alice.id)).body; bytes.Contains(public, []byte("hidden")) || bytes.Contains(public, []byte("disclosure")) {
+	if public := f.get(wire.RecordPath(alice.id)).body; bytes.Contains(public, []byte("hidden")) ||
+		bytes.Contains(public, []byte("disclosure")) {
 		t.Errorf("everybody gets %s", public)
 	}
 	cut := func(text string) int { return strings.LastIndex(text, ".") }
@@ -91,7 +93,8 @@ func TestTheClientReadsGrantedStrands(t *testing.T) {
 	defer liar.Close()
 	c = rogue.Must(client.New(liar.URL, client.Options{}))
 	defer c.Close()
-	if _, err := c.Private(t.Context(), alice.id, country, alice.rotation[1]); err == nil || !strings.Contains(err.Error(), "differs") {
+	if _, err := c.Private(t.Context(), alice.id, country, alice.rotation[1]); err == nil ||
+		!strings.Contains(err.Error(), "differs") {
 		t.Errorf("a path that is not that of the disclosure: %v", err)
 	}
 }

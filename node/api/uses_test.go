@@ -45,3 +45,13 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	shop.deactivate()
 	expect()
 }
+
+func TestAnEndpointOnLocalhostIsDereferenced(t *testing.T) {
+	t.Parallel()
+	f := newServer(t, setting{})
+	alice, _, _ := f.placed("http://localhost:8080/")
+	a := f.get(wire.PathIdentifiers+string(alice.id)+"?service=strand-1&relativeRef=2026.json", "Accept", "text/uri-list")
+	if got := a.Header.Get("Location"); got != "http://localhost:8080/s/a/2026.json" {
+		t.Errorf("%s to %q: %s", a.Status, got, a.body)
+	}
+}

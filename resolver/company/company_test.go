@@ -30,7 +30,8 @@ func TestAskReadAppendAndBeRevoked(t *testing.T) {
 	s.is("", read(a, location))
 	receipt, err := a.Append(t.Context(), location, upload("socks"))
 	s.is("", err)
-	if files := rogue.Must(a.Files(t.Context(), location)); len(files) != 2 || files[0].Name != receipt.File && files[1].Name != receipt.File {
+	if files := rogue.Must(a.Files(t.Context(), location)); len(files) != 2 ||
+		files[0].Name != receipt.File && files[1].Name != receipt.File {
 		t.Errorf("files %+v after %+v", files, receipt)
 	}
 	s.is("", read(rogue.Must(s.company.Resume(t.Context(), rogue.Must(grant.Parse(a.Grant().Text())))), location))
@@ -58,7 +59,8 @@ func TestARequestIsCheckedBeforeAnybodySeesIt(t *testing.T) {
 			t.Errorf("%v: expected %v", err, kind)
 		}
 	}
-	if other := rogue.Must(s.company.Request(t.Context(), ask(), time.Hour)); other.State == s.request.State || other.Nonce == s.request.Nonce {
+	if other := rogue.Must(s.company.Request(t.Context(), ask(), time.Hour)); other.State == s.request.State ||
+		other.Nonce == s.request.Nonce {
 		t.Error("two requests share state or nonce")
 	}
 }
@@ -175,8 +177,12 @@ func TestTheTokenGoesNowhereElse(t *testing.T) {
 		http.Redirect(w, r, other, http.StatusTemporaryRedirect)
 	}))
 	for address, reason := range map[string]grant.Reason{
-		other: grant.OutsideGrant, s.vault.URL + vault.PathHolder: grant.OutsideGrant, location[:len(location)-1] + "x/": grant.OutsideGrant,
-		location + "../../" + vault.PathHolder: vault.Invalid, location + "%2e%2e/x": vault.Invalid, location + "%252e%252e/x": vault.Invalid,
+		other:                                  grant.OutsideGrant,
+		s.vault.URL + vault.PathHolder:         grant.OutsideGrant,
+		location[:len(location)-1] + "x/":      grant.OutsideGrant,
+		location + "../../" + vault.PathHolder: vault.Invalid,
+		location + "%2e%2e/x":                  vault.Invalid,
+		location + "%252e%252e/x":              vault.Invalid,
 	} {
 		s.is(reason, second(a.Client().Get(address)))
 	}

@@ -27,7 +27,8 @@ type connection struct {
 
 // connect gets a token for the grant with this name, and verifies the grant. verified is a grant whose signature was
 // checked before, or nil.
-func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name, verified *grant.Grant) (*connection, error) {
+func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
+	verified *grant.Grant) (*connection, error) {
 	gate, err := c.gateOf(ctx, provider)
 	if err != nil {
 		return nil, err
@@ -47,7 +48,8 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	conn := &connection{grant: g, session: session, renew: asked.Add(life * 3 / 4),
 		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: asked.Add(life)}}
 	for _, path := range g.Paths {
-		if slices.ContainsFunc(t.Details, func(d vault.Detail) bool { return slices.Contains(d.Locations, conn.location(path)) }) {
+		names := func(d vault.Detail) bool { return slices.Contains(d.Locations, conn.location(path)) }
+		if slices.ContainsFunc(t.Details, names) {
 			conn.usable = append(conn.usable, path)
 		}
 	}

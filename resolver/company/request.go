@@ -20,7 +20,8 @@ import (
 // refused here, before anybody sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
 func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duration) (*grant.Request, error) {
 	if valid < time.Second || valid > grant.MaxRequestLife {
-		return nil, registry.Errorf(registry.Invalid, "the request is valid for %s: expected 1s to %s", valid, grant.MaxRequestLife)
+		return nil, registry.Errorf(registry.Invalid, "the request is valid for %s: expected 1s to %s",
+			valid, grant.MaxRequestLife)
 	}
 	ask.State, ask.Nonce = cmp.Or(ask.State, rand.Text()), cmp.Or(ask.Nonce, rand.Text())
 	now := time.Now()

@@ -37,7 +37,8 @@ func TestTheShopReadsOnAfterAChangeOfVault(t *testing.T) {
 	s.is("", second(writer.Append(t.Context(), location, upload("socks"))))
 	answer := rogue.Must(poster.Client().Post(location, "text/plain", strings.NewReader("shoes")))
 	answer.Body.Close()
-	if files := rogue.Must(s.alice.At(other).Files(t.Context(), path)); len(files) != 3 || files[0].Size+files[1].Size+files[2].Size != 15 {
+	if files := rogue.Must(s.alice.At(other).Files(t.Context(), path)); len(files) != 3 ||
+		files[0].Size+files[1].Size+files[2].Size != 15 {
 		t.Errorf("after %s, the new vault has %+v", answer.Status, files)
 	}
 
@@ -72,10 +73,12 @@ func TestAFalseSuccessorIsRefused(t *testing.T) {
 		return by.Give(other, c).Name
 	}
 	for what, name := range map[string]grant.Name{
-		"of another passport":    successor(mallory, his, func(*grant.Content) {}),
-		"replaces nothing":       successor(s.alice, hers, func(c *grant.Content) { c.Replaces = "" }),
-		"of another request":     successor(s.alice, hers, func(c *grant.Content) { c.Nonce = "other" }),
-		"with a higher price":    successor(s.alice, hers, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 99} }),
+		"of another passport": successor(mallory, his, func(*grant.Content) {}),
+		"replaces nothing":    successor(s.alice, hers, func(c *grant.Content) { c.Replaces = "" }),
+		"of another request":  successor(s.alice, hers, func(c *grant.Content) { c.Nonce = "other" }),
+		"with a higher price": successor(s.alice, hers, func(c *grant.Content) {
+			c.Consideration = &grant.Consideration{Kind: "discount", Percent: 99}
+		}),
 		"with a name of no form": "../holder",
 	} {
 		says(s.vault, 1, other.ID, name)

@@ -110,7 +110,8 @@ async function token(gate, signer, scope) {
  * @param {string} method
  * @param {string} url
  */
-const send = (bearer, method, url) => oauth.protectedResourceRequest(bearer, method, new URL(url), undefined, undefined, onLocalhost)
+const send = (bearer, method, url) =>
+  oauth.protectedResourceRequest(bearer, method, new URL(url), undefined, undefined, onLocalhost)
 
 /**
  * Takes one grant through its life.
@@ -131,14 +132,16 @@ async function story(signer) {
   strictEqual(location, `${gate.issuer}${grant.paths[0]}/`)
   const [header, , signature] = text.split('.')
   const longer = Buffer.from(JSON.stringify({ ...grant, exp: grant.exp + 1 })).toString('base64url')
-  await rejects(verify(`${header}.${longer}.${signature}`, 'assertionMethod', expected), { name: 'JWSSignatureVerificationFailed' })
+  await rejects(verify(`${header}.${longer}.${signature}`, 'assertionMethod', expected),
+    { name: 'JWSSignatureVerificationFailed' })
 
   strictEqual(await (await send(bearer, 'GET', location + 'likes.txt')).text(), 'sailing')
   await rejects(send('expired', 'GET', location + 'likes.txt'), oauth.WWWAuthenticateChallengeError)
 
   const { access_token: own } = await token(gate, signer, 'grantee')
   strictEqual((await send(own, 'DELETE', `${gate.issuer}dcann/grants/${name}`)).status, 200)
-  await rejects(token(gate, signer, `grant:${name}`), (/** @type {any} */ e) => e.error === 'invalid_scope' && e.cause.reason === 'revoked')
+  await rejects(token(gate, signer, `grant:${name}`),
+    (/** @type {any} */ e) => e.error === 'invalid_scope' && e.cause.reason === 'revoked')
 
   const events = []
   let prev

@@ -38,6 +38,7 @@ async function makeProvider() {
     endpoints: [{ protocol: 'https://solidproject.org/TR/protocol', url: 'https://vault.example/' }],
     uses: [
       { purpose: ['https://w3id.org/dpv#ServicePersonalisation'], class: ['https://w3id.org/dpv/pd#Age'] },
+      { purpose: ['https://w3id.org/dpv#Marketing'], class: ['https://w3id.org/dpv/pd#Age'], max: { life: 'P90D' } },
     ],
   })
   is((await registry.submit(made)).id, made.id)
