@@ -35,8 +35,8 @@ func newRootCommand(a *app) *cobra.Command {
 A data passport is an identifier that a person owns. It says in which vaults the
 person's data lives and which keys sign the person's permissions.
 
-Start with "dcann demo": it runs a registry on this machine and tells the whole story.`)
-	root.Example = `  dcann demo                                   see everything happen, with the curl commands
+Start with "dcann demo": it runs all parties on this machine, and shows what a permission does.`)
+	root.Example = `  dcann demo                                   see a shop ask, read, and be refused
   dcann serve --dev --country xz --data ./d    run a registry to try things on
   dcann wallet init                            own a passport
   dcann grant approve LINK                     answer a company's request

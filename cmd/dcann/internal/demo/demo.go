@@ -1,6 +1,8 @@
-// Package demo is dcann demo: a registry of three processes on this machine, and the story of a data passport
-// told on it. The story speaks plain HTTP to the registry, like the curl commands that it prints. It manages
-// the nodes with the commands that an operator types.
+// Package demo is dcann demo: real servers on this machine, and a story told on them that verifies what it says.
+//
+// The short story, in grants.go, is that of a grant: two registries, two gates and a shop. The long one, in story.go, is
+// that of a passport on a registry of three nodes. It speaks plain HTTP, like the curl commands that it prints. Both
+// manage their servers with the commands that an operator types.
 package demo
 
 import (
@@ -8,10 +10,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -26,26 +30,32 @@ type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
 
 // NewCommand returns dcann demo.
 func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
-	var once bool
+	var once, full bool
 	var data, http string
 	c := &cobra.Command{
 		Use:   "demo",
-		Short: "run a registry on this machine and tell the whole story",
-		Long: `Starts a real registry of three nodes on this machine and plays the story of a data passport
-on it, each step with the curl command for it and what it answers: a vault provider is
-accredited, a person makes a passport, a company is led to the vault, the node that leads is
-killed while the vault moves, a key is stolen and the passport taken back, the killed node
-comes back, and is caught with an altered store. Then a board admits a second country, and a
-resolver proves a strand across the border. That country is cut off and suspended, and a
-passport moves away from it. Every step verifies what it says.
+		Short: "run registries, vaults and a shop on this machine, and show what a permission does",
+		Long: `Starts the registries of two countries, two vaults and a shop on this machine. The shop asks
+for Alice's purchases, she says yes, and it reads them from a vault abroad. It is refused her
+health data, after she has revoked, and after it was sold. She changes her vault, and sees who
+read what. Every step verifies what it says.
 
-Then the registry keeps running, for you to try on, until you interrupt it. Nothing leaves
-this machine; without --data nothing stays.`,
+Then all keeps running until you interrupt it, and you can be a holder yourself: the file env
+in its directory has the settings for your shell.
+
+--full tells the story of the registry instead, on three nodes, with the curl command for each
+step: a vault provider is accredited, a person makes a passport, the node that leads is killed,
+a key is stolen and the passport taken back, a node is caught with an altered store. Then a
+board admits a second country, which is cut off and suspended, and a passport moves away from it.
+
+Nothing leaves this machine; without --data nothing stays.`,
 		Example: `  dcann demo
+  dcann demo --full
   dcann demo --once && echo it works`,
 		Args: cli.Exactly(),
 	}
 	c.Flags().BoolVar(&once, "once", false, "end after the story; the exit code says whether it went well")
+	c.Flags().BoolVar(&full, "full", false, "tell the long story of the registry: failures, theft, proofs, federation")
 	c.Flags().StringVar(&data, "data", "", "directory to keep the registry and the keys in (default: a temporary one)")
 	c.Flags().StringVar(&http, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
@@ -63,7 +73,7 @@ this machine; without --data nothing stays.`,
 		// pipe has ended, such as head.
 		ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP, syscall.SIGPIPE)
 		defer stop()
-		d := demo{Session: s, dcann: dcann, data: data, once: once, temporary: temporary}
+		d := demo{Session: s, dcann: dcann, data: data, once: once, full: full, temporary: temporary}
 		return d.run(ctx, http)
 	}
 	return c
@@ -75,14 +85,49 @@ type demo struct {
 	dcann     Dcann
 	data      string // directory of the nodes and the story
 	once      bool   // end after the story
+	full      bool   // tell the long story
 	temporary bool   // data is removed at the end
 }
 
-// run starts the nodes, the first at the address http, and tells the story.
+// run tells one of the stories, with its first node at the address http.
 func (d *demo) run(ctx context.Context, http string) error {
+	if _, err := os.Lstat(filepath.Join(d.data, "raft")); err == nil {
+		return cli.Usagef("--data: %s holds a registry of one node: expected a new directory, or one of an earlier dcann demo", d.data)
+	}
 	if http == "" {
 		http = freeOr(node.DefaultHTTP)
 	}
+	if d.full {
+		return d.runFull(ctx, http)
+	}
+	if err := d.runGrants(ctx, http); ctx.Err() == nil {
+		return err
+	}
+	return nil // interrupted: the reader has seen enough
+}
+
+// childEnv returns the environment of the servers. The settings of this process are not meant for them.
+func (d *demo) childEnv() (env []string) {
+	for name, value := range d.Env {
+		if !strings.HasPrefix(name, cli.VariablePrefix) && name != "NOTIFY_SOCKET" {
+			env = append(env, name+"="+value)
+		}
+	}
+	return env
+}
+
+// newDir makes the directory data/NAME-N, with the first number that is free.
+func newDir(data, name string) (string, error) {
+	for n := 1; ; n++ {
+		dir := filepath.Join(data, fmt.Sprintf("%s-%d", name, n))
+		if err := os.Mkdir(dir, 0o700); !errors.Is(err, fs.ErrExist) {
+			return dir, err
+		}
+	}
+}
+
+// runFull starts three nodes, and tells the long story.
+func (d *demo) runFull(ctx context.Context, http string) error {
 	nodes, err := d.openFleet(ctx, http)
 	if err != nil {
 		return err
@@ -135,7 +180,7 @@ func (d *demo) tellStory(ctx context.Context, nodes *fleet) error {
 	if d.once {
 		fmt.Fprint(d.Stdout, "\nThat is the whole story, and every step was verified. The registry has ended")
 		if d.temporary {
-			fmt.Fprint(d.Stdout, ", and its\nkeys are gone: dcann demo keeps it running, dcann demo --data DIR keeps the keys")
+			fmt.Fprint(d.Stdout, ", and its\nkeys are gone: without --once it keeps running, and --data DIR keeps the keys")
 		}
 		fmt.Fprint(d.Stdout, ".\n")
 		return nil

@@ -31,22 +31,19 @@ const patience = 2 * time.Minute
 // nodeFile is the configuration of a node in its directory, as dcann cluster init names it.
 const nodeFile = "node.yaml"
 
-// fleet is the cluster of three nodes that the demonstration runs.
+// fleet is the servers that a story runs. In the long story, nodes are one cluster.
 type fleet struct {
 	*cli.Session
 	dcann Dcann
 	dir   string // as dcann cluster init writes it
 	nodes []*process
 
-	others []*process // the second country and the resolver, once the story has started them
+	others []*process // the gates; in the long story, the second country and the resolver
 }
 
 // openFleet creates the cluster below the demonstration's data, or opens the one that an earlier
 // demonstration left there.
 func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
-	if _, err := os.Lstat(filepath.Join(d.data, "raft")); err == nil {
-		return nil, cli.Usagef("--data: %s holds a registry of one node: expected a new directory, or one of an earlier dcann demo", d.data)
-	}
 	c := &fleet{Session: d.Session, dcann: d.dcann, dir: filepath.Join(d.data, "cluster")}
 	if _, err := os.Lstat(c.dir); errors.Is(err, fs.ErrNotExist) {
 		if err := c.init(ctx); err != nil {
@@ -60,12 +57,7 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 	if len(configs) == 0 {
 		return nil, cli.Usagef("--data: %s holds no node: expected a new directory, or one of an earlier dcann demo", c.dir)
 	}
-	var env []string
-	for name, value := range d.Env { // settings of this process are not meant for the nodes
-		if !strings.HasPrefix(name, cli.VariablePrefix) && name != "NOTIFY_SOCKET" {
-			env = append(env, name+"="+value)
-		}
-	}
+	env := d.childEnv()
 	for i, config := range configs {
 		dir := filepath.Dir(config)
 		n := &process{name: filepath.Base(dir), config: config, ready: filepath.Join(dir, "ready"), log: filepath.Join(dir, "log"), env: env}

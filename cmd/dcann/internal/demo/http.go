@@ -3,10 +3,8 @@ package demo
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -24,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// story is the state that the scenes of the demonstration share: the people and organisations so far, and the
+// story is the state that the scenes of the long story share: the people and organisations so far, and the
 // connection to the registry. It uses plain HTTP, like the curl commands that it prints.
 type story struct {
 	out     io.Writer
@@ -63,12 +61,8 @@ func newStory(session *cli.Session, nodes *fleet, data string) (*story, error) {
 		return nil, err
 	}
 	s.accreditation = accreditation.PrivateKey
-	for n := 1; ; n++ {
-		s.dir = filepath.Join(data, fmt.Sprintf("story-%d", n))
-		if err := os.Mkdir(s.dir, 0o700); !errors.Is(err, fs.ErrExist) {
-			return s, err
-		}
-	}
+	s.dir, err = newDir(data, "story")
+	return s, err
 }
 
 func (s *story) begin(title string) {

@@ -91,11 +91,11 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	home := []string{s.fleet.dir}
+	first := []string{s.fleet.dir}
 	for _, n := range s.fleet.nodes {
-		home = append(home, "--endpoint", n.url)
+		first = append(first, "--endpoint", n.url)
 	}
-	for code, cluster := range map[string][]string{string(s.country): home, abroad: {s.inNetwork(abroad)}} {
+	for code, cluster := range map[string][]string{string(s.country): first, abroad: {s.inNetwork(abroad)}} {
 		var entry bytes.Buffer
 		args := append([]string{"zone", "entry", "--operator", "Registry " + code, "--contact", "ops@example.org",
 			"--cluster"}, cluster...)

@@ -20,7 +20,7 @@ import (
 const minFree = "32MiB"
 
 // process is a node of the demonstration. It runs dcann serve in a process of its own, from this same
-// binary. Without config it is the resolver.
+// binary. Without config, args are its whole command: the resolver, or a gate.
 type process struct {
 	name   string
 	config string // its node.yaml
@@ -117,7 +117,10 @@ func (n *process) why() error {
 		return err
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	err = fmt.Errorf("node %s ended: %s", n.name, strings.TrimPrefix(lines[len(lines)-1], "dcann: "))
+	err = fmt.Errorf("%s ended: %s", n.name, strings.TrimPrefix(lines[len(lines)-1], "dcann: "))
+	if n.config != "" {
+		err = fmt.Errorf("node %w", err)
+	}
 	switch n.cmd.ProcessState.ExitCode() {
 	case cli.ExitUsage:
 		return cli.Usage(err)

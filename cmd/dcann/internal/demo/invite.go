@@ -1,0 +1,47 @@
+package demo
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
+const (
+	envFile = "env"
+	envHead = "# Settings for a shell beside dcann demo.\n"
+)
+
+// invite writes the settings of a new holder to a file, and prints what she types. Her wallet is one of the
+// demonstration, so that a real one stays as it is.
+func (s *grantStory) invite(file string) error {
+	var text strings.Builder
+	text.WriteString(envHead)
+	for _, v := range [][2]string{
+		{"export DCANN_REGISTRY", "$xz"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
+		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
+		{"jar", "$dir/cookies"},
+	} {
+		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(s.expand(v[1])))
+	}
+	text.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
+	if err := durable.Create(file, []byte(text.String()), 0o600); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.out, `
+All keeps running until Ctrl-C. Be a holder yourself, in another terminal:
+   . %s
+   dcann wallet init
+   dcann vault add purchases --class %s --provider "$vault"
+   echo '{"shoes":44}' | dcann vault put purchases/2026.json -
+   link=$(curl -sc "$jar" "$site/ask")
+   back=$(dcann grant approve "$link")
+   curl -sb "$jar" "$back"
+   dcann grant revoke "$shop"
+`, quoted(file), shopClass)
+	return nil
+}
+
+// quoted returns text as one word for a shell.
+func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

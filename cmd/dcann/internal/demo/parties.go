@@ -1,0 +1,188 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// This file starts the parties of the story of a grant: two registries under a root zone, two vaults and a shop.
+
+// home is the country of Alice and the shop. The vaults are abroad.
+const home = string(node.DefaultDevCountry)
+
+// startCountries starts a registry of one node for each country, that of home at the address listen. It sets $xz and
+// $xy to their URLs.
+func (s *grantStory) startCountries(ctx context.Context, listen string) error {
+	free, err := freeAddresses(4)
+	if err != nil {
+		return err
+	}
+	if _, port, _ := net.SplitHostPort(listen); port == "0" {
+		listen = free[1]
+	}
+	for i, c := range []struct{ code, listen string }{{home, listen}, {abroad, free[3]}} {
+		s.vars[c.code] = urlOf(c.listen)
+		if err := s.runAll(ctx,
+			fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost --node n1=%s,%s",
+				c.code, free[2*i], free[2*i+1]),
+			fmt.Sprintf("zone entry --cluster $dir/%s --operator Registry-%[1]s --contact ops@example.org --endpoint $%[1]s "+
+				"> $dir/%[1]s.json", c.code),
+		); err != nil {
+			return err
+		}
+		n := s.newProcess(c.code, "--http", c.listen)
+		n.config = s.path(c.code, "n1", nodeFile)
+		s.fleet.nodes = append(s.fleet.nodes, n)
+	}
+	if err := s.foundZone(ctx); err != nil {
+		return err
+	}
+	if err := start(ctx, s.fleet.nodes...); err != nil {
+		return err
+	}
+	for _, code := range []string{home, abroad} { // a node names another country only once it follows the zone
+		if _, err := s.await(ctx, s.vars[code]+wire.PathZone+federation.TimestampFile, http.StatusOK); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// urlOf returns the URL at which this machine reaches a listener.
+func urlOf(listen string) string {
+	host, port, _ := net.SplitHostPort(listen)
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return "http://" + net.JoinHostPort(host, port)
+}
+
+func (s *grantStory) foundZone(ctx context.Context) error {
+	return s.runAll(ctx,
+		"zone key --out $dir/anna.pem", "zone key --out $dir/ben.pem", "zone key --out $dir/cleo.pem", "zone key --out $dir/online.pem",
+		"zone init --test --member anna=$dir/anna.pem --member ben=$dir/ben.pem --member cleo=$dir/cleo.pem --threshold 2 "+
+			"--online-key $dir/online.pem --country $dir/xz.json --country $dir/xy.json --decision 1 --reason founders --out $dir/first.json",
+		"zone sign --key $dir/anna.pem $dir/first.json",
+		"zone sign --key $dir/ben.pem $dir/first.json",
+		"zone publish --dir $zone --key $dir/online.pem $dir/first.json")
+}
+
+// newProcess describes a server that follows the zone.
+func (s *grantStory) newProcess(name string, args ...string) *process {
+	return &process{name: name, ready: s.path(name + ".ready"), log: s.path(name + ".log"), env: s.env,
+		args: slices.Concat(args, []string{"--admin", "off", "--zone", s.vars["zone"], "--zone-root", s.vars["root"]})}
+}
+
+// register makes and accredits an organisation, and sets the variable id to its identifier. It returns when others can
+// prove that.
+func (s *grantStory) register(ctx context.Context, id, name, country, flags string) (err error) {
+	at := " --registry $" + country + patiently
+	if err := s.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {
+		return err
+	}
+	s.vars["name"] = name
+	s.vars[id], err = s.run(ctx, fmt.Sprintf("org create --rotation $dir/%s.pem --sign-key $dir/%[1]s-sign.pem --name $name ", id)+flags+at)
+	if err != nil {
+		return err
+	}
+	return s.runAll(ctx,
+		fmt.Sprintf("org status --accreditation-key $dir/%s/%s --status active $%s", country, node.AccreditationFile, id)+at,
+		"prove $"+id+at)
+}
+
+// startVaults registers two providers and starts their gates. It sets $vault and $vault2.
+func (s *grantStory) startVaults(ctx context.Context) error {
+	free, err := freeAddresses(2)
+	if err != nil {
+		return err
+	}
+	for i, v := range []struct{ id, name string }{{"vault", "Vault One"}, {"vault2", "Vault Two"}} {
+		s.vars[v.id+"_url"] = "http://" + localhost(free[i]) + "/"
+		if err := s.register(ctx, v.id, v.name, abroad, "--role provider --endpoint $"+v.id+"_url"); err != nil {
+			return err
+		}
+		s.fleet.others = append(s.fleet.others, s.newProcess(v.id, "gate", "--provider", s.vars[v.id], "--http", free[i],
+			"--sign-key", "sign-1="+s.path(v.id+"-sign.pem"), "--data", s.path(v.id), "--ready-file", s.path(v.id+".ready"),
+			"--refresh", "1s", "--min-free", minFree))
+	}
+	return start(ctx, s.fleet.others...)
+}
+
+// localhost returns an address of 127.0.0.1 in the only form that a record may have.
+func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
+
+// startShop registers the shop and serves its site in this process, until stop is called. It sets $shop and $site.
+func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	site, closeShop, err := s.openShop(ctx, localhost(listener.Addr().String()))
+	if err != nil {
+		listener.Close()
+		return nil, err
+	}
+	s.vars["site"] = site.url
+	server := &http.Server{Handler: http.TimeoutHandler(site.handler(), patience, ""), ReadHeaderTimeout: patience}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = server.Serve(listener)
+	}()
+	return func() {
+		_ = server.Close()
+		<-ended
+		closeShop()
+	}, nil
+}
+
+func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop, closeShop func(), _ error) {
+	flags := fmt.Sprintf("--role recipient --domain %s --use %s:%s", domain, shopPurpose, shopClass)
+	if err := s.register(ctx, "shop", shopName, home, flags); err != nil {
+		return nil, nil, err
+	}
+	key, err := wallet.ReadKey(s.path("shop-sign.pem"))
+	if err != nil {
+		return nil, nil, err
+	}
+	root, err := os.ReadFile(s.vars["root"])
+	if err != nil {
+		return nil, nil, err
+	}
+	zone, err := federation.NewFollower(federation.Config{
+		Root: root, Sources: []string{s.vars["zone"]}, Dir: federation.Dir(s.path("shop-zone")), Now: time.Now})
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := zone.Refresh(ctx); err != nil {
+		zone.Close()
+		return nil, nil, err
+	}
+	r := resolver.New(zone, resolver.Options{})
+	c := company.New(grant.Signer{ID: registry.ID(s.vars["shop"]), KeyID: "sign-1", Key: key}, r, company.Options{})
+	return &shop{url: "http://" + domain, company: c, resolver: r, visits: map[string]visit{}}, func() {
+		c.Close()
+		r.Close()
+		zone.Close()
+	}, nil
+}
+
+func (s *grantStory) path(parts ...string) string {
+	return filepath.Join(s.vars["dir"], filepath.Join(parts...))
+}
