@@ -24,12 +24,16 @@ func must[T any](v T, err error) T {
 // seeded is the Ed25519 key whose seed is one byte, 32 times.
 type seeded byte
 
-func (s seeded) private() ed25519.PrivateKey { return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{byte(s)}, 32)) }
-func (s seeded) Public() jws.PublicKey       { return must(jws.NewPublicKey(s.private().Public())) }
+func (s seeded) private() ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{byte(s)}, 32))
+}
+func (s seeded) Public() jws.PublicKey { return must(jws.NewPublicKey(s.private().Public())) }
 
 func (s seeded) Sign(input []byte) ([]byte, error) { return ed25519.Sign(s.private(), input), nil }
 
-func idOf(name string) registry.ID { return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name)))) }
+func idOf(name string) registry.ID {
+	return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name))))
+}
 
 const (
 	purchases = "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"

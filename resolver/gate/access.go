@@ -138,7 +138,7 @@ func (g *Gate) readOpen(c *call, route string) error {
 	err := g.store.view(c.r.Context(), func(t *rows) error {
 		for path := range pathsIn(route) {
 			if len(open) == 0 && registry.ValidPath(path) {
-				open = scan[anyValue](t, openGrants+path+" ", "", page)
+				open = scan[anyValue](t, openGrants+path+" ", "", maxOpenGrants)
 			}
 		}
 		return nil

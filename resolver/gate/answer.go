@@ -25,16 +25,12 @@ func (c *call) body(mediaType string, most int) ([]byte, error) {
 	if got, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); got != mediaType {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type is %.60q: expected %s", got, mediaType)
 	}
-	tooLarge := grant.Errorf(vault.TooLarge, "the body is too large: expected at most %d bytes", most)
-	if c.r.ContentLength > int64(most) {
-		return nil, tooLarge
-	}
 	text, err := io.ReadAll(io.LimitReader(c.r.Body, int64(most)+1))
 	if err != nil {
 		return nil, grant.Errorf(vault.Invalid, "the body broke off")
 	}
 	if len(text) > most {
-		return nil, tooLarge
+		return nil, grant.Errorf(vault.TooLarge, "the body is too large: expected at most %d bytes", most)
 	}
 	return text, nil
 }

@@ -172,7 +172,9 @@ func BenchmarkFirstRead(b *testing.B) {
 	const n = 3000
 	s, reference := newScene(b, unlimited), plainFiles(b, 1000)
 	all := s.readers(n * (rounds + 1))
-	compare(b, func(round int) float64 { return rate(n, func(i int) { s.fetch(all[round*n+i].address, all[round*n+i].token) }) },
+	compare(b, func(round int) float64 {
+		return rate(n, func(i int) { s.fetch(all[round*n+i].address, all[round*n+i].token) })
+	},
 		func(int) float64 { return rate(20_000, func(int) { s.fetch(reference+"/f.json", "") }) })
 }
 

@@ -61,7 +61,7 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool
 
-	// Log gets the gate's own failures. It never gets a token, a disclosure or a file's name. Default: none.
+	// Log gets the gate's own failures. It never gets a token or a disclosure. Default: none.
 	Log *slog.Logger
 
 	// OnAnswer is called after each request, for metrics. route is one of metadata, token, places, holder,

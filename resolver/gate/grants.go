@@ -11,6 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// maxOpenGrants bounds the work for a request without a token, which tries each open grant of its strand.
+const maxOpenGrants = 8
+
 // deposit answers POST dcann/grants.
 func (g *Gate) deposit(c *call) error {
 	ctx := c.r.Context()
@@ -137,9 +140,13 @@ func (g *Gate) addGrant(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 			p.Used = true
 			t.put(places+path, p)
 		}
-		if given.Open() {
-			t.put(openGrants+path+" "+name, true)
+		if !given.Open() {
+			continue
 		}
+		if len(scan[anyValue](t, openGrants+path+" ", "", maxOpenGrants)) == maxOpenGrants {
+			return "", grant.Errorf(vault.Quota, "a strand may have %d open grants: revoke one", maxOpenGrants)
+		}
+		t.put(openGrants+path+" "+name, true)
 	}
 	a.prove(holder)
 	t.putAccount(holder.id, a)

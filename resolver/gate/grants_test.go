@@ -135,6 +135,14 @@ func TestOpenGrant(t *testing.T) {
 	s.equal(answer.Header.Get("Link"), "<"+licence+`>; rel="license"`)
 	s.equal(status(s.path), 401)
 	s.equal(s.events(s.holder()), "granted")
+	var more []*grant.Grant
+	for range 7 {
+		more = append(more, s.alice.Give(s.vault, open(public.Strand.Path)))
+	}
+	s.is(vault.Quota, second(s.holder().Deposit(t.Context(), must(open(public.Strand.Path).Sign(s.alice.Grant)))))
+	for _, g := range more {
+		must(s.holder().Revoke(t.Context(), g.Name))
+	}
 
 	hidden := public.Strand
 	hidden.Visibility = registry.Granted

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"syscall"
 	"time"
 
 	"github.com/dcann/dcann/registry/grant"
@@ -19,6 +21,9 @@ const (
 	partPause = 100 * time.Millisecond // after which a shorter part counts as whole
 	partTime  = time.Minute            // for one part
 )
+
+// smallFile is the size up to which one write of header and content is cheaper than the kernel's help.
+const smallFile = 16 << 10
 
 var errClientGone = errors.New("the client has gone")
 
@@ -113,14 +118,14 @@ func (t *transfer) Write(b []byte) (int, error) {
 // ReadFrom lets the kernel send a file, part by part. http.ServeContent calls it with a limited reader.
 func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	rest, limited := r.(*io.LimitedReader)
-	if !limited {
+	if !limited || rest.N <= smallFile {
 		return io.Copy(struct{ io.Writer }{t}, r)
 	}
 	for rest.N > 0 && t.mayWrite() {
 		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
 		sent, rest.N, t.passed = sent+n, rest.N-n, t.passed+n
-		if err != nil {
-			t.err = err
+		if t.err = err; errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {
+			t.err = errClientGone
 		}
 	}
 	return sent, t.err
