@@ -317,6 +317,7 @@ func TestATheftAndHerRecovery(t *testing.T) {
 	thief.must("passport", "update", "--remove", "auth-1", "--auth-key", "his-auth")
 	thief.must("passport", "rotate", "--rotation", "his")
 	thief.fails(cli.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
+	thief.must("passport", "deactivate", "--key", "his", id)
 
 	p := newPerson(t, m.address)
 	p.fails(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
