@@ -197,13 +197,14 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 	p.must("grant", "revoke", string(both.name[:shortName]))
 
 	g := m.approve(p, "--strand", "purchases")
-	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if strings.Contains(r.URL.Path, vault.PathPlaces) { // the gate hears nothing after the first disclosure
+	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
 			v.disturb(silent)
 		}
 		pass.ServeHTTP(w, r)
 	})
 	p.fails(cli.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
+	p.writes(nil)
 	v.disturb(nil)
 	if strands := p.must("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
 		t.Errorf("the edit was not made: %s", strands)
