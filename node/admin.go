@@ -25,7 +25,7 @@ import (
 //
 //	POST /scrub             removes erased data from the files now, and not only within Config.ScrubEvery
 //	POST /policy            puts the next policy in force (compact JWS); a key that the present
-//	                        policy lists for accreditation must have signed it
+//	                        policy lists for accreditation must have signed it, and the root zone must have its keys
 //	POST /level             raises the level of commands (a number, DESIGN 8); all nodes must run a
 //	                        release that knows it
 //	GET  /cluster           wire.Overview: all nodes, as the leader knows them
@@ -36,6 +36,7 @@ import (
 //	POST /cluster/check     wire.Check -> wire.CheckReport: compares the states of all nodes
 //	GET  /cluster/clock     wire.ClockReport: the time on this node, and the entries with a later time
 //	POST /cluster/clock     the same, and confirms that this node's clock is right in spite of any doubt
+//	POST /cluster/overrule  wire.Overrule: the log is signed again in spite of a witness's objection
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
 //	GET  /metrics           the same as on the public listener
@@ -70,8 +71,18 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		if err != nil {
 			return err
 		}
+		if err := n.checkNextPolicy(r.Context(), s, &p.Policy); err != nil {
+			return err
+		}
 		_, err = s.cluster.Submit(r.Context(), p)
 		return err
+	}))
+	mux.Handle("POST "+wire.PathOverrule, n.adminCall(func(s *session, r *http.Request) error {
+		var q wire.Overrule
+		if err := readAdmin(r, &q); err != nil {
+			return err
+		}
+		return s.cluster.Overrule(q.Witness)
 	}))
 	mux.Handle("POST "+wire.PathLevel, n.adminCall(func(s *session, r *http.Request) error {
 		text, err := io.ReadAll(io.LimitReader(r.Body, maxLevel))
@@ -90,6 +101,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("GET "+wire.PathCluster, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		o, err := s.cluster.Overview(r.Context())
+		o.Warnings, o.SilentWitnesses = n.warnings(s), silent(n.cosigners(s.store.Log()))
 		n.answer(w, r, o, err)
 	}))
 	mux.Handle("POST "+wire.PathJoin, n.adminCall(func(s *session, r *http.Request) error {

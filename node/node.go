@@ -39,6 +39,7 @@ type Node struct {
 	notary    *notary.Notary       // nil without a checkpoint key
 	witnesses *proof.Trust         // nil if none is configured
 	zone      *rootZone
+	self      selfCheck
 	current   atomic.Pointer[session]
 	waiting   atomic.Pointer[string] // what the start waits for while there is no session
 
@@ -257,6 +258,7 @@ func (n *Node) Run(parent context.Context) error {
 	if z := n.zone; z != nil {
 		defer z.Close()
 		work.Go(func() { z.Run(ctx, cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh), z.report) })
+		work.Go(func() { n.lookFromOutside(ctx) })
 	}
 	start("housekeeping", func() error { n.maintain(ctx); return nil })
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -87,7 +88,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 		return fmt.Errorf("open the Raft log under %s: %w", data, err)
 	}
 	n.registerMetrics(s)
-	s.api, err = api.New(n.apiConfig(s.metrics), s.cluster, s.store, n.log)
+	s.api, err = api.New(n.apiConfig(s), s.cluster, s.store, n.log)
 	if err != nil {
 		return err
 	}
@@ -131,11 +132,12 @@ func (n *Node) clusterConfig() cluster.Config {
 	return c
 }
 
-func (n *Node) apiConfig(metrics *prometheus.Registry) api.Config {
+func (n *Node) apiConfig(s *session) api.Config {
 	return api.Config{
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
-		Metrics: metrics, Clock: n.config.Clock, LogWarning: n.logWarning, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
+		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
+		LogWarning: func(state.Log) string { return strings.Join(n.warnings(s), "; and ") },
 	}
 }
 

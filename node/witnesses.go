@@ -3,8 +3,10 @@ package node
 import (
 	"context"
 	"io"
+	"maps"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -72,17 +74,9 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 	return notary.Cosigners(trust, c)
 }
 
-// logWarning returns what /readyz says about the zone or the witnesses, or "".
-func (n *Node) logWarning(log state.Log) string {
-	switch trust, _ := n.witnessesOf(n.Country()); {
-	case n.zone.warning() != "":
-		return n.zone.warning()
-	case n.notary != nil && trust == nil:
-		return "no witness is configured"
-	case trust != nil && !trust.IsQuorum(n.cosigners(log)):
-		return "no quorum of witnesses has cosigned the published log"
-	}
-	return ""
+// silent returns the names of the witnesses that have not cosigned, sorted.
+func silent(cosigners map[string]bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(cosigners)), func(name string) bool { return cosigners[name] })
 }
 
 var witnessMetrics = []metric{
@@ -95,6 +89,15 @@ var witnessMetrics = []metric{
 				emit(is(cosigned), strings.ToValidUTF8(name, "?"))
 			}
 		}, "witness"),
+	gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed. Page when above 0.",
+		func(l values) float64 { return float64(len(l.session.cluster.Objections())) }),
+	metricOf("dcann_node_resolvable", "1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses. Page when 0 for 2 minutes.",
+		prometheus.GaugeValue,
+		func(l values, emit func(float64, ...string)) {
+			if l.node.checksItself() {
+				emit(is(l.node.whyRefused(l.session) == nil))
+			}
+		}),
 	counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses. Page when it grows: clients refuse their proofs.",
 		func(l values) float64 { return float64(l.Unwitnessed) }),
 }

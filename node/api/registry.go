@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -76,13 +77,17 @@ func (s *Server) ready(c echo.Context) error {
 	if ahead := s.cluster.TimeAhead(); ahead > 0 {
 		return text(c, fmt.Sprintf("ok, but registry time is %s ahead of this node's clock\n", ahead.Round(time.Second)))
 	}
+	var warnings []string
 	if p := s.state.Log().Published(); p != nil && s.state.LastTime().Time().Sub(p.Time) > publishedLate {
-		return text(c, fmt.Sprintf("ok, but no checkpoint of the log was published since %s\n", p.Time.UTC().Format(time.RFC3339)))
+		warnings = append(warnings, "no checkpoint of the log was published since "+p.Time.UTC().Format(time.RFC3339))
 	}
 	if s.config.LogWarning != nil {
 		if warning := s.config.LogWarning(s.state.Log()); warning != "" {
-			return text(c, "ok, but "+warning+"\n")
+			warnings = append(warnings, warning)
 		}
+	}
+	if warnings != nil {
+		return text(c, "ok, but "+strings.Join(warnings, "; and ")+"\n")
 	}
 	return text(c, "ok\n")
 }

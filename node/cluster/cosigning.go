@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,19 +10,23 @@ import (
 
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
 )
 
 // cosigning is the publisher's side of the witnesses (DESIGN 11). Package notary talks to them. This type
 // decides how long the log waits.
 type cosigning struct {
 	*core
-	office    *office
-	trust     *proof.Trust
-	witnesses *notary.Witnesses // nil if none is configured
+	office     *office
+	objections *objections
 
-	asking, consulted *leadership // under which the witnesses are asked what they saw, and a quorum has said it
-	inherited         int64       // size of the first seal under asking
+	trust     *proof.Trust
+	witnesses *notary.Witnesses   // nil if none is configured
+	asking    *leadership         // under which witnesses was made; nil before its first question
+	question  notary.Consultation // has what is the same at each try
+	consulted bool                // a quorum of them has said what it saw
 
 	since       time.Time // from when on the log has waited for a quorum; zero if it does not
 	unwitnessed atomic.Uint64
@@ -33,20 +38,21 @@ const (
 	waitingPoll = 50 * time.Millisecond
 )
 
-// update looks whether the witnesses have changed. New ones are consulted, as under a new leader.
-func (g *cosigning) update() {
+// update looks whether the witnesses or the leadership have changed. Then all are consulted anew, and the
+// answers to earlier requests are dropped.
+func (g *cosigning) update(t *leadership) {
 	if g.cfg.Witnesses == nil {
 		return
 	}
 	trust, transport := g.cfg.Witnesses(g.data.State.Policy().Country)
-	if trust == g.trust || trust != nil && g.trust != nil && trust.Sum() == g.trust.Sum() {
+	if g.asking == t && (trust == g.trust || trust != nil && g.trust != nil && trust.Sum() == g.trust.Sum()) {
 		return
 	}
 	if g.witnesses != nil {
 		g.loops.Go(g.witnesses.Close)
 	}
 	before := g.witnesses
-	g.trust, g.witnesses, g.asking, g.consulted = trust, nil, nil, nil
+	g.trust, g.witnesses, g.asking, g.consulted = trust, nil, nil, false
 	if trust != nil {
 		g.witnesses = notary.NewWitnesses(trust, transport, g.cfg.OnChange)
 		g.witnesses.Remember(before)
@@ -68,31 +74,72 @@ func (g *cosigning) consult(ctx context.Context, t *leadership, c proof.Checkpoi
 			return errors.New("a new log waits for the root zone, which names its witnesses")
 		}
 	}
-	if g.update(); g.witnesses == nil || g.consulted == t {
+	if err := g.objections.check(ctx, t, c.Origin, g.heard(t)); err != nil { // before update drops them
+		return err
+	}
+	if g.update(t); g.witnesses == nil || g.consulted {
 		return nil
 	}
 	if g.asking != t {
-		g.asking, g.inherited = t, c.Size
-		if log.Published() == nil {
-			g.cfg.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
+		if err := g.prepare(c, key); err != nil {
+			return err
 		}
+		g.asking = t
 	}
-	q := notary.Consultation{Next: c, Inherited: g.inherited, Keys: append([]string{key}, g.data.State.Policy().Checkpoint...),
-		Log: log}
-	if last := log.Published(); last != nil && last.Origin == c.Origin {
-		q.Published, q.Keys = last.Note, append(q.Keys, last.Key)
-	}
-	ctx, cancel := g.patience(ctx, t, c, consultWait)
+	g.question.Next = c
+	waiting, cancel := g.patience(ctx, t, c, consultWait)
 	defer cancel()
-	if err := g.witnesses.Consult(ctx, q); err != nil {
+	unconfirmed := g.witnesses.Consult(waiting, g.question)
+	if err := cmp.Or(g.objections.check(ctx, t, c.Origin, g.heard(t)), unconfirmed); err != nil {
 		return err
 	}
-	g.consulted, g.since = t, time.Time{}
+	g.consulted, g.since = true, time.Time{}
 	return nil
 }
 
+// prepare makes the question for the witnesses. c is the first seal that they are asked about.
+func (g *cosigning) prepare(c proof.Checkpoint, key string) (err error) {
+	log := g.data.State.Log()
+	q := notary.Consultation{Inherited: c.Size, Keys: append([]string{key}, g.data.State.Policy().Checkpoint...), Log: log,
+		Sealed: func(size int64) bool { return endsInSeal(log, size) }}
+	last := log.Published()
+	if last == nil {
+		g.cfg.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
+		last = new(state.Publication)
+	}
+	if last.Origin == c.Origin {
+		q.Published, q.Keys = last.Note, append(q.Keys, last.Key)
+	}
+	if g.others.Alone() { // no other node can have signed
+		q.Inherited = max(last.Size, g.cfg.Notary.Signed(c.Epoch))
+	}
+	if last.Key != key {
+		q.Empty, err = g.cfg.Notary.SignEmpty(c.Origin)
+	}
+	g.question = q
+	return err
+}
+
+// endsInSeal reports whether the first size leaves may end in a seal. A leaf that cannot be read may be one.
+func endsInSeal(log state.Log, size int64) bool {
+	tile, err := log.PendingTile(merkle.Tile{Level: merkle.Entries, Index: (size - 1) / 256, Width: int((size-1)%256) + 1})
+	if err != nil {
+		return true
+	}
+	leaves, err := merkle.ParseEntries(tile)
+	return err != nil || leaves[len(leaves)-1].Type() == merkle.TypeSeal
+}
+
+// heard returns what the witnesses have objected under t.
+func (g *cosigning) heard(t *leadership) []notary.Objection {
+	if g.witnesses == nil || g.asking != t {
+		return nil
+	}
+	return g.witnesses.Objections()
+}
+
 // gather returns the note of a signed checkpoint with its cosignatures. If no quorum has cosigned within
-// QuorumWait, the note has only the cosignatures that came.
+// QuorumWait, the note has only the cosignatures that came. After an objection it returns an error.
 func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoint) (string, error) {
 	if g.witnesses == nil {
 		return c.Note, nil
@@ -103,6 +150,9 @@ func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoin
 	waiting, cancel := g.patience(ctx, t, c, max(g.cfg.QuorumWait-time.Since(g.since), min(leastWait, g.cfg.QuorumWait)))
 	defer cancel()
 	cosigned, quorum := g.witnesses.Ask(ctx, c, g.data.State.Log()).Wait(waiting)
+	if err := g.objections.check(ctx, t, c.Origin, g.heard(t)); err != nil {
+		return "", err
+	}
 	if !quorum && !errors.Is(waiting.Err(), context.DeadlineExceeded) {
 		return "", registry.Errorf(registry.Unavailable, "the checkpoint was given up before a quorum had cosigned it")
 	}
@@ -114,14 +164,18 @@ func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoin
 	return cosigned, nil
 }
 
-// patience returns a context for a wait on behalf of c. It ends at the limit, or when this node no longer
-// leads. After leastWait, it also ends when MaxUnsealed entries follow c.
+// patience returns a context for a wait on behalf of c. It ends at the limit, when this node no longer
+// leads, or when a witness objects to c. After leastWait, it also ends when MaxUnsealed entries follow c.
 func (g *cosigning) patience(ctx context.Context, t *leadership, c proof.Checkpoint, limit time.Duration) (context.Context, func()) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
+	witnesses, signed := g.witnesses, c.Note != "" // before signing, a witness may still add the proof to its objection
 	g.loops.Go(func() {
 		defer cancel()
 		for began := time.Now(); ctx.Err() == nil && g.Err() == nil && g.office.leading() == t; {
 			if limit > leastWait && time.Since(began) > leastWait && g.data.State.NextPosition() >= uint64(c.Size)+g.cfg.MaxUnsealed {
+				return
+			}
+			if signed && len(g.objections.kept.Standing(c.Origin, witnesses.Objections()...)) > 0 {
 				return
 			}
 			select {

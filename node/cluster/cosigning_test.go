@@ -50,6 +50,9 @@ func (ws *neighbours) plug(c *Config) {
 	c.OnChange, c.QuorumWait = ws.said.add, time.Hour
 }
 
+// signatures counts the signed checkpoints, without the empty one.
+func (ws *neighbours) signatures() int { return ws.signed.count() - ws.signed.count("\n0\n") }
+
 func neverAnswers(_ http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	<-r.Context().Done()
@@ -68,7 +71,7 @@ func TestEachLeaderGetsItsQuorumBesideBadWitnesses(t *testing.T) {
 	t.Parallel()
 	ws := newNeighbours(t, 5, 2)
 	ws.servers[0].Answer(neverAnswers)
-	ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) })
+	ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
 	ws.servers[2].Show(ws.honest[3]) // passes off the cosignature of another
 	f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
 	for range 2 {
@@ -119,7 +122,7 @@ func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
 	ws.servers[0].Fail(registry.Unavailable)
 	n := start(t, t.TempDir(), ws.plug)
 	eventually(t, "the operator is told", func() bool { return ws.said.count("not published", "too few witnesses") > 0 })
-	if ws.signed.count() > 0 {
+	if ws.signatures() > 0 {
 		t.Error("signed without a word from the witness")
 	}
 	ws.servers[0].Show(ws.honest[0])
@@ -140,7 +143,7 @@ func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
 		}
 		n.becomesIdle(t)
 	}
-	if again.signed.count() > 0 {
+	if again.signatures() > 0 {
 		t.Error("a fork was signed")
 	}
 }

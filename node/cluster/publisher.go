@@ -133,13 +133,17 @@ func (p *publisher) report(err error) {
 	}
 }
 
+// rootRequest and rootReply also carry the objections to the log. So a majority of the voters has them on
+// disk, and each later leader hears of them before it signs.
 type rootRequest struct {
-	Index uint64 `cbor:"1,keyasint"`
+	Index      uint64             `cbor:"1,keyasint"`
+	Objections []notary.Objection `cbor:"2,keyasint,omitempty"`
 }
 
 type rootReply struct {
-	Size int64    `cbor:"1,keyasint"`
-	Root [32]byte `cbor:"2,keyasint"`
+	Size       int64              `cbor:"1,keyasint"`
+	Root       [32]byte           `cbor:"2,keyasint"`
+	Objections []notary.Objection `cbor:"3,keyasint,omitempty"`
 }
 
 // onRoot answers the leader's agree.
@@ -150,7 +154,7 @@ func (p *publisher) onRoot(ctx context.Context, q rootRequest) (rootReply, error
 		return rootReply{}, err
 	}
 	size, root := p.data.State.Log().Head()
-	return rootReply{size, root}, nil
+	return rootReply{size, root, p.cosigning.objections.exchange(q.Objections)}, nil
 }
 
 // lateRoots is how long the remaining voters may take to answer after agree has returned. To give up a call
@@ -163,16 +167,18 @@ func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
 	ctx, giveUp := context.WithTimeout(ctx, p.cfg.ProposeTimeout)
 	defer giveUp()
 	index, _ := p.data.State.Applied()
+	request := rootRequest{index, p.cosigning.objections.exchange(nil)}
 	voters := begin.VotersAmong(p.members())
 	replies := make(chan rootReply, len(voters))
 	asking, cancel := p.untilQuit()
 	defer time.AfterFunc(lateRoots, cancel)
 	for _, name := range voters {
 		p.loops.Go(func() {
-			r := rootReply{c.Size, c.Root}
+			r := rootReply{Size: c.Size, Root: c.Root}
 			if name != p.cfg.Name {
 				r = rootReply{}
-				_ = p.others.Call(asking, name, calls.MethodRoot, rootRequest{index}, &r) // no reply is no vote
+				_ = p.others.Call(asking, name, calls.MethodRoot, request, &r) // no reply is no vote
+				p.cosigning.objections.exchange(r.Objections)
 			}
 			replies <- r
 		})

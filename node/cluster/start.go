@@ -160,7 +160,8 @@ func newCluster(n *core, watch *clock.Watch, trans transport, log hclog.Logger) 
 	}
 	c.upkeep = &upkeep{core: n, office: c.office, writes: c.writes, clocks: c.clocks}
 	c.sealer = &sealer{core: n, office: c.office, writes: c.writes, clocks: c.clocks, standing: c.standing}
-	c.sealer.publisher = &publisher{core: n, office: c.office, reads: c.reads, cosigning: &cosigning{core: n, office: c.office}}
+	c.sealer.publisher = &publisher{core: n, office: c.office, reads: c.reads,
+		cosigning: &cosigning{core: n, office: c.office, objections: newObjections(c.reads)}}
 	c.comparison = &comparison{core: n, office: c.office, reads: c.reads, upkeep: c.upkeep, scanning: make(ctxMutex, 1)}
 	c.entrance = &entrance{core: n, twins: c.twins, participation: newParticipation(), trans: trans}
 	c.search = &search{core: n, reports: c.reports, standing: c.standing, twins: c.twins}

@@ -1,9 +1,11 @@
 package notary
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"golang.org/x/mod/sumdb/note"
@@ -20,6 +22,13 @@ type Consultation struct {
 	Published string           // the last signed checkpoint of the same origin; empty if there is none
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
+
+	// Empty is the result of Notary.SignEmpty. A witness tells its size only in answer to a signed checkpoint,
+	// so it is needed if Published is empty or has another key.
+	Empty string
+	// Sealed reports whether the first size leaves of the log end in a seal, as those of a checkpoint do. It
+	// can be nil.
+	Sealed func(size int64) bool
 }
 
 // ErrAhead says that the log's key has signed what this node's log lacks.
@@ -28,8 +37,9 @@ var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
 // Consult returns nil once a quorum of witnesses has seen nothing that the log lacks (DESIGN 11). That finds
 // a registry whose disks were all rolled back, before it signs a fork.
 //
-// One witness is enough to stop the log if it shows a checkpoint with the log's own signature: the error is
-// then ErrAhead, also at later calls. A witness that only claims a larger size does not count for the quorum.
+// If a witness shows a checkpoint with the log's own signature, the error is ErrAhead, also at later calls. A
+// witness that only claims a size which the log never signed does not count for the quorum. Both are added to
+// Objections, which the caller must look at before it signs.
 func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	type answer struct {
 		name string
@@ -50,6 +60,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		a := <-answers
 		if agree[a.name] = a.err == nil; a.err != nil {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
+			ws.asked[a.name].prompt.Store(false)
 		}
 	}
 	// Check again each time: a deposed leader may receive these entries later.
@@ -63,10 +74,17 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	return nil
 }
 
-// Remember takes over what earlier witnesses have shown against the log. before can be nil.
+// Remember takes over what earlier witnesses have shown against the log, and their wishes for a pause. before
+// can be nil.
 func (ws *Witnesses) Remember(before *Witnesses) {
-	if before != nil {
-		ws.ahead.Store(before.ahead.Load())
+	if before == nil {
+		return
+	}
+	ws.ahead.Store(before.ahead.Load())
+	for name, a := range before.asked {
+		if ws.asked[name] != nil {
+			ws.asked[name].pauseEnd.Store(a.pauseEnd.Load())
+		}
 	}
 }
 
@@ -77,39 +95,85 @@ func (q Consultation) holds(c proof.Checkpoint) bool {
 	return c.Size <= q.Next.Size && q.Log.Holds(c.Size, c.Root) == nil
 }
 
+// consult asks one witness for its size. Its monitoring page is optional and may lag, so the page can only
+// speak against the log.
 func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
-	signed, err := ws.client(w).Latest(ctx, q.Next.Origin)
-	if shows := signed != "" && err == nil; !shows && !errors.Is(err, registry.Unavailable) {
-		return ws.askSize(ctx, w, q)
-	}
-	if err != nil {
+	shown := make(chan error, 1)
+	ws.work.Go(func() { shown <- ws.checkPage(ctx, w, q) })
+	err := ws.askSize(ctx, w, q)
+	select {
+	case wrong := <-shown:
+		return cmp.Or(wrong, err)
+	case <-time.After(lateObjections):
 		return err
 	}
-	c, err := proof.ParseCheckpoint(signed)
-	if err != nil || q.holds(c) {
-		return err
+}
+
+// checkPage returns an error if the monitoring page of a witness shows a checkpoint that the log lacks.
+func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultation) error {
+	c, ok := ws.shown(ctx, w, q.Next.Origin)
+	if !ok || q.holds(c) {
+		return nil
 	}
 	for _, key := range q.Keys {
 		if v, err := note.NewVerifier(key); err == nil && c.Origin == q.Next.Origin {
-			if _, err := note.Open([]byte(signed), note.VerifierList(v)); err == nil {
+			if _, err := note.Open([]byte(c.Note), note.VerifierList(v)); err == nil {
 				ws.ahead.Store(&c)
+				ws.object(w, c.Origin, c.Size, true)
 			}
 		}
 	}
 	return fmt.Errorf("it shows another log, of size %d", c.Size)
 }
 
-// askSize consults a witness that shows no checkpoint. It must tell its size if it is sent an old one.
-func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultation) error {
-	if q.Published == "" {
-		return nil
+// shown returns the checkpoint on the monitoring page of a witness, if there is one. It checks no signature.
+func (ws *Witnesses) shown(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, ok bool) {
+	if ws.asked[w.Name].checkPause() != nil {
+		return c, false
 	}
-	_, err := ws.client(w).Add(ctx, wire.AddCheckpoint{Checkpoint: q.Published})
-	if size, told := errors.AsType[wire.WitnessSize](err); told && int64(size) <= q.Inherited {
-		return nil
+	signed, err := ws.client(w).Latest(ctx, origin)
+	if err == nil {
+		c, err = proof.ParseCheckpoint(signed)
 	}
-	if errors.Is(err, registry.Unverifiable) { // an auditor that has cosigned nothing refuses an old seal
+	return c, err == nil
+}
+
+// askSize sends a witness an old checkpoint as if it were the first. The witness must then tell its size.
+func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultation) (err error) {
+	for _, signed := range []string{q.Published, q.Empty} {
+		if signed == "" {
+			continue
+		}
+		if _, err = ws.add(ctx, w, wire.AddCheckpoint{Checkpoint: signed}); !errors.Is(err, registry.Forbidden) {
+			break
+		}
+	}
+	size, told := errors.AsType[wire.WitnessSize](err)
+	switch {
+	case told && (int64(size) > q.Inherited || size > 0 && q.Sealed != nil && !q.Sealed(int64(size))):
+		ws.object(w, q.Next.Origin, int64(size), false)
+		return fmt.Errorf("it has cosigned size %d, which this log has not signed", size)
+	case told:
+		return nil
+	case errors.Is(err, registry.Unverifiable): // an auditor that has cosigned nothing refuses an old seal
+		return nil
+	case errors.Is(err, registry.Forbidden) && q.Published == "": // it has not been told of the new log yet
 		return nil
 	}
 	return err
+}
+
+// object notes an objection for Objections.
+func (ws *Witnesses) object(w proof.Witness, origin string, size int64, proved bool) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.objections = merge(ws.objections, Objection{Origin: origin, Witness: w.Name, Key: w.Key, Size: size, Proved: proved})
+}
+
+// Objections returns what witnesses have objected so far. It may be called from any goroutine. An objection
+// counts only if this node has led all the time, because a later leader signs what this one lacks.
+func (ws *Witnesses) Objections() []Objection {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return slices.Clone(ws.objections)
 }

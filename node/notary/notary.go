@@ -4,7 +4,8 @@
 //
 // That guard is the last of three. Raft lets only committed seals get here, and the leader first compares the
 // root with a majority (node/cluster). The guard cannot see that the node's whole disk was rolled back.
-// [Witnesses] can: a new leader consults them first, and then asks them to cosign each checkpoint.
+// [Witnesses] can: a new leader consults them first, and then asks them to cosign each checkpoint. What they
+// hold against the log is kept in [Objections].
 package notary
 
 import (
@@ -62,11 +63,7 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 // Sign returns origin, size and root of c as a signed note. It refuses a checkpoint that log does not hold,
 // one of an earlier epoch than the last, and one of the same epoch that does not extend the last.
 func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) {
-	key, err := VerifierKey(c.Origin, n.Key.Public())
-	if err != nil {
-		return "", err
-	}
-	verifier, err := note.NewVerifier(key)
+	signer, err := n.signer(c.Origin)
 	if err != nil {
 		return "", err
 	}
@@ -80,8 +77,35 @@ func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) {
 	if err := files.Replace(n.Guard, fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root), 0o600); err != nil {
 		return "", fmt.Errorf("note the checkpoint before signing: %w", err)
 	}
-	signed, err := note.Sign(&note.Note{Text: c.Text()}, noteSigner{verifier, n.Key})
+	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer)
 	return string(signed), err
+}
+
+// SignEmpty returns the checkpoint of size 0 as a signed note. Every log extends it, so it can prove no fork.
+func (n *Notary) SignEmpty(origin string) (string, error) {
+	signer, err := n.signer(origin)
+	if err != nil {
+		return "", err
+	}
+	signed, err := note.Sign(&note.Note{Text: proof.Checkpoint{Origin: origin, Root: merkle.Log{}.Root()}.Text()}, signer)
+	return string(signed), err
+}
+
+// Signed returns the size of the last checkpoint of an epoch that this node has signed, or 0.
+func (n *Notary) Signed(epoch uint64) int64 {
+	if last, err := n.readGuard(); err == nil && last.Epoch == epoch {
+		return last.Size
+	}
+	return 0 // Sign reports a guard that cannot be read
+}
+
+func (n *Notary) signer(origin string) (note.Signer, error) {
+	key, err := VerifierKey(origin, n.Key.Public())
+	if err != nil {
+		return nil, err
+	}
+	verifier, err := note.NewVerifier(key)
+	return noteSigner{verifier, n.Key}, err
 }
 
 // noteSigner is a note.Signer. It has the name and the hash of the key from the verifier.
@@ -92,12 +116,8 @@ type noteSigner struct {
 
 const guardFormat = "epoch %d size %d root %s\n"
 
-func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
+func (n *Notary) readGuard() (last proof.Checkpoint, err error) {
 	text, err := os.ReadFile(n.Guard)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	var last proof.Checkpoint
 	var root string
 	if err == nil {
 		_, err = fmt.Sscanf(string(text), guardFormat, &last.Epoch, &last.Size, &root)
@@ -105,7 +125,14 @@ func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
 	if err == nil {
 		last.Root, err = tlog.ParseHash(root)
 	}
+	return last, err
+}
+
+func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
+	last, err := n.readGuard()
 	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
 	case err != nil:
 		return fmt.Errorf("it cannot be read: %w", err)
 	case c.Epoch > last.Epoch:

@@ -23,10 +23,11 @@ const (
 	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
 
 	// latecomers is how long a checkpoint with its quorum waits for other witnesses that have cosigned the
-	// one before. A client may demand other witnesses than the fastest.
-	latecomers = 100 * time.Millisecond
+	// one before within this time. A client may demand other witnesses than the nearest.
+	latecomers = time.Second
 
 	retryPause = 500 * time.Millisecond
+	maxPause   = proof.MaxAge // that a witness can ask for with Retry-After
 )
 
 // Witnesses asks the witnesses and auditors of a trust file (C2SP tlog-witness). Each is asked on its own, so
@@ -40,14 +41,19 @@ type Witnesses struct {
 	endRound  func()
 
 	ahead atomic.Pointer[proof.Checkpoint] // a witness has shown it, and the log did not hold it
+
+	mu         sync.Mutex
+	objections []Objection
 }
 
 // asked is what the node knows of one witness.
 type asked struct {
-	prompt atomic.Bool // it has cosigned the last checkpoint
+	prompt   atomic.Bool               // it has answered its last request with a cosignature, within latecomers
+	pauseEnd atomic.Pointer[time.Time] // it has asked not to be sent anything before
 
 	turn   chan struct{} // holds a value while the witness is asked; guards what follows
 	size   int64         // that it has cosigned; a wrong one costs a request
+	ours   bool          // size is that of a checkpoint which this node has sent it
 	failed bool          // the operator was told
 }
 
@@ -94,6 +100,26 @@ func (ws *Witnesses) client(w proof.Witness) client.Witness {
 	return client.Witness{URL: w.URL, Transport: ws.transport}
 }
 
+// add is client.Witness.Add. It sends nothing during a pause that the witness has asked for.
+func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddCheckpoint) (string, error) {
+	a := ws.asked[w.Name]
+	if err := a.checkPause(); err != nil {
+		return "", err
+	}
+	lines, err := ws.client(w).Add(ctx, request)
+	if e, ok := errors.AsType[*registry.Error](err); ok && e.RetryAfter > 0 {
+		a.pauseEnd.Store(new(time.Now().Add(min(e.RetryAfter, maxPause))))
+	}
+	return lines, err
+}
+
+func (a *asked) checkPause() error {
+	if end := a.pauseEnd.Load(); end != nil && time.Now().Before(*end) {
+		return registry.Errorf(registry.Unavailable, "it has asked for a pause until %s", end.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
 // Round is the gathering of cosignatures for one checkpoint.
 type Round struct {
 	checkpoint proof.Checkpoint
@@ -106,6 +132,7 @@ type Round struct {
 type cosignature struct {
 	name, line string
 	at         time.Time
+	took       time.Duration // its last request
 }
 
 // Ask sends a signed checkpoint to all witnesses. Until the next call, a witness that fails is asked again. A
@@ -129,7 +156,8 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 			}
 			for first := true; round.Err() == nil; first = false {
 				s, err := ws.cosign(ctx, w, c, log)
-				if a.prompt.Store(err == nil && round.Err() == nil); err == nil || first {
+				a.prompt.Store(err == nil && s.took <= latecomers)
+				if err == nil || first {
 					r.answers <- s
 				}
 				if ws.report(ctx, w, err); err == nil {
@@ -151,21 +179,27 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	defer cancel()
 	a, lines := ws.asked[w.Name], ""
 	s.name = w.Name
+	var request wire.AddCheckpoint
 	for range 2 {
-		request := wire.AddCheckpoint{Old: min(a.size, c.Size), Checkpoint: c.Note}
+		request = wire.AddCheckpoint{Old: min(a.size, c.Size), Checkpoint: c.Note}
 		if request.Old > 0 {
 			if request.Growth, err = log.Growth(request.Old, c); err != nil {
 				return s, err
 			}
 		}
-		lines, err = ws.client(w).Add(ctx, request)
+		began := time.Now()
+		lines, err = ws.add(ctx, w, request)
+		s.took = time.Since(began)
 		size, conflict := errors.AsType[wire.WitnessSize](err)
 		if !conflict {
 			break
 		}
-		a.size = int64(size)
+		a.size, a.ours = int64(size), a.ours && a.size == int64(size)
 	}
 	if err != nil {
+		if ws.contradicts(ctx, w, c, log, request.Old, err) {
+			ws.object(w, c.Origin, a.size, false)
+		}
 		return s, err
 	}
 	// With an empty line in its answer, a witness could sign another text. So its line is checked again
@@ -175,8 +209,23 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	if s.line, s.at, ok = w.Cosignature(c.Note + line); !ok {
 		return s, errors.New("its answer has no cosignature of this checkpoint by its key in the trust file")
 	}
-	a.size = c.Size
+	a.size, a.ours = c.Size, true
 	return s, nil
+}
+
+// contradicts reports whether a refusal to go from the size old to c says that the witness has another history.
+func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
+	size, conflict := errors.AsType[wire.WitnessSize](refusal)
+	if conflict && int64(size) != old {
+		return int64(size) > c.Size
+	}
+	// The witness has the old size, and refuses the proof or the root. An auditor gives the same status for
+	// other reasons, such as its clock. So the refusal is no objection if the witness is known to have this log.
+	if !conflict && !errors.Is(refusal, registry.Unverifiable) || old == 0 || ws.asked[w.Name].ours {
+		return false
+	}
+	last, ok := ws.shown(ctx, w, c.Origin)
+	return ctx.Err() == nil && (!ok || last.Size != old || log.Holds(last.Size, last.Root) != nil)
 }
 
 // report tells the operator when a witness begins to fail, and when that ends.

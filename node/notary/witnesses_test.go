@@ -1,12 +1,18 @@
 package notary
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/scripts/lies/rogue"
 )
@@ -51,14 +57,16 @@ func TestWhatAWitnessMaySayWhenConsulted(t *testing.T) {
 	lost.Grow(3)
 	r.Grow(20)
 	q := Consultation{Next: r.Seal().Checkpoint, Inherited: 8, Published: published.Note, Keys: []string{r.Key()},
-		Log: roots{7: published.Root}}
+		Log: roots{7: published.Root}, Sealed: func(size int64) bool { return size != 6 }}
 	for name, c := range map[string]struct {
 		get, post  int
 		body, want string
 	}{
-		"it shows what was published":   {200, 0, published.Note, ""},
-		"it shows what was lost":        {200, 0, lost.Seal().Note, ErrAhead.Error()},
-		"it shows a forgery":            {200, 0, rogue.New().Seal().Note, "too few"},
+		"it shows what was published":   {200, 200, published.Note, ""},
+		"it shows what was lost":        {200, 503, lost.Seal().Note, ErrAhead.Error()},
+		"it shows a forgery":            {200, 200, rogue.New().Seal().Note, "too few"},
+		"only its page answers":         {200, 503, published.Note, "too few"},
+		"its size ends in no seal":      {404, 409, "6\n", "too few"},
 		"it tells only its size":        {405, 409, "7\n", ""},
 		"its size was passed meanwhile": {404, 409, "11\n", "too few"},
 		"it does not know the log":      {404, 404, "", "too few"},
@@ -72,5 +80,127 @@ func TestWhatAWitnessMaySayWhenConsulted(t *testing.T) {
 		if err := ws.Consult(t.Context(), q); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: %v: expected %q", name, err, c.want)
 		}
+	}
+}
+
+func TestWhichRefusalsAreObjections(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	old := r.Seal()
+	r.Grow(20)
+	next := r.Seal()
+	for name, c := range map[string]struct {
+		size, then int // what it tells, and its status for a request from there
+		page       string
+		objects    bool
+	}{
+		"it has more than the log":          {int(next.Size) + 1, 409, "", true},
+		"it refuses the proof":              {int(old.Size), 422, "", true},
+		"it has another root at this size":  {int(next.Size), 409, "", true},
+		"its page is older than its size":   {int(old.Size) + 1, 422, old.Note, true},
+		"it has this log, and audits":       {int(old.Size), 422, old.Note, false},
+		"it has nothing, and audits":        {0, 422, "", false},
+		"it does not know the key any more": {int(old.Size), 403, "", false},
+		"it is away":                        {int(old.Size), 503, "", false},
+	} {
+		ws, _, server := oneWitness(t, r)
+		server.Answer(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			switch {
+			case r.Method == http.MethodGet:
+				fmt.Fprint(w, c.page)
+			case bytes.HasPrefix(body, fmt.Appendf(nil, "old %d\n", c.size)):
+				http.Error(w, fmt.Sprint(c.size), c.then)
+			default:
+				http.Error(w, fmt.Sprint(c.size), http.StatusConflict)
+			}
+		})
+		_, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], next.Checkpoint, anyGrowth{roots{old.Size: old.Root}})
+		if got := ws.Objections(); err == nil || (len(got) > 0) != c.objects {
+			t.Errorf("%s: %v, with the objections %v", name, err, got)
+		}
+	}
+}
+
+// anyGrowth is a log for witnesses that look at no proof.
+type anyGrowth struct{ roots }
+
+func (anyGrowth) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) { return nil, nil }
+
+// inBubble runs test with a clock of its own, and the witnesses near and far, of which one is a quorum. far
+// cosigns unless its function returns another answer.
+func inBubble(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
+	synctest.Test(t, func(t *testing.T) {
+		key, logKey := rogue.NewKey(), rogue.NewKey()
+		cosigners := map[string]*witness.Cosigner{"near": rogue.Must(witness.NewCosigner("near.example", key)),
+			"far": rogue.Must(witness.NewCosigner("far.example", rogue.NewKey()))}
+		const origin = "registry.example/xa"
+		trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil,
+			"log %s\nwitness near %s http://near\nwitness far %s http://far\ngroup g any near far\nquorum g",
+			rogue.Must(VerifierKey(origin, logKey.Public())), cosigners["near"].Key(), cosigners["far"].Key())))
+		signed := rogue.Must((&Notary{Key: logKey}).SignEmpty(origin))
+		ws := NewWitnesses(trust, roundTripper(func(r *http.Request) *http.Response {
+			if r.URL.Host == "far" {
+				if res := far(); res != nil {
+					return res
+				}
+			}
+			line := rogue.Must(cosigners[r.URL.Host].Cosign(signed, time.Now()))
+			return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(line))}
+		}), func(string) {})
+		defer ws.Close()
+		test(t, func() string {
+			c := proof.Checkpoint{Origin: origin, Note: signed, Time: time.Now()}
+			cosigned, _ := ws.Ask(t.Context(), c, roots{}).Wait(t.Context())
+			return cosigned
+		})
+	})
+}
+
+type roundTripper func(*http.Request) *http.Response
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
+
+func TestADistantWitnessIsWaitedForAndASlowOneIsNot(t *testing.T) {
+	t.Parallel()
+	var delay atomic.Int64
+	far := func() *http.Response { time.Sleep(time.Duration(delay.Load())); return nil }
+	inBubble(t, far, func(t *testing.T, publish func() string) {
+		for _, d := range []time.Duration{250 * time.Millisecond, 3 * time.Second, 900 * time.Millisecond} {
+			delay.Store(int64(d))
+			for i := range 8 { // one checkpoint follows the other at once, or after a rest
+				began := time.Now()
+				has, took := strings.Contains(publish(), "far.example"), time.Since(began)
+				if took > latecomers || i > 0 && (has != (d < latecomers) || !has && took > 0) {
+					t.Errorf("at a distance of %s, checkpoint %d took %s; it has the cosignature: %t", d, i, took, has)
+				}
+				if i%4 == 0 {
+					time.Sleep(10 * time.Second)
+				}
+			}
+			time.Sleep(10 * time.Second)
+		}
+	})
+}
+
+func TestAWitnessGetsThePauseThatItAsksFor(t *testing.T) {
+	t.Parallel()
+	for header, want := range map[string]time.Duration{
+		"20": 20 * time.Second, "Sat, 01 Jan 2000 00:01:00 GMT": time.Minute, "86400": maxPause, "soon": retryPause,
+	} {
+		asked := make(chan time.Time, 1000)
+		far := func() *http.Response {
+			asked <- time.Now()
+			return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {header}}, Body: http.NoBody}
+		}
+		inBubble(t, far, func(t *testing.T, publish func() string) {
+			for len(asked) < 2 {
+				publish()
+				time.Sleep(time.Second)
+			}
+			if first, second := <-asked, <-asked; second.Sub(first) < want || second.Sub(first) > want+time.Second {
+				t.Errorf("Retry-After: %s: asked again after %s: expected %s", header, second.Sub(first), want)
+			}
+		})
 	}
 }

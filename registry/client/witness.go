@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"strconv"
@@ -22,7 +23,7 @@ type Witness struct {
 
 // Add asks for a cosignature, and returns the lines of the answer. The error is a wire.WitnessSize, or of
 // kind Unavailable if the witness does not answer, Unverifiable if it finds fault with the checkpoint, or
-// Forbidden for any other refusal.
+// Forbidden for any other refusal. One of kind Unavailable has the witness's Retry-After.
 func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
 	if size, wrong := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63); status == http.StatusConflict && wrong == nil {
@@ -66,6 +67,10 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 	case res.StatusCode >= 500 || res.StatusCode == http.StatusTooManyRequests:
 		kind = registry.Unavailable
 	}
-	return res.StatusCode, string(text), registry.Errorf(kind, "%s answered with status %d: %.300q",
-		w.URL, res.StatusCode, bytes.TrimSpace(text))
+	refusal := &registry.Error{Kind: kind,
+		Detail: fmt.Sprintf("%s answered with status %d: %.300q", w.URL, res.StatusCode, bytes.TrimSpace(text))}
+	if kind == registry.Unavailable {
+		refusal.RetryAfter = wire.ReadProblem(res.StatusCode, res.Header, nil, now()).RetryAfter
+	}
+	return res.StatusCode, string(text), refusal
 }

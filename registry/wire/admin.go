@@ -14,7 +14,13 @@ const (
 	PathTransfer = "/cluster/transfer"
 	PathCheck    = "/cluster/check"
 	PathClock    = "/cluster/clock" // GET: the time on this node; POST: confirms it
+	PathOverrule = "/cluster/overrule"
 )
+
+// Overrule sets aside the objection of a witness to the log.
+type Overrule struct {
+	Witness string `json:"witness"` // name in the trust file
+}
 
 // Join makes a running node a member. It becomes a voter once it has caught up, unless it is a replica.
 type Join struct {
@@ -51,6 +57,11 @@ type Overview struct {
 	Removed bool `json:"removed,omitempty"`
 
 	Nodes []NodeStatus `json:"nodes"` // by name
+
+	// Warnings says what the asked node finds wrong with the log, the witnesses and the root zone.
+	// SilentWitnesses names those whose cosignature its published checkpoint lacks.
+	Warnings        []string `json:"warnings,omitempty"`
+	SilentWitnesses []string `json:"silentWitnesses,omitempty"`
 }
 
 // NodeStatus is one member of the cluster. Fields that the member has not reported are zero.

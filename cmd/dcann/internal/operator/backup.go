@@ -188,7 +188,7 @@ joined.`,
 		warnOfStale(a, h)
 		if last, err := proof.ParseCheckpoint(h.Published); err == nil {
 			a.Say("the backup has %d published entries of the log %s; that log ends, and the registry signs under a new origin: "+
-				"its witnesses and users need the new log line, from the leader's log or dcann trust", last.Size, last.Origin)
+				"its witnesses, its users and the board of its root zone need the new log line, from the leader's log or dcann trust", last.Size, last.Origin)
 		}
 		a.Say("the registry goes on by this machine's clock, which says %s: set it before the node starts if that is wrong", a.Now().UTC().Format(time.RFC3339))
 		return nil

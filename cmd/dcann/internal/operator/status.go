@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -35,7 +36,9 @@ What nobody has told is shown as -. While nobody leads a node knows of itself on
 To choose which one to recover (dcann cluster recover), take the highest term in the column
 last, and among equal terms the highest entry.
 
-Below the table is said which nodes doubt their clocks, and why (dcann cluster confirm-clock).`,
+Below the table is said which nodes doubt their clocks, and why (dcann cluster confirm-clock).
+Then come the witnesses that have not cosigned the published checkpoint, and the warnings of the
+node that is asked, such as why foreign resolvers refuse the registry.`,
 		Example: `  dcann cluster status --config D/n1/node.yaml
   dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,
 		Args: cli.Exactly(),
@@ -94,6 +97,12 @@ func writeOverview(w io.Writer, o wire.Overview) {
 		if n.ClockDoubt != "" {
 			_ = cli.PrintLine(w, "%s", cli.Visible(n.ClockDoubt))
 		}
+	}
+	if len(o.SilentWitnesses) > 0 {
+		_ = cli.PrintLine(w, "silent witnesses: %s", cli.Visible(strings.Join(o.SilentWitnesses, ", ")))
+	}
+	for _, warning := range o.Warnings {
+		_ = cli.PrintLine(w, "WARNING: %s", cli.Visible(warning))
 	}
 }
 

@@ -1,0 +1,81 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/registry"
+)
+
+// policyRefresh is how long a policy that the zone does not admit waits for a newer zone.
+const policyRefresh = 5 * time.Second
+
+// checkNextPolicy refuses a policy under which the followers of the root zone would refuse the whole country.
+// The error's kind is Forbidden, or Unavailable if the node has no zone yet.
+func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.Policy) error {
+	current := s.store.Policy()
+	if n.zone == nil || current == nil || next.Version <= current.Version || next.Country != current.Country {
+		return nil // Submit judges the rest
+	}
+	origin := ""
+	if p := s.store.Log().Published(); p != nil {
+		origin = p.Origin
+	}
+	check := func() error {
+		zone := n.zone.Zone()
+		sameKeys := slices.Equal(next.Accreditation, current.Accreditation) && slices.Equal(next.Checkpoint, current.Checkpoint)
+		switch {
+		case sameKeys: // it makes nothing worse
+			return nil
+		case zone == nil:
+			return registry.Errorf(registry.Unavailable,
+				"policy %d changes keys, and this node has not fetched the root zone yet, which must have them: see /readyz", next.Version)
+		case zone.Find(next.Country) == nil: // it has not been admitted yet
+			return nil
+		}
+		if err := checkAdmitted(zone.Find(next.Country), next, origin); err != nil {
+			return registry.Errorf(registry.Forbidden,
+				"resolvers would refuse the whole country: %v; send the policy again when the board has published that", err)
+		}
+		return nil
+	}
+	if check() == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, policyRefresh)
+	defer cancel()
+	_ = n.zone.Refresh(ctx) // the board may have decided just now; Run reports a zone that cannot be fetched
+	return check()
+}
+
+// checkAdmitted says what to ask the board if package proof refuses a policy under this entry of the zone.
+// origin is that of the published log, or "".
+func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) error {
+	var asks []string
+	for _, key := range p.Accreditation {
+		if !slices.Contains(c.Accreditation, key) {
+			asks = append(asks, fmt.Sprintf("%s to accreditationKeys", key))
+		}
+	}
+	for _, key := range p.Checkpoint {
+		if !slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == key }) {
+			asks = append(asks, key+" to logs")
+		}
+	}
+	if asks != nil {
+		return fmt.Errorf("policy %d has keys that the root zone lacks: ask the board to add %s, in the entry of country %s",
+			p.Version, strings.Join(asks, " and "), c.Code)
+	}
+	signs := func(l federation.Log) bool {
+		return !l.Ended && slices.Contains(p.Checkpoint, l.Key) && (origin == "" || strings.HasPrefix(l.Key, origin+"+"))
+	}
+	if len(p.Checkpoint) > 0 && !slices.ContainsFunc(c.Logs, signs) {
+		return fmt.Errorf("policy %d lists no checkpoint key with which the root zone lets the present log sign: "+
+			"add one to the policy, or ask the board to put one of its keys among the logs of country %s", p.Version, c.Code)
+	}
+	return nil
+}

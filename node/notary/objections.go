@@ -1,0 +1,148 @@
+package notary
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/newer"
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/registry"
+)
+
+// Objection is a witness's word that it has cosigned something which a log lacks (DESIGN 11). As an error, it
+// tells the operator what to do.
+type Objection struct {
+	Origin  string `json:"origin"`
+	Witness string `json:"witness"` // name in the trust file
+	Key     string `json:"key"`     // of the witness
+	Size    int64  `json:"size"`    // that it has cosigned
+
+	// Proved says that the witness has shown the checkpoint, with the log's own signature.
+	Proved bool `json:"proved,omitzero"`
+	// Overruled says that the operator takes the witness for wrong. It is never set together with Proved.
+	Overruled bool `json:"overruled,omitzero"`
+}
+
+func (o Objection) Error() string {
+	const newLog = "go on with dcann backup and dcann restore, which begin a new log"
+	if o.Proved {
+		return fmt.Sprintf("%v: %s shows it, at size %d; were the nodes' files put back from a copy? Then %s",
+			ErrAhead, o.Witness, o.Size, newLog)
+	}
+	return fmt.Sprintf("witness %s objects: it says that it has cosigned size %d of a history that this log lacks; "+
+		"if the nodes' files were put back from a copy, %s; if you are sure that they were not, run dcann cluster overrule %[1]s",
+		o.Witness, o.Size, newLog)
+}
+
+// same reports whether both are the same kind of objection by one witness to one log.
+func (o Objection) same(other Objection) bool {
+	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
+}
+
+// merge adds objections to a copy of known. The first of each witness stays, and an overruling is final. So
+// nodes that exchange their lists, in any order, agree on which objections stand.
+func merge(known []Objection, more ...Objection) []Objection {
+	known = slices.Clone(known)
+	for _, o := range more {
+		if i := slices.IndexFunc(known, o.same); i < 0 {
+			known = append(known, o)
+		} else if o.Overruled {
+			known[i].Overruled = true
+		}
+	}
+	return known
+}
+
+// Objections keeps the objections that a node knows of, in a file beside its guard. Without the file, a
+// restart after enough writes would make a lost history look like a part of the log. It is safe for
+// concurrent use.
+type Objections struct {
+	path string
+
+	mu       sync.Mutex // also held while the file is written, which is rare
+	all      []Objection
+	unread   error // why the file could not be read; it is then never replaced
+	unstored bool  // all has more than the file
+}
+
+type objectionsFile struct {
+	V          int         `json:"v"`
+	Objections []Objection `json:"objections"`
+}
+
+// OpenObjections reads the objections of n. If the file cannot be read, Add says so.
+func (n *Notary) OpenObjections() *Objections {
+	s := &Objections{path: n.Guard + ".objections"}
+	text, err := os.ReadFile(s.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s
+	}
+	if s.unread = newer.CheckJSON(s.path, text, 1); s.unread != nil {
+		return s
+	}
+	var f objectionsFile
+	if err == nil {
+		err = json.Unmarshal(text, &f)
+	}
+	if s.all = f.Objections; err != nil {
+		s.unread = fmt.Errorf("the objections of witnesses in %s cannot be read: %w: if no node's files were put back "+
+			"from a copy, remove that file and restart the node", s.path, err)
+	}
+	return s
+}
+
+// Of returns the objections to a log, also the overruled ones.
+func (s *Objections) Of(origin string) []Objection {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
+}
+
+// Standing returns the objections that forbid signing a log, among the kept ones and more. It keeps nothing.
+func (s *Objections) Standing(origin string, more ...Objection) []Objection {
+	return slices.DeleteFunc(merge(s.Of(origin), more...), func(o Objection) bool { return o.Overruled || o.Origin != origin })
+}
+
+// Add keeps objections. If it returns nil, all that were ever added are on disk.
+func (s *Objections) Add(more ...Objection) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if all := merge(s.all, more...); !slices.Equal(all, s.all) {
+		s.all, s.unstored = all, true
+	}
+	if s.unread != nil || !s.unstored {
+		return s.unread
+	}
+	text, err := json.Marshal(objectionsFile{1, s.all})
+	if err == nil {
+		err = files.Replace(s.path, append(text, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("keep the objections of witnesses: %w", err)
+	}
+	s.unstored = false
+	return nil
+}
+
+// Overrule sets aside what a witness claims against a log without proof, now and later. The error's kind is
+// NotFound if it has no objection, and Conflict if it has proved one.
+func (s *Objections) Overrule(origin, witness string) error {
+	all := slices.DeleteFunc(s.Of(origin), func(o Objection) bool { return o.Witness != witness })
+	if len(all) == 0 {
+		return registry.Errorf(registry.NotFound, "this node knows no objection by a witness %.80q: "+
+			"give the command to a voter, with a name that dcann cluster status shows", witness)
+	}
+	for i, o := range all {
+		if o.Proved {
+			return registry.Errorf(registry.Conflict, "a proved objection cannot be overruled: %v", o)
+		}
+		all[i].Overruled = true
+	}
+	return s.Add(all...)
+}

@@ -1,0 +1,53 @@
+package notary
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+)
+
+func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
+	t.Parallel()
+	n := &Notary{Guard: filepath.Join(t.TempDir(), "guard")}
+	claim := Objection{Origin: "log", Witness: "w", Key: "key", Size: 9}
+	proved := claim
+	proved.Proved = true
+	for _, step := range []struct {
+		name     string
+		do       func(*Objections) error
+		refusal  error
+		standing int
+	}{
+		{"nothing to overrule", func(s *Objections) error { return s.Overrule("log", "w") }, registry.NotFound, 0},
+		{"a claim", func(s *Objections) error { return s.Add(claim, claim) }, nil, 1},
+		{"another log is overruled", func(s *Objections) error { return s.Overrule("other", "w") }, registry.NotFound, 1},
+		{"overruled", func(s *Objections) error { return s.Overrule("log", "w") }, nil, 0},
+		{"the claim again", func(s *Objections) error { return s.Add(claim) }, nil, 0},
+		{"a proof", func(s *Objections) error { return s.Add(proved) }, nil, 1},
+		{"a proof stays", func(s *Objections) error { return s.Overrule("log", "w") }, registry.Conflict, 1},
+	} {
+		err := step.do(n.OpenObjections())
+		if s := n.OpenObjections(); !errors.Is(err, step.refusal) || len(s.Standing("log")) != step.standing || len(s.Standing("other")) > 0 {
+			t.Errorf("%s: %v; after a restart: %v", step.name, err, s.Standing("log"))
+		}
+	}
+}
+
+func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{`{"v":1,"obj`: "cannot be read", `{"v":2}`: "newer release"} {
+		n := &Notary{Guard: filepath.Join(t.TempDir(), "guard")}
+		path := n.OpenObjections().path
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		err := n.OpenObjections().Add(Objection{Origin: "log"})
+		if after, _ := os.ReadFile(path); err == nil || !strings.Contains(err.Error(), want) || string(after) != text {
+			t.Errorf("%s: %v; the file is now %s", text, err, after)
+		}
+	}
+}

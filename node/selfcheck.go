@@ -1,0 +1,133 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/resolver"
+)
+
+// selfCheck has what a node found when it looked at its registry as a foreign resolver does (DESIGN 14).
+type selfCheck struct {
+	proof   atomic.Pointer[checkedProof]
+	outside atomic.Pointer[error] // of the last look through the zone's endpoints; nil if there was none
+}
+
+// checkedProof is the result of verifyOwn. Anybody can ask /readyz, so it is used again for a second.
+type checkedProof struct {
+	published *state.Publication
+	trust     *proof.Trust
+	at        time.Time
+	err       error
+}
+
+// checksItself reports whether the node knows what clients demand of it.
+func (n *Node) checksItself() bool { return n.zone != nil || n.witnesses != nil }
+
+// whyRefused returns why clients refuse the registry's answers, or nil.
+func (n *Node) whyRefused(s *session) error {
+	if err := n.checkProof(s); err != nil {
+		return err
+	}
+	if err := n.self.outside.Load(); err != nil && *err != nil {
+		return fmt.Errorf("asked at the addresses in the root zone: %w", *err)
+	}
+	return nil
+}
+
+// checkProof verifies this node's own proof of the policy, under the root zone or else the file of witnesses.
+// It asks nobody.
+func (n *Node) checkProof(s *session) error {
+	policy, published, trust := s.store.Policy(), s.store.Log().Published(), n.witnesses
+	if !n.checksItself() {
+		return nil
+	}
+	if policy == nil || published == nil {
+		return errors.New("no checkpoint is published")
+	}
+	if n.zone != nil {
+		r, err := n.zone.Registry(context.Background(), policy.Country)
+		if err != nil {
+			return err
+		}
+		if trust = r.Signers; !trust.HasKey(published.Key) {
+			return fmt.Errorf("the root zone lacks the key of the log: ask the board to add %s to the logs of country %s",
+				published.Key, policy.Country)
+		}
+		if err := checkAdmitted(n.zone.Zone().Find(policy.Country), policy, published.Origin); err != nil {
+			return err
+		}
+	} else if !trust.Names(published.Origin) { // the file is needed only for its witnesses
+		return nil
+	}
+	last := n.self.proof.Load()
+	if last == nil || last.published != published || last.trust != trust || time.Since(last.at) > time.Second {
+		last = &checkedProof{published, trust, time.Now(), verifyOwn(s, trust)}
+		n.self.proof.Store(last)
+	}
+	return last.err
+}
+
+func verifyOwn(s *session, trust *proof.Trust) error {
+	ctx, cancel := context.WithTimeout(s.ended, time.Second)
+	defer cancel()
+	b, err := s.store.Log().SubjectBundle(ctx, merkle.PolicyKey(string(s.store.Policy().Country)))
+	if err == nil {
+		_, err = proof.Verify(b, trust, nil, time.Now())
+	}
+	return err
+}
+
+// lookFromOutside resolves the registry through the addresses in the root zone, once in each refresh of the
+// zone, until ctx is done. That finds a wrong address or certificate, and witnesses that show another log.
+func (n *Node) lookFromOutside(ctx context.Context) {
+	every := time.NewTicker(cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh))
+	defer every.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-every.C:
+		}
+		provable := false
+		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
+		var err error
+		if provable { // otherwise checkProof says more, and sees at once when that ends
+			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new one, which has asked no witness yet
+			_, _, err = r.Inspect(ctx, n.Country())
+			r.Close()
+		}
+		n.self.outside.Store(&err)
+	}
+}
+
+// warnings returns what /readyz and dcann cluster status say about the log, the witnesses and the zone.
+func (n *Node) warnings(s *session) (all []string) {
+	for _, o := range s.cluster.Objections() {
+		all = append(all, "the log is not signed: "+o.Error())
+	}
+	zone := n.zone.warning()
+	if zone != "" {
+		all = append(all, zone)
+	}
+	if err := n.whyRefused(s); err != nil {
+		all = append(all, "resolvers refuse this registry: "+err.Error())
+	}
+	cosigners := n.cosigners(s.store.Log())
+	switch trust, _ := n.witnessesOf(n.Country()); {
+	case n.notary != nil && trust == nil && zone == "":
+		all = append(all, "no witness is configured")
+	case trust != nil && !trust.IsQuorum(cosigners):
+		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+strings.Join(silent(cosigners), ", "))
+	}
+	return all
+}
