@@ -45,7 +45,7 @@ func (a *app) readRequest(ctx context.Context, link string) (*grant.Request, err
 		if err != nil {
 			return nil, err
 		}
-		link = strings.Trim(strings.ReplaceAll(string(text), "\x00", ""), "\xff\xfe") // a link is ASCII, also in UTF-16
+		link = strings.ToValidUTF8(strings.ReplaceAll(string(text), "\x00", ""), "") // a link is ASCII, also in UTF-16
 	}
 	r, err := grant.ParseLink(link)
 	if err != nil {
