@@ -77,7 +77,8 @@ func (s *grantStory) foundZone(ctx context.Context) error {
 	return s.runAll(ctx,
 		"zone key --out $dir/anna.pem", "zone key --out $dir/ben.pem", "zone key --out $dir/cleo.pem", "zone key --out $dir/online.pem",
 		"zone init --test --member anna=$dir/anna.pem --member ben=$dir/ben.pem --member cleo=$dir/cleo.pem --threshold 2 "+
-			"--online-key $dir/online.pem --country $dir/xz.json --country $dir/xy.json --decision 1 --reason founders --out $dir/first.json",
+			"--online-key $dir/online.pem --country $dir/xz.json --country $dir/xy.json "+
+			"--decision 1 --reason founders --out $dir/first.json",
 		"zone sign --key $dir/anna.pem $dir/first.json",
 		"zone sign --key $dir/ben.pem $dir/first.json",
 		"zone publish --dir $zone --key $dir/online.pem $dir/first.json")
@@ -97,7 +98,8 @@ func (s *grantStory) register(ctx context.Context, id, name, country, flags stri
 		return err
 	}
 	s.vars["name"] = name
-	s.vars[id], err = s.run(ctx, fmt.Sprintf("org create --rotation $dir/%s.pem --sign-key $dir/%[1]s-sign.pem --name $name ", id)+flags+at)
+	create := fmt.Sprintf("org create --rotation $dir/%s.pem --sign-key $dir/%[1]s-sign.pem --name $name ", id)
+	s.vars[id], err = s.run(ctx, create+flags+at)
 	if err != nil {
 		return err
 	}
