@@ -15,9 +15,13 @@ const (
 	EventAppended Event = "appended"
 	EventRevoked  Event = "revoked"
 	EventReplaced Event = "replaced"
+
+	// EventRestored says that the gate was restored from a backup, and may have lost receipts after Prev. Its Seq
+	// lies beyond theirs.
+	EventRestored Event = "restored"
 )
 
-// Ends reports whether nothing may follow the event.
+// Ends reports whether the event ends a grant.
 func (e Event) Ends() bool { return e == EventRevoked || e == EventReplaced }
 
 // ReceiptContent is the payload of a receipt.
@@ -106,7 +110,7 @@ func (c *ReceiptContent) check() error {
 	}
 	rest, ok := *c, true
 	switch c.Event {
-	case EventGranted, EventRevoked:
+	case EventGranted, EventRevoked, EventRestored:
 	case EventRead:
 		ok, rest.Path = registry.ValidPath(c.Path), ""
 	case EventAppended:
@@ -117,7 +121,7 @@ func (c *ReceiptContent) check() error {
 		_, err := registry.ParseID(string(c.Provider))
 		ok, rest.Provider, rest.Successor = err == nil && isName(c.Successor), "", ""
 	default:
-		return invalid("event %.16q: expected granted, read, appended, revoked or replaced", c.Event)
+		return invalid("event %.16q: expected granted, read, appended, revoked, replaced or restored", c.Event)
 	}
 	if !ok || rest.Path+rest.File+string(rest.S256)+string(rest.Provider)+string(rest.Successor) != "" {
 		return invalid("event %s: expected path with read; path, file and s256 with appended; provider and successor with replaced", c.Event)
@@ -136,6 +140,9 @@ func (c Chains) Add(r *Receipt) error {
 		return nil
 	}
 	if last != nil && last.Event.Ends() {
+		if r.Seq > last.Seq && (r.Event == EventRestored || r.Event.Ends()) { // a restored gate says it again
+			return nil
+		}
 		return registry.Errorf(registry.Unverifiable,
 			"receipt %d of grant %s says %s, although receipt %d says %s: keep both, as signed evidence against %s",
 			r.Seq, r.Grant, r.Event, last.Seq, last.Event, r.Iss)
@@ -146,6 +153,8 @@ func (c Chains) Add(r *Receipt) error {
 		return nil
 	case last == nil:
 		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts before number %d are missing", r.Grant, r.Seq)
+	case r.Event == EventRestored && r.Seq > last.Seq && r.Iss == last.Iss:
+		return nil
 	case r.Seq > last.Seq+1:
 		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts between %d and %d are missing", r.Grant, last.Seq, r.Seq)
 	case r.Seq != last.Seq+1 || r.Prev != last.Name || r.Iss != last.Iss:

@@ -131,6 +131,9 @@ type Item struct {
 type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
+
+	// Omitted counts what a vault behind the gate has under names that the gate cannot pass on.
+	Omitted int `json:"omitted,omitzero"`
 }
 
 // Deleted is something that was deleted or overwritten, and can be brought back.

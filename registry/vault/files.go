@@ -98,10 +98,15 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 
 // List returns what is directly in a folder of the place at path. folder is "" for the place itself. Each
 // name passes CheckName.
-func (s *Session) List(ctx context.Context, path, folder string) (items []Item, _ error) {
+func (s *Session) List(ctx context.Context, path, folder string) ([]Item, error) {
+	all, err := s.list(ctx, path, folder)
+	return all.Items, err
+}
+
+func (s *Session) list(ctx context.Context, path, folder string) (all Listing, _ error) {
 	to, err := route(path, folder, true)
 	if err != nil {
-		return nil, err
+		return all, err
 	}
 	err = s.pages(func(query string) (string, error) {
 		var page Listing
@@ -113,20 +118,27 @@ func (s *Session) List(ctx context.Context, path, folder string) (items []Item, 
 				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is no name of a file", s.Gate.Issuer, item.Name)
 			}
 		}
-		items = append(items, page.Items...)
+		all.Items, all.Omitted = append(all.Items, page.Items...), all.Omitted+page.Omitted
 		return page.Next, nil
 	})
-	return items, err
+	return all, err
 }
 
 // Files returns all files of the place at path, also those in folders, with names such as "2026/march.json".
-func (s *Session) Files(ctx context.Context, path string) (files []Item, _ error) {
+func (s *Session) Files(ctx context.Context, path string) ([]Item, error) {
+	files, _, err := s.Walk(ctx, path)
+	return files, err
+}
+
+// Walk is Files, and also counts what the listings omit. Unless that is 0, a copy of the files is not whole.
+func (s *Session) Walk(ctx context.Context, path string) (files []Item, omitted int, _ error) {
 	for folders := []string{""}; len(folders) > 0; folders = folders[1:] {
-		items, err := s.List(ctx, path, folders[0])
+		l, err := s.list(ctx, path, folders[0])
 		if err != nil {
-			return nil, err
+			return nil, 0, err
 		}
-		for _, item := range items {
+		omitted += l.Omitted
+		for _, item := range l.Items {
 			if item.Name = folders[0] + item.Name; strings.HasSuffix(item.Name, "/") {
 				folders = append(folders, item.Name)
 			} else {
@@ -134,7 +146,7 @@ func (s *Session) Files(ctx context.Context, path string) (files []Item, _ error
 			}
 		}
 	}
-	return files, nil
+	return files, omitted, nil
 }
 
 // Deleted returns the holder's files and places that can be brought back, oldest first.

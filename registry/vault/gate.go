@@ -68,13 +68,17 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	return g, nil
 }
 
-// Now returns the time at the gate. People's clocks are often wrong, so sign with this one.
-func (g *Gate) Now() time.Time { return time.Now().Add(g.ahead) }
+// Now returns the time at the gate. People's clocks are often wrong, so sign grants with this one. It is at most a
+// day from this machine's time: otherwise a gate could have a grant signed that lasts for years.
+func (g *Gate) Now() time.Time {
+	const most = 24 * time.Hour
+	return time.Now().Add(min(max(g.ahead, -most), most))
+}
 
 // Token asks for an access token. by is an auth key for ScopeHolder, and a sign key otherwise. Its locations
 // lie under the issuer. Its grant is not verified.
 func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token, error) {
-	assertion, err := grant.Assert(by, g.Issuer, g.Now())
+	assertion, err := grant.Assert(by, g.Issuer, time.Now().Add(g.ahead))
 	if err != nil {
 		return nil, err
 	}

@@ -154,6 +154,25 @@ func TestAGateCannotMakeUpAGrant(t *testing.T) {
 	}
 }
 
+func TestAGateCannotKeepAGrantAlive(t *testing.T) {
+	for reason, end := range map[grant.Reason]func(*scene){
+		grant.Expired:      func(s *scene) { s.Pass(400 * 24 * time.Hour) },
+		grant.EpochChanged: func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) },
+	} {
+		s := newScene(t)
+		var first []byte
+		lie(s.vault, vault.PathToken, func(_ int, body []byte) (int, []byte) {
+			if first == nil {
+				first = body
+			}
+			return http.StatusOK, first
+		})
+		g := s.access().Grant()
+		end(s)
+		s.is(reason, second(company.New(s.shop.Signer, s.Resolver(), company.Options{}).Resume(t.Context(), g)))
+	}
+}
+
 func TestAKeyThatWasListedAMomentAgoCounts(t *testing.T) {
 	s := newScene(t)
 	r := resolver.New(s.Trust, resolver.Options{Refresh: time.Hour, Timeout: time.Minute})

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
 )
 
 // maxSuccessors is how many replacements are followed at once. Gates can name them without end.
@@ -44,6 +45,9 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 			return nil, err
 		}
 	}
+	if err := c.inForce(ctx, g); err != nil {
+		return nil, err
+	}
 	life := time.Duration(min(t.ExpiresIn, 3600)) * time.Second
 	conn := &connection{grant: g, session: session, renew: asked.Add(life * 3 / 4),
 		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: asked.Add(life)}}
@@ -57,6 +61,25 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 		return nil, grant.Errorf(vault.WrongGate, "the gate at %s names no location of the grant", gate.Issuer)
 	}
 	return conn, nil
+}
+
+// inForce refuses a grant for which an honest gate gives no token: it is no consent now. The time is that of the
+// company's proved record. While that cannot be proved, only this machine's clock is asked.
+func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
+	now := time.Now()
+	own, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
+	if err == nil && !own.Proof.Stale {
+		now = own.Proof.AsOf.Millis().Time()
+	}
+	switch {
+	case now.Unix() >= g.Exp:
+		return grant.Errorf(grant.Expired, "the grant %s has expired, although %s still honours it", g.Name, g.Aud)
+	case g.Iat > now.Add(25*time.Hour).Unix(): // a wallet follows a gate's clock for a day
+		return grant.Errorf(vault.WrongGate, "%s gave a grant that is dated in the future", g.Aud)
+	case err == nil && own.Organisation != nil && own.Organisation.Epoch > g.Grantee.Epoch:
+		return grant.Errorf(grant.EpochChanged, "the grant %s is from before this company was sold or merged: ask again", g.Name)
+	}
+	return nil
 }
 
 func (conn *connection) location(path string) string { return conn.session.Gate.Issuer + path + "/" }

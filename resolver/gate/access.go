@@ -89,15 +89,19 @@ func (g *Gate) addAccess(t *rows, a *allowed, c grant.ReceiptContent) (string, e
 	return g.addReceipt(t, a.name, &a.row, c)
 }
 
-// stillLive returns a function that fails once the grant has ended, at whichever gate.
-func (g *Gate) stillLive(ctx context.Context, a *allowed) func() error {
-	content, path := a.row.Content, a.facts.Path
-	return func() error {
+// watches returns the checks for a transfer under way. They see what any gate of the provider has done.
+func (g *Gate) watches(ctx context.Context, a *allowed) (ended, allowed func() error) {
+	content, path, key := a.row.Content, a.facts.Path, a.facts.TokenKey
+	ended = func() error {
 		var row struct{ Deposit grant.Deposit }
 		if _, err := g.store.read(ctx, grants+string(a.name), &row); err != nil {
 			return err
 		}
 		return grant.CheckScope(&content, &grant.Facts{Now: g.now(), Deposit: row.Deposit, Path: path})
+	}
+	return ended, func() error {
+		_, err := g.allow(ctx, a.name, key, "", func([]string) string { return path })
+		return err
 	}
 }
 
@@ -128,7 +132,7 @@ func (g *Gate) read(c *call, a *allowed, route string, begin func() error) error
 		return err
 	}
 	w := &transfer{call: c, begin: begin}
-	w.watch(g.stillLive(c.r.Context(), a))
+	w.watch(g.watches(c.r.Context(), a))
 	return w.result(g.contents.read(w, c, at))
 }
 
@@ -172,7 +176,7 @@ func (g *Gate) appendGranted(c *call, name grant.Name, key jws.Multikey, route s
 	if route != a.facts.Path+"/" {
 		return grant.Errorf(grant.OutsideGrant, "post to the strand's location itself: the vault chooses the file's name")
 	}
-	body, err := g.upload(c, a.row.Content.Grantee.ID)
+	body, err := g.upload(c, key)
 	if err != nil {
 		return err
 	}
@@ -185,7 +189,7 @@ func (g *Gate) appendGranted(c *call, name grant.Name, key jws.Multikey, route s
 	if err := body.limit(l.AppendBytes-a.row.Appended.Bytes, usedUp); err != nil {
 		return err
 	}
-	body.watch(g.stillLive(ctx, a))
+	body.watch(g.watches(ctx, a))
 	at := target{a.row.Content.Iss, a.facts.Path, g.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()}
 	answer := vault.Receipted{Name: at.name}
 	err = g.contents.add(ctx, at, body, func(t *rows) (err error) {

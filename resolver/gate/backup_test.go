@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -18,6 +19,14 @@ type backedUp struct {
 	*scene
 	backup, revocations  []byte
 	live, revoked, later *grant.Grant
+	receipts             []*grant.Receipt // before the restore
+}
+
+func (s *backedUp) listed() (all []*grant.Receipt) {
+	for line, err := range s.holder().Receipts(s.Context(), "") {
+		all = append(all, must(grant.ParseReceipt(must(line, err).Receipt)))
+	}
+	return all
 }
 
 func newBackedUp(t *testing.T) *backedUp {
@@ -30,12 +39,13 @@ func newBackedUp(t *testing.T) *backedUp {
 	var backup bytes.Buffer
 	s.is("", s.vault.Gate.Backup(t.Context(), &backup, true))
 	s.later = s.give(nil)
+	s.is("", errors.Join(s.read(s.under(s.live)), s.read(s.under(s.revoked))))
 	must(s.holder().Revoke(t.Context(), s.revoked.Name))
 	torn := must(os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0))
 	must(torn.WriteString("\n" + string(s.live.Name) + " 12"))
 	s.is("", torn.Close())
 	must(s.holder().Revoke(t.Context(), s.later.Name))
-	s.backup, s.revocations = backup.Bytes(), must(os.ReadFile(file))
+	s.backup, s.revocations, s.receipts = backup.Bytes(), must(os.ReadFile(file)), s.listed()
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 	s.Stores(&s.vault.Config)
 	return s
@@ -61,8 +71,12 @@ func TestARestoreReplaysRevocations(t *testing.T) {
 	done := must(s.restore(s.backup, strings.ReplaceAll(string(s.revocations), "\n", "\r\n")))
 	s.equal([2]int{done.Revoked, done.Paused}, [2]int{2, 0})
 	s.is("", s.vault.Gate.Sweep(ctx))
-	s.equal(s.events(s.holder()), "granted granted revoked")
+	s.equal(s.events(s.holder()), "granted granted restored revoked")
 	s.is("", s.read(s.under(s.live)))
+	chains := grant.Chains{}
+	for _, r := range append(s.receipts, s.listed()[2:]...) { // what she has kept, and what is new
+		s.is("", chains.Add(r))
+	}
 	s.is(grant.Revoked, s.read(s.under(s.revoked)))
 	s.is(grant.Revoked, second(s.holder().Deposit(ctx, s.later)))
 	s.equal(must(s.get(s.holder(), "big")), strings.Repeat("0123456789", 60_000))

@@ -68,6 +68,7 @@ func (g *Gate) bearer(c *call) (bearer, error) {
 // client is a holder or a grantee whose token is good.
 type client struct {
 	*party
+	token   bearer
 	account account
 	holder  bool
 }
@@ -90,7 +91,12 @@ func (g *Gate) client(c *call, n need, scopes ...vault.Scope) (*client, error) {
 	if !slices.Contains(scopes, b.scope) {
 		return nil, grant.Errorf(vault.WrongScope, "this request needs a token with one of the scopes %v", scopes)
 	}
-	ctx, who := c.r.Context(), &client{holder: b.scope == vault.ScopeHolder}
+	return g.clientOf(c, n, b)
+}
+
+// clientOf checks that a token's key is still the client's.
+func (g *Gate) clientOf(c *call, n need, b bearer) (who *client, err error) {
+	ctx, who := c.r.Context(), &client{token: b, holder: b.scope == vault.ScopeHolder}
 	if _, err := g.store.read(ctx, accounts+string(b.client), &who.account); err != nil {
 		return nil, err
 	}

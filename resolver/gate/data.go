@@ -98,7 +98,9 @@ func (g *Gate) ownData(c *call, route string, reading bool) error {
 		}
 		return errNotYours
 	})
+	stillHers := func() error { _, err := g.clientOf(c, recentProof, who.token); return err }
 	w := &transfer{call: c}
+	w.watch(nil, stillHers)
 	switch method := c.r.Method; {
 	case err != nil:
 		return err
@@ -112,10 +114,11 @@ func (g *Gate) ownData(c *call, route string, reading bool) error {
 	case who.account.Blocked:
 		return errBlocked
 	}
-	body, err := g.upload(c, who.id)
+	body, err := g.upload(c, who.token.key)
 	if err != nil {
 		return err
 	}
 	defer body.end()
+	body.watch(nil, stillHers)
 	return body.result(w.result(g.contents.write(w, c, at, body)))
 }

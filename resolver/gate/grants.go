@@ -3,6 +3,7 @@ package gate
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"net/http"
 	"time"
 
@@ -92,21 +93,23 @@ func (g *Gate) checkDeposit(c *call, who *client, given *grant.Grant) (d grant.D
 	provider, _ := g.provider(ctx) // Check says what is wrong with it
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: who.Party,
 		Provider: provider.aged(fresh, now)}
-	if !given.Open() {
-		if g.mayLookUp(c) { // the wallet has just seen its record, and the cache may be older
-			grantee = g.parties.afresh(ctx, given.Grantee.ID)
-		} else {
-			grantee = g.parties.get(ctx, given.Grantee.ID)
+	check := func(resolve func(context.Context, registry.ID) *party) error {
+		if !given.Open() {
+			grantee = resolve(ctx, given.Grantee.ID)
+			f.Grantee = grantee.aged(fresh, now)
 		}
-		f.Grantee = grantee.aged(fresh, now)
-	}
-	for _, p := range all {
-		f.Path, f.Strands = p.Path, p.strands()
-		if err := grant.Check(&given.Content, &f); err != nil {
-			return d, nil, err
+		for _, p := range all {
+			f.Path, f.Strands = p.Path, p.strands()
+			if err := grant.Check(&given.Content, &f); err != nil {
+				return err
+			}
 		}
+		return nil
 	}
-	return f.Deposit, grantee, nil
+	if err = check(g.parties.get); err != nil && g.mayLookUp(c) { // the wallet may have seen a newer record of the grantee
+		err = check(g.parties.afresh)
+	}
+	return f.Deposit, grantee, err
 }
 
 func (p *place) strands() []grant.Strand {

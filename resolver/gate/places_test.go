@@ -245,7 +245,8 @@ func TestNoByteLeavesWithoutItsReceipt(t *testing.T) {
 	shop := s.under(s.give(nil))
 	must(shop.Token(t.Context()))
 	rows.full.Store(true)
-	for _, r := range [][]string{{"GET", "/a.txt"}, {"HEAD", "/a.txt"}, {"GET", "/"}, {"GET", "/a.txt", "If-None-Match", "*"}} {
+	for _, r := range [][]string{{"GET", "/a.txt"}, {"HEAD", "/a.txt"}, {"GET", "/"}, {"GET", "/a.txt", "If-None-Match", "*"},
+		{"GET", "/a.txt", "If-Match", `"x"`}, {"GET", "/a.txt", "Range", "bytes=9-"}} {
 		answer, body := s.send(shop, r[0], s.path+r[1], "", r[2:]...)
 		s.equal(answer.StatusCode, http.StatusInsufficientStorage)
 		s.equal(answer.Header.Get("ETag")+answer.Header.Get("Last-Modified"), "")

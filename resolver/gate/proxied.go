@@ -54,18 +54,22 @@ func (p proxied) read(w http.ResponseWriter, c *call, at target) error {
 	if err != nil {
 		return err
 	}
-	items, err := p.vault.List(c.r.Context(), at.route())
+	items, err := p.vault.ListAll(c.r.Context(), at.route())
 	if err != nil {
 		return failed(err)
 	}
 	var l vault.Listing
 	for _, item := range items {
-		if item.Name <= after || vault.CheckName(strings.TrimSuffix(item.Name, "/")) != nil {
+		if item.Name <= after {
 			continue
 		}
 		if len(l.Items) == 10*page {
 			l.Next = l.Items[len(l.Items)-1].Name
 			break
+		}
+		if vault.CheckName(strings.TrimSuffix(at.name+item.Name, "/")) != nil || upstream.CheckPath(at.route()+item.Name) != nil {
+			l.Omitted++
+			continue
 		}
 		l.Items = append(l.Items, vault.Item{Name: item.Name, Size: item.Size, Modified: item.Modified.UTC()})
 	}
@@ -122,6 +126,6 @@ func (p proxied) clear(ctx context.Context, path string) error {
 }
 
 func (p proxied) isEmpty(ctx context.Context, at place) (bool, error) {
-	items, err := p.vault.List(ctx, at.Path+"/")
+	items, err := p.vault.ListAll(ctx, at.Path+"/")
 	return len(items) == 0, failed(err)
 }

@@ -13,6 +13,15 @@ import (
 // addReceipt signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
 // grant's row. The update holds the holder's lock.
 func (g *Gate) addReceipt(t *rows, name grant.Name, row *grantRow, c grant.ReceiptContent) (string, error) {
+	if row.Restored < g.restored {
+		// Holder and grantee may have receipts that the backup lacked. No number may be used twice.
+		if row.Restored = g.restored; row.Seq > 0 {
+			row.Seq = max(row.Seq, uint64(g.restored)*1000)
+			if _, err := g.addReceipt(t, name, row, grant.ReceiptContent{Event: grant.EventRestored}); err != nil {
+				return "", err
+			}
+		}
+	}
 	now := g.now()
 	c.Grant, c.Seq, c.Prev, c.Iat = name, row.Seq, row.Prev, now.Unix()
 	receipt, err := c.Sign(g.signer())

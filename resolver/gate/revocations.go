@@ -28,6 +28,7 @@ import (
 type revocations struct {
 	file    *os.File // nil if the gate has none
 	id      string
+	writing chan struct{} // bounds the writes that can hang
 	failing atomic.Bool
 }
 
@@ -50,7 +51,7 @@ func openRevocations(path string) (*revocations, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
-	return &revocations{file: f, id: id}, nil
+	return &revocations{file: f, id: id, writing: make(chan struct{}, 64)}, nil
 }
 
 func readRevocationsHeader(r *bufio.Reader) (id string, _ error) {
@@ -62,18 +63,35 @@ func readRevocationsHeader(r *bufio.Reader) (id string, _ error) {
 	return id, gateRow{Format: version}.check("the file of revocations", "")
 }
 
-func (r *revocations) append(how ending) error {
+func (r *revocations) append(how ending) (err error) {
 	if r.file == nil {
 		return nil
 	}
 	text := strings.TrimSpace(fmt.Sprintf("%s %s %s", how.Grant, how.Provider, how.Successor))
-	_, err := fmt.Fprintf(r.file, "\n%s %s ;\n", text, checksum(text))
-	if err == nil {
-		err = r.file.Sync()
+	defer func() { r.failing.Store(err != nil) }()
+	done, late := make(chan error, 1), time.After(copyTime)
+	select {
+	case r.writing <- struct{}{}:
+		go func() { // nobody waits for it beyond copyTime, since a hanging disk may never let it end
+			defer func() { <-r.writing }()
+			_, err := fmt.Fprintf(r.file, "\n%s %s ;\n", text, checksum(text))
+			done <- errors.Join(err, r.file.Sync())
+		}()
+	case <-late:
+		return errSlowCopy
 	}
-	r.failing.Store(err != nil)
-	return err
+	select {
+	case err := <-done:
+		return err
+	case <-late:
+		return errSlowCopy
+	}
 }
+
+// copyTime is how long the file of revocations can hold up a revocation.
+const copyTime = 5 * time.Second
+
+var errSlowCopy = errors.New("the disk of the file of revocations does not answer")
 
 func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 

@@ -103,6 +103,7 @@ type grantRow struct {
 	Seq      uint64     // of the next receipt
 	Prev     grant.Name // the last receipt
 	Appended usage
+	Restored int64 `cbor:",omitempty"` // the last restore that its receipts know of
 }
 
 // counts reports whether the grant is among the live ones of its holder's account.

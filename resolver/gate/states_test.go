@@ -3,6 +3,8 @@ package gate_test
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io"
 	"net/http"
 	"slices"
 	"sync/atomic"
@@ -215,7 +217,11 @@ func TestTheftAndRecovery(t *testing.T) {
 	s.Pass(3 * day)
 	s.is("", s.vault.Gate.Sweep(ctx))
 	thief = s.vault.Client().As(stolen, vault.ScopeHolder)
+	content, sender := io.Pipe()
+	late := make(chan error)
 	must(thief.Holder(ctx))
+	go func() { late <- thief.Put(ctx, s.path, "b.txt", vault.Upload{Body: content, Size: -1}) }()
+	must(sender.Write(make([]byte, 32<<20))) // more than the buffers of a connection, so the gate is reading
 	s.alice.Keys = hers
 	s.alice.Update()
 	her := s.holder()
@@ -223,6 +229,10 @@ func TestTheftAndRecovery(t *testing.T) {
 		s.is("", her.Undelete(ctx, d.ID))
 	}
 	s.is(grant.KeyGone, second(thief.Holder(ctx))) // at once, since she has signed in
+	sender.Close()
+	if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
+		t.Fatalf("an upload that the thief began before: %v", err)
+	}
 	s.is("", s.read(s.under(g)))
 	s.equal(must(s.get(her, "b.txt")), "hers")
 	s.equal(must(her.Files(ctx, health))[0].Name, "a.txt")
@@ -280,6 +290,8 @@ func TestLimitsOfAnAddress(t *testing.T) {
 	s.equal(s.Lookups(stranger.ID), 0)
 	her := s.holder()
 	s.is("", s.read(her)) // a customer gets the cached record
+	forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
+	s.is(vault.RateLimited, second(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // and that does not show
 
 	s.vault.Config.Limits.RequestsPerSecond = 1e-6
 	s.vault.Serve(s.vault.Sibling())

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -119,9 +121,16 @@ func backupIntoAFile(s *scene, gates [2]*gate.Gate) {
 
 func TestBeforeAWebDAVServer(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()})
+	root := t.TempDir()
+	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
 	t.Cleanup(server.Close)
-	guardsAnUpstream(t, server.URL)
+	s := guardsAnUpstream(t, server.URL)
+	for _, name := range []string{"report%202026.pdf", "notes.meta"} {
+		s.is("", os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
+	}
+	if _, omitted, err := s.holder().Walk(t.Context(), s.path); omitted != 2 {
+		t.Errorf("%d omitted, %v: expected that a listing counts the two names that it cannot show", omitted, err)
+	}
 }
 
 func TestBeforeASolidServer(t *testing.T) {

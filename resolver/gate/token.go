@@ -119,31 +119,38 @@ func (g *Gate) authenticate(c *call, a *grant.Assertion, scope vault.Scope) (jws
 	if err != nil {
 		return "", err
 	}
-	use, p := registry.UseSign, (*party)(nil)
+	use := registry.UseSign
 	if scope == vault.ScopeHolder {
 		use = registry.UseAuth
-	}
-	if scope == vault.ScopeHolder || !found { // signing in after a theft locks the thief out
-		wait := g.lookups.Take(c.from, 1, g.now())
-		if wait > 0 && !found {
-			return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many new clients from this address", RetryAfter: wait}
-		}
-		if wait == 0 {
-			p = g.parties.afresh(ctx, a.Client)
-		}
 	}
 	verify := func(p *party) (jws.Multikey, error) {
 		keys, err := g.lastKeys(p, known)
 		if err != nil {
 			return "", err
 		}
-		return a.Verify(keys.Record, use)
+		key, err := a.Verify(keys.Record, use)
+		if unknown := refusalFor(p.aged(KeepKeys, g.now())); err != nil && unknown != nil {
+			return "", unknown // as for a stranger
+		}
+		return key, err
 	}
-	var key jws.Multikey
-	if p != nil {
-		key, err = verify(p)
-	} else if key, err = verify(g.parties.atLeast(ctx, a.Client, known.Seq)); errors.Is(err, grant.KeyGone) && g.mayLookUp(c) {
-		key, err = verify(g.parties.afresh(ctx, a.Client)) // the key may be new
+	// A holder's record is always asked for: signing in after a theft locks the thief out. Others' records are if
+	// the key is not the cached one. Whoever fails learns nothing, not even whether this is a customer.
+	key, err := jws.Multikey(""), error(grant.KeyGone)
+	if found && scope != vault.ScopeHolder {
+		key, err = verify(g.parties.atLeast(ctx, a.Client, known.Seq))
+	}
+	if err != nil {
+		if wait := g.lookups.Take(c.from, 1, g.now()); wait == 0 {
+			key, err = verify(g.parties.afresh(ctx, a.Client))
+		} else {
+			if found {
+				key, err = verify(g.parties.atLeast(ctx, a.Client, known.Seq))
+			}
+			if err != nil && !strings.HasPrefix(string(scope), vault.ScopePrefix) {
+				return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address", RetryAfter: wait}
+			}
+		}
 	}
 	if err != nil {
 		return "", notAuthenticated(err, scope)

@@ -27,14 +27,19 @@ const smallFile = 16 << 10
 
 var errClientGone = errors.New("the client has gone")
 
-// watcher cuts a transfer when its grant ends.
+// watcher cuts a transfer that is no longer allowed.
 type watcher struct {
-	check   func() error // nil without a grant
-	checked time.Time
-	passed  int64 // bytes since then
+	ended   func() error // for each part: has the grant ended? nil for a holder
+	allowed func() error // each second: the whole check again
+
+	checked, rechecked time.Time
+	passed             int64 // bytes since checked
 }
 
-func (w *watcher) watch(check func() error) { w.check, w.checked = check, time.Now() }
+func (w *watcher) watch(ended, allowed func() error) {
+	now := time.Now()
+	*w = watcher{ended: ended, allowed: allowed, checked: now, rechecked: now}
+}
 
 // pass is called before more bytes pass. It calls renew with a new deadline for each part.
 func (w *watcher) pass(renew func(time.Time) error) error {
@@ -44,10 +49,14 @@ func (w *watcher) pass(renew func(time.Time) error) error {
 	}
 	w.passed, w.checked = 0, now
 	_ = renew(now.Add(partTime)) // not every server has deadlines
-	if w.check == nil {
-		return nil
+	switch {
+	case now.Sub(w.rechecked) >= time.Second:
+		w.rechecked = now
+		return w.allowed()
+	case w.ended != nil:
+		return w.ended()
 	}
-	return w.check()
+	return nil
 }
 
 // transfer is the http.ResponseWriter for files and listings. It lets no byte and no header of a successful
@@ -55,7 +64,7 @@ func (w *watcher) pass(renew func(time.Time) error) error {
 type transfer struct {
 	*call
 	watcher
-	begin func() error // may be nil
+	begin func() error // nil for a holder
 	err   error
 }
 
@@ -69,14 +78,17 @@ func (t *transfer) WriteHeader(status int) {
 	if t.status != 0 || t.err != nil || status < http.StatusOK {
 		return
 	}
-	if status/100 != 2 && status != http.StatusNotModified {
-		t.err = failureOf(status)
-		return
+	success := status/100 == 2 || status == http.StatusNotModified
+	if success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable {
+		if t.begin != nil { // these two tell a file's time and size, so they need a receipt too
+			if t.err = t.pass(t.renew); t.err == nil {
+				t.err = t.begin()
+			}
+		}
 	}
-	if t.err = t.pass(t.renew); t.err == nil && t.begin != nil {
-		t.err = t.begin()
-	}
-	if t.err == nil {
+	if !success {
+		t.err = cmp.Or(t.err, failureOf(status))
+	} else if t.err == nil {
 		t.resetHeader() // a vault behind the gate must not weaken them
 		t.Header()["Cache-Control"] = revalidate
 		_ = t.empty(status)

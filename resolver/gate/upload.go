@@ -12,22 +12,23 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 // uploads counts the uploads under way. Each takes room before it counts for a quota, so a client has few.
 type uploads struct {
 	mu sync.Mutex
-	of map[registry.ID]int
+	of map[jws.Multikey]int
 }
 
-const uploadsAtOnce = 32 // of one client
+const uploadsAtOnce = 32 // with one key
 
-func (u *uploads) add(client registry.ID, n int) bool {
+func (u *uploads) add(client jws.Multikey, n int) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.of == nil {
-		u.of = map[registry.ID]int{}
+		u.of = map[jws.Multikey]int{}
 	}
 	if u.of[client]+n > uploadsAtOnce {
 		return false
@@ -57,8 +58,8 @@ type upload struct {
 	err      error
 }
 
-// upload makes the checks that need no content. The caller calls end.
-func (g *Gate) upload(c *call, client registry.ID) (*upload, error) {
+// upload makes the checks that need no content. The caller calls watch, and later end.
+func (g *Gate) upload(c *call, client jws.Multikey) (*upload, error) {
 	h := c.r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
 	if mediaType = mime.FormatMediaType(mediaType, parameters); err != nil || len(mediaType) > 255 {
@@ -124,6 +125,10 @@ func (u *upload) Read(b []byte) (n int, err error) {
 	if err == nil {
 		if n, err = u.body.Read(b); err != nil && err != io.EOF {
 			err = errClientGone
+		} else if err == io.EOF { // a thief may have held the end back until after her recovery
+			if err = cmp.Or(u.allowed(), err); err != io.EOF {
+				n = 0
+			}
 		}
 	}
 	u.mu.Lock()

@@ -31,6 +31,16 @@ type entry struct {
 // List returns what is directly in a folder, sorted by name, without the names that CheckPath refuses. It asks by
 // WebDAV, and else for a Solid container. A folder that does not exist is empty.
 func (v *Vault) List(ctx context.Context, dir string) ([]Item, error) {
+	items, err := v.ListAll(ctx, dir)
+	return usable(items), err
+}
+
+func usable(items []Item) []Item {
+	return slices.DeleteFunc(items, func(i Item) bool { return CheckPath(i.Name) != nil })
+}
+
+// ListAll is List with the names that CheckPath refuses.
+func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
 		return nil, err
@@ -76,11 +86,11 @@ func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]e
 	if err != nil {
 		return nil, fmt.Errorf("read the upstream's listing: %w", err)
 	}
-	return children(v.locate(dir), dir, entries)
+	return children(v.locate(dir), entries)
 }
 
 // children compares only paths, since a vault behind a proxy may know itself under another host.
-func children(folder *url.URL, dir string, entries []entry) ([]Item, error) {
+func children(folder *url.URL, entries []entry) ([]Item, error) {
 	var items []Item
 	for _, e := range entries {
 		u, err := folder.Parse(strings.TrimSpace(e.Name))
@@ -99,9 +109,7 @@ func children(folder *url.URL, dir string, entries []entry) ([]Item, error) {
 		} else {
 			name = strings.TrimSuffix(name, "/")
 		}
-		if CheckPath(dir+name) == nil {
-			items = append(items, Item{name, max(e.Size, 0), e.Modified.UTC()})
-		}
+		items = append(items, Item{name, max(e.Size, 0), e.Modified.UTC()})
 	}
 	slices.SortStableFunc(items, func(a, b Item) int { return strings.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(items, func(a, b Item) bool { return a.Name == b.Name }), nil

@@ -207,7 +207,8 @@ func parseListing(text string) ([]Item, error) {
 		parse = parseMultistatus
 	}
 	v, _ := New("https://vault.invalid", Options{})
-	return v.read(&http.Response{Body: io.NopCloser(strings.NewReader(text))}, "s/k/", parse)
+	items, err := v.read(&http.Response{Body: io.NopCloser(strings.NewReader(text))}, "s/k/", parse)
+	return usable(items), err
 }
 
 func TestListings(t *testing.T) {

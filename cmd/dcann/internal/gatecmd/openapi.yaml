@@ -370,6 +370,7 @@ components:
               size: {type: integer}
               modified: {$ref: "#/components/schemas/Time"}
         next: {type: string}
+        omitted: {type: integer, description: How many files of an upstream vault have names that the gate cannot pass on}
     DeletedList:
       type: object
       required: [items]
