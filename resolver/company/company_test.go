@@ -159,17 +159,20 @@ func TestAGateCannotKeepAGrantAlive(t *testing.T) {
 		grant.Expired:      func(s *scene) { s.Pass(400 * 24 * time.Hour) },
 		grant.EpochChanged: func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) },
 	} {
-		s := newScene(t)
-		var first []byte
-		lie(s.vault, vault.PathToken, func(_ int, body []byte) (int, []byte) {
-			if first == nil {
-				first = body
-			}
-			return http.StatusOK, first
+		t.Run(string(reason), func(t *testing.T) {
+			s := newScene(t)
+			g := s.alice.Give(s.vault, s.yes())
+			var first []byte
+			lie(s.vault, vault.PathToken, func(_ int, body []byte) (int, []byte) {
+				if first == nil {
+					first = body
+				}
+				return http.StatusOK, first
+			})
+			s.is("", second(s.accept(g)))
+			end(s)
+			s.is(reason, second(company.New(s.shop.Signer, s.Resolver(), company.Options{}).Resume(t.Context(), g)))
 		})
-		g := s.access().Grant()
-		end(s)
-		s.is(reason, second(company.New(s.shop.Signer, s.Resolver(), company.Options{}).Resume(t.Context(), g)))
 	}
 }
 
