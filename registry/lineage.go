@@ -69,6 +69,9 @@ type Env struct {
 	Clock  Millis // the leader's clock, which iat is compared with; 0 means Now
 	Policy *Policy
 
+	// CountUndone keeps undone operations in the quotas, as a registry below level 7 does.
+	CountUndone bool
+
 	// InForce is the record in force. It is nil for a create and for an erased record.
 	InForce *Record
 	// RecordAt returns the record that the operation with this seq carried. Check calls it only for a
@@ -126,7 +129,7 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 	if err := checkIat(op.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return Verified{}, err
 	}
-	if err := v.next.count(op, env); err != nil {
+	if err := v.next.count(op, v.undone, env); err != nil {
 		return Verified{}, err
 	}
 	return v, nil

@@ -28,6 +28,9 @@ type modelOp struct {
 	sent   map[Digest]string // strand ids of its disclosures
 	time   Millis
 	base   *modelOp // the operation that carries the base (DESIGN 6); nil for a create
+
+	forgiven bool // undone, and out of the quotas
+	forgave  bool // a recover that has taken operations out of them
 }
 
 const (
@@ -202,7 +205,10 @@ func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 	}
 	hour, day, stops := 0, 0, 0
 	for _, o := range r.accepted {
-		if o.Act == Recover {
+		if o.Act == Deactivate && now-o.time < 24*3600*1000 {
+			stops++
+		}
+		if o.Act == Recover || o.forgiven {
 			continue
 		}
 		if now-o.time < 3600*1000 {
@@ -210,9 +216,6 @@ func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 		}
 		if now-o.time < 24*3600*1000 {
 			day++
-			if o.Act == Deactivate {
-				stops++
-			}
 		}
 	}
 	return hour >= 10 || day >= 30 || op.Act == Deactivate && stops >= 3
@@ -221,6 +224,7 @@ func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 func (r *modelRecord) push(op *modelOp) {
 	r.drop(op.time)
 	r.accepted = append(r.accepted, op)
+	var undone *modelOp
 	switch op.Act {
 	case Erase:
 		r.erased, r.held, r.accepted = true, nil, []*modelOp{op}
@@ -228,16 +232,33 @@ func (r *modelRecord) push(op *modelOp) {
 	case Create:
 	case Recover:
 		at := r.place(op.Undo)
-		op.base = r.stack[at].base
+		undone, op.base = r.stack[at], r.stack[at].base
 		r.stack = slices.Clone(r.stack[:at])
 	default:
 		op.base = r.inForce()
 	}
 	r.stack = append(r.stack, op)
+	if undone != nil {
+		r.forgive(op, undone)
+	}
 	for d, name := range op.sent {
 		r.held[d] = name
 	}
 	r.drop(op.time)
+}
+
+// forgive takes undone and all later operations out of the quotas, if the recover by may still do that today.
+func (r *modelRecord) forgive(by, undone *modelOp) {
+	today := 0
+	for _, o := range r.accepted {
+		if o.forgave && by.time-o.time < 24*3600*1000 {
+			today++
+		}
+	}
+	by.forgave = today < 3 || today < 6 && r.finalAt(by.time) == 0
+	for _, o := range r.accepted[1:] {
+		o.forgiven = o.forgiven || by.forgave && o.time >= undone.time
+	}
 }
 
 func (r *modelRecord) drop(now Millis) {

@@ -6,21 +6,30 @@ import (
 	"time"
 )
 
-// Counted is an accepted operation that counts for quotas.
+// refundsPerDay is how many recovers of a day give back the quota of what they undo. Without a limit, two keys could
+// make a history grow without end. As many again are kept for recovers after which nothing can be undone: a thief
+// cannot sign one.
+const refundsPerDay = 3
+
+// Counted is an accepted operation that counts for quotas, or a recover that has given quota back.
 type Counted struct {
-	Time Millis
-	Act  Act
+	Time   Millis
+	Act    Act
+	Undone bool // of a deactivation: it counts only for the quota of deactivations
 }
 
 // count enforces the quotas of DESIGN 6, rule 7, and adds op to the counted operations. Two acts are exempt:
 // a recover, because only a stronger key can undo it in turn, and an erase, because nothing can follow it.
-func (l *Lineage) count(op *Operation, env Env) error {
+func (l *Lineage) count(op *Operation, undone []Standing, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
+	if op.Act == Recover && !env.CountUndone {
+		l.refund(undone[0].Time, env)
+	}
 	if op.Act == Recover || op.Act == Erase {
 		return nil
 	}
-	any := func(Counted) bool { return true }
+	any := func(c Counted) bool { return c.Act != Recover && !c.Undone }
 	wait, why := l.wait(env.Now, hour, env.Policy.PerHour, any), fmt.Sprintf("%d operations an hour", env.Policy.PerHour)
 	if w := l.wait(env.Now, day, env.Policy.PerDay, any); w > wait {
 		wait, why = w, fmt.Sprintf("%d operations a day", env.Policy.PerDay)
@@ -36,6 +45,31 @@ func (l *Lineage) count(op *Operation, env Env) error {
 	}
 	l.Recent = append(l.Recent, Counted{Time: env.Now, Act: op.Act})
 	return nil
+}
+
+// refund takes all operations from since on out of the quotas: this recover or an earlier one has undone them. l is
+// the lineage after the recover.
+func (l *Lineage) refund(since Millis, env Env) {
+	left := refundsPerDay
+	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {
+		left *= 2
+	}
+	for _, c := range l.Recent {
+		if c.Act == Recover {
+			left--
+		}
+	}
+	if left <= 0 {
+		return
+	}
+	var kept []Counted
+	for _, c := range l.Recent {
+		c.Undone = c.Undone || c.Time >= since && c.Act == Deactivate // only an undone one can be repeated
+		if c.Time < since || c.Undone || c.Act == Recover || c.Act == Create {
+			kept = append(kept, c)
+		}
+	}
+	l.Recent = append(kept, Counted{Time: env.Now, Act: Recover})
 }
 
 // wait returns how long it takes until fewer than limit operations are younger than period. It counts the

@@ -34,7 +34,7 @@ type Key struct {
 	ID      string       `json:"id"`
 	Key     jws.Multikey `json:"key"`
 	Use     []Use        `json:"use"`
-	Retired *int64       `json:"retired,omitempty"` // unix seconds; later signatures do not count (DESIGN 7)
+	Retired *int64       `json:"retired,omitempty"` // unix seconds; later signatures do not count (DESIGN 6, 7)
 }
 
 // Has reports whether the key is listed for u.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/registry/jws"
@@ -26,6 +27,7 @@ type Replay struct {
 	disclosures   map[Digest]Disclosure
 	accreditation Accreditation
 	acceptances   map[Digest]*AcceptanceState
+	keyring       *atomic.Pointer[Keyring] // of an organisation, made at the first use; each operation begins another
 }
 
 // Accepted is an accepted operation. Undone means that a recover took it off the stack.
@@ -137,9 +139,9 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("%s is about %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	v, err = r.lineage.Check(op, Env{
+	v, err = r.lineage.Check(op, Env{ // a past history can arrive in a registry of any level, so it has the oldest counts
 		Home: r.home,
-		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt,
+		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,
 		Held: func(d Digest) (Disclosure, bool) { found, ok := held[d]; return found, ok && !r.past },
 	})
 	return v, held, err
@@ -160,6 +162,9 @@ func (r *Replay) append(v Verified) Outcome {
 	}
 	r.operations = append(r.operations, Accepted{Operation: op, Time: next.Updated})
 	r.known[op.Name] = o
+	if next.Kind == Organisation {
+		r.keyring = new(atomic.Pointer[Keyring])
+	}
 	for _, d := range op.Disclosures {
 		r.disclosures[d.Digest] = d
 	}

@@ -19,9 +19,33 @@ var quotaScenarios = map[string]scenario{
 		s.do("a", s.undo(op, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
 		s.do("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
-		s.now = start.Add(time.Hour) + 1
+	}},
+	"invalid_quota_after_theft": {"undone operations do not count, whatever the thief has undone himself (DESIGN 6, rule 7)", func(s *scene) {
+		s.file.Level = 7
+		s.do("a", s.draft(Create, passport(s, "a b")))
+		theft := s.do("b", s.draft(Update, passport(s, "c d")))
+		for range 3 + 8 { // three of his recovers give quota back
+			s.do("c", s.undo(s.do("d", s.draft(Update, passport(s, "c d"))), passport(s, "c d")))
+		}
+		s.refuse(Quota, "10 operations an hour", "c", s.draft(Update, passport(s, "c d")))
+		s.do("a", s.undo(theft, passport(s, "a")))
+		for range 9 {
+			s.do("a", s.draft(Update, passport(s, "a")))
+		}
+		s.refuse(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a")))
+	}},
+	"invalid_quota_refunds": {"six recovers a day give quota back, so a history cannot grow without end (DESIGN 6, rule 7)", func(s *scene) {
+		s.file.Level = 7
+		s.do("a", s.draft(Create, passport(s, "a b")))
+		s.do("a", s.undo(s.do("b", s.draft(Deactivate, nil)), passport(s, "a b")))
+		for range 5 + 9 {
+			s.do("a", s.undo(s.do("b", s.draft(Update, passport(s, "a b"))), passport(s, "a b")))
+		}
+		s.refuse(Quota, "10 operations an hour", "b", s.draft(Update, passport(s, "a b")))
+		s.now = start.Add(time.Hour)
+		s.do("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
 		s.refuse(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a b")))
-		s.retry(time.Second - time.Millisecond) // until the first update is
+		s.retry(12 * time.Second) // until the first update that counts is
 	}},
 	"invalid_quota_day": {"30 operations a day (DESIGN 6, rule 7)", func(s *scene) {
 		s.do("a", s.draft(Create, passport(s, "a")))

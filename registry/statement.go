@@ -249,8 +249,10 @@ func (a *Acceptance) Verify(provider *Record) error {
 }
 
 // Stands reports whether a statement that was logged at this time counts under the provider's present record.
-// It does while its key is listed. If the key is retired, only older statements stand (DESIGN 6). The error
-// is that of Verify.
+// It does while its key is listed. If the key is retired, only older statements stand. The error is that of
+// Verify.
+//
+// Deprecated: Use [Keyring.Counts], which also knows the keys that were retired and dropped.
 func (a *Acceptance) Stands(provider *Record, logged Millis) (bool, error) {
 	if err := a.Verify(provider); err != nil {
 		return false, err

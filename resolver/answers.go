@@ -167,7 +167,7 @@ func (a *answer) clone() *answer {
 	}
 	if a.Organisation != nil {
 		c.Organisation = new(*a.Organisation)
-		c.AccreditedUses = cloneUses(a.AccreditedUses)
+		c.AccreditedUses, c.Keyring = cloneUses(a.AccreditedUses), slices.Clone(a.Keyring)
 	}
 	return &c
 }

@@ -107,7 +107,7 @@ func (l *lookup) answerOf(id registry.ID, a *proof.Answer, version registry.OpID
 		case l.lost[key] > 0 || l.lostProvider(s):
 			withhold(&found.Strands[i], registry.CountryUnverifiable)
 		case s.Withheld == registry.ProviderForeign:
-			found.Foreign = append(found.Foreign, foreign{i, string(s.Last.Bytes()), s.Logged})
+			found.Foreign = append(found.Foreign, foreign{i, string(s.Last.Bytes()), s.Logged, s.How.Carried})
 		}
 	}
 	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {

@@ -10,7 +10,7 @@ import (
 // result like any other.
 func Party(r *Result, err error) grant.Party {
 	if err == nil {
-		p := grant.Party{Record: r.Content(), Uses: r.AccreditedUses}
+		p := grant.Party{Record: r.Content(), Uses: r.AccreditedUses, Keyring: r.keyring()}
 		if r.Organisation != nil {
 			p.Standing, p.Epoch = r.Organisation.Status, r.Organisation.Epoch
 		}
@@ -20,6 +20,9 @@ func Party(r *Result, err error) grant.Party {
 	if e, ok := errors.AsType[*Error](err); ok {
 		switch unproved.RetryAfter = e.RetryAfter; e.Kind {
 		case Invalid, Absent, Gone:
+			if e.Result != nil { // the receipts of a deactivated provider can still be checked
+				return grant.Party{Keyring: e.Result.Keyring}
+			}
 			return grant.Party{}
 		case Moved:
 			return grant.Party{Moving: true}

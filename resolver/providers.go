@@ -67,13 +67,15 @@ type foreign struct {
 	Strand    int             `json:"strand"` // index in Result.Strands
 	Statement string          `json:"statement"`
 	Logged    registry.Millis `json:"logged"`
+	Carried   bool            `json:"carried,omitzero"` // see registry.Logged
 }
 
 func (f foreign) place(s *wire.Strand, provider *Result) {
 	record := provider.content()
 	var accepted *registry.AcceptanceState
 	if statement, err := registry.ParseAcceptance([]byte(f.Statement)); err == nil {
-		if s.Accepted, _ = statement.Stands(&registry.Record{Keys: record.Keys}, f.Logged); s.Accepted {
+		logged := registry.Logged{Time: f.Logged, Abroad: true, Carried: f.Carried}
+		if s.Accepted = provider.keyring().Counts(statement, logged); s.Accepted {
 			accepted = &registry.AcceptanceState{Accepted: true}
 		}
 	}

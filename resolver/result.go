@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 
@@ -33,6 +34,10 @@ type Result struct {
 	// Only an active organisation has any.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
+	// Keyring has all keys that an organisation has and had, also if Version is set. Its method At returns those
+	// that count for a time.
+	Keyring registry.Keyring `json:"keyring,omitempty"`
+
 	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as it left
 	// them.
 	Version *Version `json:"version,omitzero"`
@@ -58,6 +63,16 @@ type Version struct {
 
 // Keys returns the keys that the record lists, retired ones too.
 func (r *Result) Keys() []registry.Key { return r.content().Keys }
+
+// keyring returns Keyring. An answer that an earlier release has cached lacks it: then only the listed keys count,
+// up to their time retired.
+func (r *Result) keyring() registry.Keyring {
+	if r.Keyring != nil || r.Organisation == nil {
+		return r.Keyring
+	}
+	listing := registry.Content{Iat: math.MaxInt64, Record: &registry.Record{Keys: r.Keys()}}
+	return registry.KeyringOf([]registry.Accepted{{Operation: &registry.Operation{Content: listing}}})
+}
 
 // Endpoints returns the endpoints that the record of an organisation lists.
 func (r *Result) Endpoints() []registry.Endpoint { return r.content().Endpoints }
@@ -99,7 +114,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	if l.Kind == registry.Organisation {
 		status, _ := history.Accreditation()
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
-		r.AccreditedUses = cloneUses(history.AccreditedUses())
+		r.AccreditedUses, r.Keyring = cloneUses(history.AccreditedUses()), slices.Clone(history.Keyring())
 	}
 	if l.Leaving() {
 		r.To = l.LastMove().To

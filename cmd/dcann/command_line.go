@@ -71,7 +71,7 @@ func commandLine(args []string) string {
 
 // neverEmpty matches the names of the flags that must not be empty. Most of them name a key, a file or a
 // directory.
-var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|strand|service|` +
+var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|replace|stolen|strand|service|` +
 	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version)$`)
 
 // checkEmpty refuses an empty value for the flags of neverEmpty. Such a value usually comes from a shell

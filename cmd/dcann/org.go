@@ -26,7 +26,8 @@ it is who it claims to be (dcann org status).`,
 			newOrgShowCommand(a), newOrgListCommand(a), newHistoryCommand(a, "org"), newCheckCommand(a, "org"))...)
 }
 
-// orgFlags are the flags that describe an organisation. apply copies the given ones into a record.
+// orgFlags are the flags that describe an organisation. apply copies the given ones into a record, except the
+// keys.
 type orgFlags struct {
 	name, lei, jurisdiction, domain  string
 	roles, endpoints, uses, signKeys []string
@@ -45,7 +46,7 @@ func (o *orgFlags) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.signKeys, "sign-key", nil, "keys that sign for it: [ID=]FILE or [ID=]MULTIKEY")
 }
 
-func (o *orgFlags) apply(a *app, r *registry.Record, f *pflag.FlagSet) error {
+func (o *orgFlags) apply(r *registry.Record, f *pflag.FlagSet) error {
 	if f.Changed("name") {
 		r.Name = names.Normal(o.name)
 		if err := names.Check(r.Name); err != nil {
@@ -86,7 +87,7 @@ func (o *orgFlags) apply(a *app, r *registry.Record, f *pflag.FlagSet) error {
 			r.Uses = append(r.Uses, use)
 		}
 	}
-	return a.addKeys(r, registry.UseSign, o.signKeys)
+	return nil
 }
 
 // parseEndpoint reads [PROTOCOL=]URL. It splits at the last "=https://" or "=http://", because a protocol is a
@@ -119,7 +120,10 @@ pending until the registry's operator accredits it.`,
 	org.add(f)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		record := &registry.Record{Kind: registry.Organisation}
-		if err := org.apply(a, record, f); err != nil {
+		if err := org.apply(record, f); err != nil {
+			return err
+		}
+		if err := a.addKeys(record, registry.UseSign, org.signKeys); err != nil {
 			return err
 		}
 		result, err := a.create(c.Context(), record, rotate, keyFile, "", nil)
@@ -135,7 +139,8 @@ pending until the registry's operator accredits it.`,
 
 func newOrgUpdateCommand(a *app) *cobra.Command {
 	var keyFile string
-	var rotate, remove, retire []string
+	var rotate []string
+	var ends orgKeyFlags
 	var org orgFlags
 	c := &cobra.Command{
 		Use:   "update --key FILE … DID",
@@ -145,19 +150,23 @@ with the provider, at once. A change of name, LEI, jurisdiction, roles or domain
 organisation pending until it is accredited again. --use replaces all uses. A new or changed
 use waits for accreditation, and those that stay as they are remain accredited.
 
-To replace a key that has accepted strands, --retire it. After --remove, its acceptances can
-no longer be proved, and each of these strands must be accepted again.`,
-		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…`,
-		Args:    cli.Exactly("DID"),
+--replace changes a sign key and loses nothing: the old key is retired, and what it has
+signed stays valid. When the list is full, the oldest retired key leaves it, with the same
+effect. For a gate, first list the new key with --sign-key and restart the gate with it.
+After --stolen, or --remove of a key that is not retired, its strands must be accepted again.`,
+		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…
+  dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
+  dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
+		Args: cli.Exactly("DID"),
 	}
 	f := c.Flags()
 	f.StringVar(&keyFile, "key", "", keyHelp)
 	f.StringSliceVar(&rotate, "rotation", nil, "new "+rotationHelp)
-	f.StringSliceVar(&retire, "retire", nil, "ids of listed keys that sign no more")
-	f.StringSliceVar(&remove, "remove", nil, "ids of listed keys to take off")
+	ends.add(f)
 	org.add(f)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		changes := []string{"rotation", "retire", "remove", "name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
+		changes := []string{"rotation", "replace", "retire", "stolen", "remove",
+			"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
 		if !slices.ContainsFunc(changes, f.Changed) {
 			return cli.Usagef("nothing to change: expected one of --%s", strings.Join(changes, ", --"))
 		}
@@ -165,21 +174,16 @@ no longer be proved, and each of these strands must be accepted again.`,
 		if err != nil {
 			return err
 		}
-		return a.change(c.Context(), args[0], keyFile, registry.Organisation, func(r *registry.Record) error {
+		edit := func(at desk, history *registry.Replay, r *registry.Record) error {
 			if keys != nil {
 				r.Rotation = keys
 			}
-			if len(remove) > 0 && slices.Contains(r.Roles, registry.RoleProvider) {
-				a.Say("what a removed key has accepted can no longer be proved: accept these strands again with another key")
-			}
-			if err := a.editKeys(r, keyEdit{remove: remove, retire: retire, at: a.Clock()}); err != nil {
-				return err
-			}
-			if err := org.apply(a, r, f); err != nil {
+			if err := org.apply(r, f); err != nil {
 				return fmt.Errorf("organisation: %w", err)
 			}
-			return nil
-		})
+			return signKeys{a, r, history.Keyring(), at.iat}.change(ends, org.signKeys)
+		}
+		return a.changeAt(c.Context(), args[0], keyFile, registry.Organisation, edit)
 	}
 	cli.Required(c, "key")
 	return c

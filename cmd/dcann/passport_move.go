@@ -43,7 +43,7 @@ registry that it leaves. There are four steps:
   2. The old registry closes the passport. It does not resolve until step 3, so do not be late.
   3. This command brings the proof of that to the new registry, with the granted strands that
      your wallet directory keeps. What their providers have accepted stays accepted, unless they
-     have retired the key. The new log shows how many strands that are: see --discreet.
+     declare a theft. The new log shows how many strands that are: see --discreet.
   4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
 
 Type the same command again at any time: it goes on with the next step. While step 1 lasts, the

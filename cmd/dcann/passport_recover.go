@@ -17,7 +17,7 @@ import (
 
 func newPassportRecoverCommand(a *app) *cobra.Command {
 	var keyFile, undo string
-	var rotate []string
+	var rotate, remove, grant, auth []string
 	c := &cobra.Command{
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
 		Short: "undo what weaker keys did in the last 72 hours",
@@ -26,23 +26,30 @@ force before. --key must stand, in the rotation of that record, before the keys 
 what is taken off. Without --undo, the only operation that can be undone is; if there are
 several, they are listed and you choose the first that is wrong.
 
-If a key was stolen, name new ones with --rotation: else the thief's key is back too.`,
+If a key was stolen, name new ones with --rotation: else the thief's key is back too.
+If a device was stolen, also take its listed keys off with --remove: the grants that they have
+signed stop. The command says which listed keys stay.`,
 		Example: `  dcann passport recover --key safe.pem --rotation safe.pem,new.pem did:dcann:xz:b…
+  dcann passport recover --key safe.pem --rotation safe.pem --remove grant-1 --grant-key new.pem did:dcann:xz:b…
   dcann passport recover --key safe.pem --undo b… did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.takeBack(c.Context(), args[0], keyFile, registry.OpID(undo), rotate)
+			listed := keyEdit{remove: remove, add: []addition{{registry.UseGrant, grant}, {registry.UseAuth, auth}}}
+			return a.takeBack(c.Context(), args[0], keyFile, registry.OpID(undo), rotate, listed)
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&keyFile, "key", "", keyHelp+", stronger than the signers of what is undone")
 	f.StringVar(&undo, "undo", "", "the first operation to take off (see dcann passport history)")
 	f.StringSliceVar(&rotate, "rotation", nil, "new "+rotationHelp+" (default: as before)")
+	f.StringSliceVar(&remove, "remove", nil, "ids of listed keys to take off the record that comes back")
+	f.StringSliceVar(&grant, "grant-key", nil, "keys to list for signing permissions: [ID=]FILE or [ID=]MULTIKEY")
+	f.StringSliceVar(&auth, "auth-key", nil, "keys to list for proving who asks: [ID=]FILE or [ID=]MULTIKEY")
 	cli.Required(c, "key")
 	return c
 }
 
-func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.OpID, rotate []string) error {
+func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.OpID, rotate []string, listed keyEdit) error {
 	keys, _, err := a.Rotation(rotate)
 	if err != nil {
 		return err
@@ -60,7 +67,12 @@ func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.O
 		if keys != nil {
 			d.Record.Rotation = keys
 		}
+		before := slices.Clone(d.Record.Keys)
+		if err := a.editKeys(d.Record, listed); err != nil {
+			return nil, cli.ConfigError(err)
+		}
 		a.explainRecovery(history, d)
+		a.sayWhichStay(before, d.Record)
 		return d, nil
 	})
 	if err != nil {
@@ -89,6 +101,24 @@ func list(able []registry.Standing) string {
 		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer))
 	}
 	return strings.Join(lines, "\n")
+}
+
+// sayWhichStay names the keys of before that r still lists, and that may still sign.
+func (a *app) sayWhichStay(before []registry.Key, r *registry.Record) {
+	var ids []string
+	for _, k := range r.Keys {
+		if k.Retired == nil && slices.ContainsFunc(before, func(b registry.Key) bool { return b.Key == k.Key }) {
+			ids = append(ids, k.ID)
+		}
+	}
+	if ids == nil {
+		return
+	}
+	command := "dcann passport update"
+	if r.Kind == registry.Organisation {
+		command = "dcann org update"
+	}
+	a.Say("these keys stay listed: %s. If the thief has one, take it off: %s --remove ID", strings.Join(ids, ", "), command)
 }
 
 // explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the

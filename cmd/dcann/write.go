@@ -141,12 +141,18 @@ func expect(history *registry.Replay, kind registry.RecordKind) error {
 // change submits an update of a record. edit changes a copy of the record, and the update carries all of it.
 func (a *app) change(ctx context.Context, arg, keyFile string, kind registry.RecordKind,
 	edit func(*registry.Record) error) error {
-	_, result, err := a.operate(ctx, arg, keyFile, func(_ context.Context, _ desk, history *registry.Replay) (*wallet.Draft, error) {
+	return a.changeAt(ctx, arg, keyFile, kind, func(_ desk, _ *registry.Replay, r *registry.Record) error { return edit(r) })
+}
+
+// changeAt is change for an edit that needs the time of signing, or the history.
+func (a *app) changeAt(ctx context.Context, arg, keyFile string, kind registry.RecordKind,
+	edit func(desk, *registry.Replay, *registry.Record) error) error {
+	_, result, err := a.operate(ctx, arg, keyFile, func(_ context.Context, at desk, history *registry.Replay) (*wallet.Draft, error) {
 		if err := expect(history, kind); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)
-		if err := edit(d.Record); err != nil {
+		if err := edit(at, history, d.Record); err != nil {
 			return nil, cli.ConfigError(err)
 		}
 		if history.Lineage().Status == registry.Active && reflect.DeepEqual(d.Record, history.InForce()) {

@@ -21,6 +21,7 @@ type Party struct {
 	Standing registry.OrgStatus
 	Epoch    uint64
 	Uses     []registry.Purpose // the accredited ones
+	Keyring  registry.Keyring   // for Receipt.VerifyAt
 }
 
 func (p *Party) active(role registry.Role) bool {

@@ -1,6 +1,8 @@
 package grant
 
 import (
+	"time"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -84,7 +86,8 @@ func ParseReceipt(text string) (*Receipt, error) {
 func (r *Receipt) Text() string { return r.message.Compact() }
 
 // Verify checks the signature with a sign key of the provider's proved record. A retired key counts for the
-// time until it was retired. The error is KeyGone, or of kind BadSignature.
+// time until it was retired. The error is KeyGone, or of kind BadSignature. A record lacks the keys that
+// were dropped: use VerifyAt for a receipt that may be older than a rotation.
 func (r *Receipt) Verify(provider *registry.Record) error {
 	key, public, err := listed(r.Iss, provider, r.KeyID, registry.UseSign)
 	if err != nil {
@@ -94,6 +97,25 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 		return Errorf(KeyGone, "the receipt is of %s, and %s retired its key %s before that", date(r.Iat), r.Iss, r.KeyID)
 	}
 	return r.message.Verify(public)
+}
+
+// VerifyAt checks the signature with the keys that the provider had at the receipt's time. ring is that of its
+// proved history. The error is KeyGone, or of kind BadSignature.
+func (r *Receipt) VerifyAt(ring registry.Keyring) error {
+	var err error = Errorf(KeyGone, "the receipt is of %s, and %s had no key %s in use then, or has declared it stolen",
+		date(r.Iat), r.Iss, r.KeyID)
+	for _, k := range ring.At(time.Unix(r.Iat, 0)) {
+		if k.ID != r.KeyID {
+			continue
+		}
+		var public jws.PublicKey
+		if public, err = jws.ParseMultikey(string(k.Key)); err == nil {
+			if err = r.message.Verify(public); err == nil {
+				return nil
+			}
+		}
+	}
+	return err
 }
 
 func (c *ReceiptContent) check() error {

@@ -77,6 +77,7 @@ func (w *world) compare(t fataler, id registry.ID, b *Bundle, known Known, unsur
 		return a
 	}
 	got, expected := *r.History().Lineage(), *want.Lineage()
+	got.Recent, expected.Recent = nil, nil // a verifier judges no quotas
 	if unsure {
 		got.Stack, expected.Stack = nil, nil
 	}

@@ -17,12 +17,13 @@ type Strand struct {
 	Accepted  *registry.AcceptanceState // last statement of the provider; nil if none is known to stand
 	Endpoints []string                  // where the data are; empty if Withheld says why
 	Withheld  registry.Withheld
-	Lapsed    bool // the provider accepted, with a key that it has removed, or retired as of that time
+	Lapsed    bool // the provider accepted, with a key that it has declared stolen, or that no longer counts
 
 	// Last is the last statement about the strand in the log, or nil. If Withheld is ProviderForeign or
-	// ProviderUnproved, its signature was not checked: see registry.Acceptance.Stands.
+	// ProviderUnproved, its signature was not checked: see registry.Keyring.Counts.
 	Last   *registry.Acceptance
 	Logged registry.Millis // registry time of Last
+	How    registry.Logged // that time, and how Last came into the log
 }
 
 func (v *verifier) strands(b *Bundle) error {
@@ -93,7 +94,7 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	// A statement can be left behind in a move. That hides no more than leaving the strand out would.
 	record := v.answer.Record(passport)
 	if moved := record.arrivals > 0 || record.Status() == registry.Moved; proved.Opening.Count > 0 && (p.Last != nil || !moved) {
-		err = s.hear(p, passport, proved, provider.history)
+		err = s.hear(p, record.history.Lineage(), v.log.country, proved, provider.history)
 	} else if p.Last != nil || p.Chain != nil {
 		err = wrong("the bundle has a statement of its provider, and the map has none")
 	}
@@ -113,7 +114,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 
 // hear checks the last statement of the provider. It sets Accepted if the statement stands. provider is nil
 // if its keys are not known.
-func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provider *registry.Replay) error {
+func (s *Strand) hear(p *Placement, passport *registry.Lineage, here registry.Country, proved *Subject,
+	provider *registry.Replay) error {
 	if p.Last == nil || p.Chain == nil {
 		return wrong("the last statement of its provider is missing")
 	}
@@ -121,7 +123,7 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 	if err != nil {
 		return err
 	}
-	if a.Sub != passport || a.Strand != s.Digest || a.Iss != s.Strand.Provider {
+	if a.Sub != passport.ID || a.Strand != s.Digest || a.Iss != s.Strand.Provider {
 		return wrong("the statement of %s is about another strand, or not by its provider", a.Iss)
 	}
 	typ := merkle.TypeWithdrawn
@@ -131,10 +133,10 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 	if !proved.endsIn(typ, p.Last, *p.Chain) {
 		return wrong("the statement of its provider is not the last one in the log")
 	}
-	if s.Last, s.Logged = a, p.Last.Time; provider == nil {
+	if s.Last, s.Logged, s.How = a, p.Last.Time, passport.Logged(a, here, p.Last.Time); provider == nil {
 		return nil
 	}
-	stands, err := signed(a, p.Last.Time, provider)
+	stands, err := signed(a, s.How, provider)
 	s.Lapsed = a.Accepted && !stands
 	if stands {
 		s.Accepted = &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: p.Last.Time, Count: proved.Opening.Count}
@@ -143,16 +145,16 @@ func (s *Strand) hear(p *Placement, passport registry.ID, proved *Subject, provi
 }
 
 // signed checks that the provider has signed a statement, and reports whether it still stands.
-func signed(a *registry.Acceptance, at registry.Millis, provider *registry.Replay) (stands bool, err error) {
-	if stands, err = a.Stands(provider.InForce(), at); err == nil {
-		return stands, nil
+func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.Replay) (stands bool, err error) {
+	if provider.Keyring().Counts(a, logged) {
+		return true, nil
 	}
-	for _, o := range provider.Operations() { // a key that is gone
+	for _, o := range provider.Operations() { // a key that does not count
 		if r := o.Operation.Record; r != nil && a.Verify(r) == nil {
 			return false, nil
 		}
 	}
-	return false, err
+	return false, a.Verify(provider.InForce())
 }
 
 // place fills in where the data of the strand are, or why this is not shown.

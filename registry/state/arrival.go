@@ -207,12 +207,10 @@ func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []brought
 		ids[s.Strand.ID] = true
 		brought, travels := broughtStrand{Disclosure: s.Text}, s.Last != nil && s.Last.Iat <= g.clock.Unix()+g.policy.MaxClockSkew
 		if travels && g.home.Of(s.Strand.Provider) == g.policy.Country {
-			rec, err := loadRecord(g, s.Strand.Provider)
-			provider, other := rec.inForce()
-			if err = cmp.Or(err, other); err != nil {
+			var err error
+			if travels, err = stillCounts(g, s.Last, s.How); err != nil {
 				return nil, err
 			}
-			travels, _ = s.Last.Stands(provider, g.now)
 		}
 		if travels {
 			brought.Statement = string(s.Last.Bytes())

@@ -25,7 +25,8 @@ const (
 	// abroadLevel brings statements of foreign providers, moves, and the first policy of another operator.
 	abroadLevel = 6
 
-	// grantsLevel brings the bounds of uses, and localhost in test countries.
+	// grantsLevel brings the bounds of uses, and localhost in test countries. Undone operations leave the quotas, and
+	// the acceptances of retired keys travel.
 	grantsLevel = 7
 )
 

@@ -22,12 +22,13 @@ type organisationCache [organisationSets][organisationPlaces]atomic.Pointer[orga
 
 func newOrganisationCache() *organisationCache { return new(organisationCache) }
 
-// organisation is what the cache holds of one. It is shared, and must not be modified.
+// organisation is what the cache holds of one. It is shared, and only keys may be modified.
 type organisation struct {
 	registry.ProviderView
 	ref    ref
 	record *registry.Record // in force, only what searches compare; nil if there is no such organisation
 	seen   seen
+	keys   providerKeys
 }
 
 // ForeignProviders returns what is known of a provider of another country. It does no I/O, and is safe for

@@ -31,7 +31,7 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 	}
 	v.RecordJSON, v.Strands = rec.Op.recordJSON(), nil
 	for i := range rec.Strands {
-		if err := s.addStrand(v, &rec.Strands[i]); err != nil {
+		if err := s.addStrand(v, rec, &rec.Strands[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -56,6 +56,9 @@ func lineageToRow(l registry.Lineage) lineageRow {
 	}
 	for i, c := range l.Recent {
 		row.Recent[i] = recentRow{Time: c.Time, Act: codeOf(actCodes, c.Act)}
+		if c.Undone {
+			row.Recent[i].Act |= undoneBit
+		}
 	}
 	for _, m := range l.Moves {
 		row.Moves = append(row.Moves, lineageMove{Seq: m.Seq, To: m.To, Closed: m.Closed, Arrived: m.Arrived})
@@ -88,8 +91,8 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 		l.Stack = append(l.Stack, standing)
 	}
 	for _, c := range row.Recent {
-		counted := registry.Counted{Time: c.Time}
-		if counted.Act, err = ofCode(actCodes, c.Act); err != nil {
+		counted := registry.Counted{Time: c.Time, Undone: c.Act&undoneBit != 0}
+		if counted.Act, err = ofCode(actCodes, c.Act&^undoneBit); err != nil {
 			return nil, err
 		}
 		l.Recent = append(l.Recent, counted)

@@ -79,8 +79,11 @@ type stackRow struct {
 type recentRow struct {
 	_    struct{} `cbor:",toarray"`
 	Time registry.Millis
-	Act  uint8
+	Act  uint8 // with undoneBit
 }
+
+// undoneBit marks an act that was undone, from level 7 on.
+const undoneBit = 0x80
 
 type keyRow struct {
 	_       struct{} `cbor:",toarray"`

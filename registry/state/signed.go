@@ -69,7 +69,8 @@ func (a *applier) grounds() grounds {
 }
 
 func (g grounds) env(inForce *registry.Record) registry.Env {
-	return registry.Env{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, InForce: inForce}
+	return registry.Env{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, InForce: inForce,
+		CountUndone: g.counters.Level < grantsLevel}
 }
 
 // resident returns a record, or nil if there is none. The error's kind is Misdirected if it does not live

@@ -60,7 +60,7 @@ type ProofView struct {
 // StrandView is a disclosed strand, with the state of its acceptance and the provider's endpoints.
 type StrandView struct {
 	registry.Disclosure
-	Acceptance *registry.AcceptanceState // nil if the provider neither accepted nor withdrew
+	Acceptance *registry.AcceptanceState // nil if no statement of the provider counts
 	Withheld   registry.Withheld         // reason why Endpoints is empty
 	Endpoints  []registry.Endpoint       // of the provider; shared, must not be modified; see Strand.Endpoint
 }
@@ -126,7 +126,7 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 		return v, v.organisation(committed{s.db}, rec, rec.Op)
 	}
 	for i := range rec.Strands {
-		if err := s.showStrand(v, &rec.Strands[i]); err != nil {
+		if err := s.showStrand(v, rec, &rec.Strands[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -155,21 +155,21 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 
 // showStrand adds a public strand with its provider's endpoints. It skips other strands: looking up their
 // providers would take time, from which a client could learn who they are (DESIGN 7).
-func (s *Store) showStrand(v *View, row *strandRow) error {
+func (s *Store) showStrand(v *View, rec *record, row *strandRow) error {
 	if !row.public() {
 		return nil
 	}
-	return s.addStrand(v, row)
+	return s.addStrand(v, rec, row)
 }
 
-func (s *Store) addStrand(v *View, row *strandRow) error {
+func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 	p, err := s.provider(row.Strand.Provider, &v.Stamp)
 	if err != nil {
 		return err
 	}
-	sv := StrandView{Disclosure: row.disclosure(), Acceptance: row.Accepted.state()}
-	if row.Accepted.outlived() {
-		sv.Acceptance = nil
+	sv := StrandView{Disclosure: row.disclosure()}
+	if sv.Acceptance, err = s.standing(rec, row, p); err != nil {
+		return err
 	}
 	sv.Withheld = registry.Withhold(sv.Acceptance, p.ProviderView)
 	if sv.Withheld == "" {
@@ -282,7 +282,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	}
 	for _, digest := range op.Record.Strands {
 		if strand := strands[digest]; strand != nil {
-			if err := s.showStrand(v, strand); err != nil {
+			if err := s.showStrand(v, rec, strand); err != nil {
 				return nil, err
 			}
 		}

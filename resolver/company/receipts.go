@@ -35,7 +35,7 @@ func (c *Company) receipts(ctx context.Context, provider registry.ID, after stri
 	if err != nil {
 		return err
 	}
-	var keys *registry.Record // the provider's, once they have verified a receipt
+	var keys registry.Keyring // the provider's, once they have verified a receipt
 	chains := grant.Chains{}
 	for line, err := range gate.As(c.by, vault.ScopeGrantee).Receipts(ctx, after) {
 		if err != nil {
@@ -45,7 +45,7 @@ func (c *Company) receipts(ctx context.Context, provider registry.ID, after stri
 		if err != nil {
 			return grant.Errorf(vault.WrongGate, "a receipt from %s: %v", provider, err)
 		}
-		if r.Iss != provider || r.Verify(keys) != nil {
+		if r.Iss != provider || r.VerifyAt(keys) != nil {
 			if keys, err = c.keysOf(ctx, provider, r); err != nil {
 				return err
 			}
@@ -60,19 +60,19 @@ func (c *Company) receipts(ctx context.Context, provider registry.ID, after stri
 	return nil
 }
 
-// keysOf returns the proved record of a provider, if one of its keys has signed r.
-func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Receipt) (record *registry.Record, _ error) {
+// keysOf returns the proved keyring of a provider, if a key that counted then has signed r.
+func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Receipt) (keys registry.Keyring, _ error) {
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
 		if r.Iss != provider {
 			return grant.Errorf(vault.WrongGate, "%s gave a receipt of %s", provider, r.Iss)
 		}
-		if err := r.Verify(p.Record); err != nil {
+		if err := r.VerifyAt(p.Keyring); err != nil {
 			return grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, err)
 		}
-		record = p.Record
+		keys = p.Keyring
 		return nil
 	})
-	return record, err
+	return keys, err
 }
 
 // GiveUp ends a grant for good, and returns the verified receipt for that. If the grant was replaced, it ends the

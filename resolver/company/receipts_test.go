@@ -1,8 +1,11 @@
 package company_test
 
 import (
+	"cmp"
 	"testing"
+	"time"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
@@ -44,6 +47,38 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
 	_, _, err := list("")
 	s.is(vault.WrongGate, err)
+}
+
+func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
+	s := newScene(t)
+	a, v := s.access(), s.vault
+	s.is("", read(a, a.Locations()[0]))
+	s.Pass(2 * time.Second)
+	old := v.Keys[0]
+	v.Config.Key = v.AddKey("next", registry.UseSign, jws.Ed25519).Key
+	v.Serve(v.Sibling())
+	v.Keys[0].Retired = new(s.Now().Unix())
+	v.Update()
+	v.Keys = v.Keys[1:]
+	v.Update()
+	s.is("", second(s.company.GiveUp(t.Context(), a.Grant())))
+	signers := func() (ids string, err error) {
+		for r, err := range s.company.Receipts(t.Context(), v.ID, "") {
+			if err = cmp.Or(err, r.Fault); err != nil {
+				return ids, err
+			}
+			ids += " " + r.KeyID
+		}
+		return ids, nil
+	}
+	if ids, err := signers(); err != nil || ids != " "+old.ID+" "+old.ID+" next" {
+		t.Fatalf("%q, %v", ids, err)
+	}
+	old.Retired = new(int64(0)) // it was stolen
+	v.Keys = append(v.Keys, old)
+	v.Update()
+	s.Refresh()
+	s.is(vault.WrongGate, second(signers()))
 }
 
 func TestAReceiptForAnotherFileIsRefused(t *testing.T) {

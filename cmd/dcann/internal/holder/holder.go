@@ -68,7 +68,7 @@ func (h *Holder) Open(ctx context.Context) (err error) {
 		_ = h.findStrands(ctx) // only those of her other devices are missing then
 		return nil
 	}
-	if h.records = h.keptRecords(h.Owner.Passport, err); h.records == nil {
+	if h.records = recordsOf(h.keptOperations(h.Owner.Passport, err)); h.records == nil {
 		return err
 	}
 	h.record = h.records[len(h.records)-1]

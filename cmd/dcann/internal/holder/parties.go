@@ -20,11 +20,12 @@ func (h *Holder) party(ctx context.Context, id registry.ID) (grant.Party, error)
 	}
 	p, err := h.prove(ctx, id)
 	if err != nil {
-		kept := h.keptRecords(id, err)
-		if kept == nil {
+		kept := h.keptOperations(id, err)
+		records := recordsOf(kept)
+		if records == nil {
 			return p, err
 		}
-		p = grant.Party{Record: kept[len(kept)-1],
+		p = grant.Party{Record: records[len(records)-1], Keyring: registry.KeyringOf(kept),
 			Unproved: grant.Errorf(grant.CountryUnreachable, "%s cannot be proved now: %v", id, err)}
 	}
 	if h.parties == nil {
@@ -53,6 +54,7 @@ func (h *Holder) prove(ctx context.Context, id registry.ID) (p grant.Party, err 
 		p = grant.Party{Record: s.History().InForce(), Standing: s.Standing(), Epoch: status.Epoch,
 			Uses: s.History().AccreditedUses()}
 	}
+	p.Keyring = s.History().Keyring()
 	_ = w.Accept(t) // a full disk must not keep her from revoking
 	return p, nil
 }
@@ -71,8 +73,8 @@ func (h *Holder) trust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, er
 	return t, wallet.ErrNoTrust
 }
 
-// keptRecords returns the records in the kept proof of id, oldest first, if cause is that its registry is out of reach.
-func (h *Holder) keptRecords(id registry.ID, cause error) (records []*registry.Record) {
+// keptOperations returns the operations in the kept proof of id, if cause is that its registry is out of reach.
+func (h *Holder) keptOperations(id registry.ID, cause error) (all []registry.Accepted) {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) {
 		return nil
@@ -82,12 +84,29 @@ func (h *Holder) keptRecords(id registry.ID, cause error) (records []*registry.R
 		return nil
 	}
 	for _, e := range kept.Proof.Record.Entries {
-		if op, err := registry.ReplayOperation([]byte(e.JWS + "~")); err == nil && op.Record != nil {
-			records = append(records, op.Record)
+		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
+		if err != nil { // a statement
+			continue
 		}
+		undone := false
+		for i := range all {
+			undone = undone || all[i].Operation.Name == op.Undo
+			all[i].Undone = all[i].Undone || undone
+		}
+		all = append(all, registry.Accepted{Operation: op, Time: e.Time})
 	}
-	if records != nil {
+	if all != nil {
 		h.say("WARNING: going on with what was proved of %s before: %v", id, cause)
+	}
+	return all
+}
+
+// recordsOf returns the records that operations carry, oldest first.
+func recordsOf(operations []registry.Accepted) (records []*registry.Record) {
+	for _, o := range operations {
+		if o.Operation.Record != nil {
+			records = append(records, o.Operation.Record)
+		}
 	}
 	return records
 }

@@ -123,7 +123,7 @@ func (h *Holder) addReceipt(g *Grant, r *grant.Receipt) (added bool, err error) 
 	if found {
 		return false, nil
 	}
-	if err = r.Verify(h.parties[g.Provider].Record); err == nil && r.Iss != g.Provider {
+	if err = r.VerifyAt(h.parties[g.Provider].Keyring); err == nil && r.Iss != g.Provider {
 		err = fmt.Errorf("it is one of %s", r.Iss)
 	}
 	if err != nil {

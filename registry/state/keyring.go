@@ -1,0 +1,107 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// providerKeys is the keyring of a cached organisation. It is read at the first use: a search does not need it.
+type providerKeys struct {
+	mu   sync.Mutex
+	read bool
+	ring registry.Keyring
+
+	// doubtUntil is the registry time up to which a logged statement may have lapsed. It is 0 if no key was
+	// stolen and no operation undone. Every statement was checked when it was logged.
+	doubtUntil registry.Millis
+}
+
+// load reads the keyring, unless that was done.
+func (k *providerKeys) load(r reader, of ref) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.read {
+		return nil
+	}
+	rec, err := loadRecord(r, of.id())
+	if err != nil {
+		return err
+	}
+	operations, err := operationsOf(r, rec)
+	if err != nil {
+		return err
+	}
+	k.read, k.ring = true, registry.KeyringOf(operations)
+	if slices.ContainsFunc(k.ring, func(s registry.KeySpan) bool { return s.Stolen }) ||
+		slices.ContainsFunc(operations, func(o registry.Accepted) bool { return o.Undone }) {
+		k.doubtUntil = rec.lineage.Updated
+	}
+	return nil
+}
+
+// operationsOf reads the history of an organisation. It is empty for any other record, and for nil.
+func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
+	if rec == nil || rec.lineage.Kind != registry.Organisation {
+		return nil, nil
+	}
+	for seq := range rec.lineage.Seq + 1 {
+		row, err := operationAt(r, rec, seq)
+		if err != nil {
+			return nil, err
+		}
+		op, err := row.operation()
+		if err != nil {
+			return nil, fmt.Errorf("operation %d of %s: %w", seq, rec.id, err)
+		}
+		all = append(all, registry.Accepted{Operation: op, Time: row.Time, Undone: row.Undone})
+	}
+	return all, nil
+}
+
+// standing returns the state of a strand if its last statement counts, as a verifier would judge it, or nil. Of a
+// foreign provider it knows no keys, so only a resolver can tell that its statement has lapsed.
+func (s *Store) standing(passport *record, strand *strandRow, provider *organisation) (*registry.AcceptanceState, error) {
+	last, r := strand.Accepted, committed{s.db}
+	if last == nil || last.outlived() {
+		return nil, nil
+	}
+	if provider.record == nil {
+		return last.state(), nil
+	}
+	if err := provider.keys.load(r, provider.ref); err != nil || last.Time > provider.keys.doubtUntil {
+		return last.state(), err
+	}
+	var row statementRow
+	key := passport.ref.acceptance(strand.digest().Bytes(), last.Count-1)
+	if found, err := r.view(key, func(v []byte) error { return decodeRow(v, &row) }); !found || err != nil {
+		return nil, err // the passport was erased during the read
+	}
+	a, err := registry.ParseAcceptance([]byte(row.Message.message().Compact()))
+	if err != nil {
+		return nil, fmt.Errorf("stored acceptance of %s: %v", passport.id, err) // %v: it is no refusal
+	}
+	if !provider.keys.ring.Counts(a, passport.lineage.Logged(a, s.Policy().Country, last.Time)) {
+		return nil, nil
+	}
+	return last.state(), nil
+}
+
+// stillCounts reports whether a statement of a provider that lives here may come with a passport. It must count as
+// the donor has logged it, and as it will be logged here.
+func stillCounts(g grounds, a *registry.Acceptance, logged registry.Logged) (bool, error) {
+	rec, err := loadRecord(g, a.Iss)
+	if err != nil {
+		return false, err
+	}
+	if g.counters.Level < grantsLevel { // nodes of earlier releases show whatever has come
+		provider, err := rec.inForce()
+		stands, _ := a.Stands(provider, g.now)
+		return stands, err
+	}
+	operations, err := operationsOf(g, rec)
+	ring := registry.KeyringOf(operations)
+	return ring.Counts(a, logged) && ring.Counts(a, registry.Logged{Time: g.now, Carried: true}), err
+}

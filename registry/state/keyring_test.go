@@ -1,0 +1,198 @@
+package state
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// editKeys updates the listed keys of o with its second rotation key.
+func (w *world) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
+	w.t.Helper()
+	r := o.last.Record.Clone()
+	r.Keys = edit(r.Keys)
+	w.do(&o.person, w.op(&o.person, registry.Update, 1, "", r))
+}
+
+// retire retires the first key as of some time ago.
+func (w *world) retire(o *org, ago time.Duration) {
+	w.editKeys(o, func(keys []registry.Key) []registry.Key {
+		keys[0].Retired = new(w.now.Add(-ago).Unix())
+		return keys
+	})
+}
+
+// replaceKey drops all keys of o, and lists a new one under the same id.
+func (w *world) replaceKey(o *org) {
+	o.sign = newKey(w.t, jws.Ed25519)
+	w.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
+}
+
+// accepts checks what a resolver says of the only strand of p, which lives in w. If its provider lives there too, the
+// node and its proof must say the same.
+func (n *network) accepts(want bool, w *world, p *person, home *world, o *org) {
+	n.t.Helper()
+	r := n.resolver()
+	for range 2 { // the second is from the cache
+		if found, _ := n.resolves(r, p, ""); found.Strands[0].Accepted != want || (len(found.Strands[0].Endpoint) > 0) != want {
+			n.t.Errorf("in %s: expected accepted to be %v: the resolver shows %+v", w.country, want, found.Strands[0])
+		}
+	}
+	if home != w {
+		return
+	}
+	b, _ := w.pages(p.id, proof.Query{})
+	provider := n.prove(w, o.id)
+	a, err := proof.VerifyAt(func(registry.ID) registry.Country { return w.country }, b, n.trust, provider.Subject, w.now.Time())
+	must(n.t, err)
+	node, proved := w.record(p.id).Strands[0], a.Strands[0]
+	if (len(node.Endpoints) > 0) != want || (len(proved.Endpoints) > 0) != want || node.Withheld != proved.Withheld ||
+		(node.Acceptance == nil) != (proved.Accepted == nil) {
+		n.t.Errorf("in %s: expected accepted to be %v\nthe node shows %+v\nand proves %+v", w.country, want, node, proved)
+	}
+}
+
+// The verdict on an acceptance is the same at the node, in proofs and at a resolver, at home and abroad, and after each move.
+func TestWhatBecomesOfAnAcceptance(t *testing.T) {
+	t.Parallel()
+	const long = 2 * time.Hour
+	for name, c := range map[string]struct {
+		after  time.Duration
+		change func(*world, *org)
+		want   bool
+	}{
+		"retired in the same second": {0, func(w *world, o *org) { w.retire(o, 0) }, true},
+		"retired and dropped":        {0, func(w *world, o *org) { w.retire(o, 0); w.replaceKey(o) }, true},
+		"stolen later and dropped":   {long, func(w *world, o *org) { w.retire(o, time.Minute); w.replaceKey(o) }, true},
+		"stolen before":              {time.Minute, func(w *world, o *org) { w.retire(o, long) }, false},
+		"stolen before and dropped":  {time.Minute, func(w *world, o *org) { w.retire(o, long); w.replaceKey(o) }, false},
+		"removed":                    {long, (*world).replaceKey, false},
+		"removed by a thief": {0, func(w *world, o *org) {
+			before := o.last.Record
+			w.replaceKey(o)
+			w.do(&o.person, w.op(&o.person, registry.Recover, 0, o.head, before))
+		}, true},
+		"retired by a thief, then removed": {0, func(w *world, o *org) {
+			w.retire(o, 0)
+			o.sign = newKey(w.t, jws.Ed25519)
+			w.do(&o.person, w.op(&o.person, registry.Recover, 0, o.head, o.orgRecord()))
+		}, false},
+		"dropped, and declared stolen under another id": {0, func(w *world, o *org) {
+			old := o.last.Record.Keys[0]
+			w.retire(o, 0)
+			w.replaceKey(o)
+			old.ID, old.Retired = "old", new(int64(0))
+			w.editKeys(o, func(keys []registry.Key) []registry.Key { return append(keys, old) })
+		}, false},
+	} {
+		for _, movesFirst := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, moves first %v", name, movesFirst), func(t *testing.T) {
+				n := newNetwork(t)
+				vault := n.xa.provider("Vault")
+				d := n.xa.strand("purchases", vault.id)
+				alice := n.xa.create(d)
+				n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
+				n.accepts(true, n.xa, alice, n.xa, vault)
+				logged := n.xa.now
+				there := func(want bool) {
+					n.move(alice, n.xa, n.xb)
+					n.accepts(want, n.xb, alice, n.xa, vault)
+					n.move(alice, n.xb, n.xa)
+				}
+				if movesFirst && !c.want && c.after == time.Minute { // the theft is dated before the acceptance
+					there(true)
+					n.xa.retire(vault, time.Duration(n.xa.now-logged)*time.Millisecond+time.Second)
+				} else {
+					if movesFirst {
+						there(true)
+					}
+					n.pass(c.after)
+					c.change(n.xa, vault)
+				}
+				n.accepts(c.want, n.xa, alice, n.xa, vault)
+				there(c.want)
+				n.accepts(c.want, n.xa, alice, n.xa, vault)
+			})
+		}
+	}
+}
+
+func TestAHundredRotationsLoseNothing(t *testing.T) {
+	n := newNetwork(t)
+	vault := n.xa.provider("Vault")
+	var customers []*person
+	for i := range 100 {
+		if i%33 == 0 {
+			d := n.xa.strand("purchases", vault.id)
+			customers = append(customers, n.xa.create(d))
+			n.xa.ok(n.xa.acceptance(vault, customers[i/33].id, d.Digest, true))
+		}
+		n.xa.retire(vault, 0)
+		n.xa.replaceKey(vault)
+		n.pass(time.Hour)
+	}
+	n.xa.replaceKey(vault) // a theft of the newest key makes the node look at each statement
+	for _, p := range customers {
+		n.accepts(true, n.xa, p, n.xa, vault)
+	}
+}
+
+// Another country takes a statement with a proof that is some minutes old. After an ordinary retirement it counts.
+func TestAnAcceptanceWhileTheRetirementIsOnItsWay(t *testing.T) {
+	for ago, want := range map[time.Duration]bool{0: true, time.Second: false} {
+		t.Run(fmt.Sprint(ago), func(t *testing.T) {
+			n := newNetwork(t)
+			vault := n.xb.provider("Tresor")
+			d := n.xa.strand("purchases", vault.id)
+			alice := n.xa.create(d)
+			_, pages := n.xb.pages(vault.id, proof.Query{})
+			n.xb.retire(vault, ago)
+			n.pass(4 * time.Minute)
+			n.xa.ok(n.xa.with(ForeignAcceptanceCommand,
+				proof.Attach(string(n.xa.acceptanceOf(vault, alice.id, d.Digest, true).Bytes()), pages)))
+			n.accepts(want, n.xa, alice, n.xb, vault)
+			n.move(alice, n.xa, n.xb)
+			n.accepts(want, n.xb, alice, n.xb, vault)
+		})
+	}
+}
+
+// What a thief of a rotation key has accepted with a sign key of his own falls with his operation.
+func TestARecoverTakesTheThiefsAcceptancesBack(t *testing.T) {
+	n := newNetwork(t)
+	vault := n.xa.provider("Vault")
+	d := n.xa.strand("purchases", vault.id)
+	alice, before := n.xa.create(d), vault.last.Record
+	n.xa.replaceKey(vault)
+	n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
+	n.accepts(true, n.xa, alice, n.xa, vault)
+	n.xa.do(&vault.person, n.xa.op(&vault.person, registry.Recover, 0, vault.head, before))
+	n.accepts(false, n.xa, alice, n.xa, vault)
+}
+
+// Nodes of earlier releases count undone operations, and all nodes must judge alike.
+func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
+	t.Parallel()
+	for _, level := range []uint32{grantsLevel - 1, grantsLevel} {
+		s := openMem(t, vfs.NewMem())
+		defer s.Close()
+		w := foundedAtLevel1(t, s, newKey(t, jws.Ed25519))
+		w.raiseTo(level)
+		p := w.create()
+		var ops []registry.OpID
+		for range 9 {
+			ops = append(ops, w.do(p, w.op(p, registry.Update, 1, "", p.record())).Op)
+		}
+		w.do(p, w.op(p, registry.Recover, 0, ops[0], p.record()))
+		_, err := w.operation(w.op(p, registry.Update, 0, "", p.record()))
+		if refused := registry.KindOf(err) == registry.Quota; refused != (level < grantsLevel) || !refused && err != nil {
+			t.Errorf("level %d: %v", level, err)
+		}
+	}
+}
