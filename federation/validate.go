@@ -25,6 +25,8 @@ const (
 	maxAuditors  = 8
 	maxList      = 16 // of a country's endpoints, logs and keys
 	maxText      = 256
+
+	mldsaKeySize = 1312 // bytes of a public key of ML-DSA-44 (FIPS 204)
 )
 
 // Validate checks the rules of DESIGN 14 that need no earlier zone. The error's kind is Invalid.
@@ -52,6 +54,9 @@ func (cs Countries) Validate() error {
 		}
 		if err := cmp.Or(v.words(c), v.keys(c), v.quorum(c)); err != nil {
 			return invalid("country %.8q: %v", c.Code, err)
+		}
+		if n := len(cs.TrustFile(c)); n > proof.MaxTrust && c.Serves() { // keys of ML-DSA-44 are long
+			return invalid("country %s: its trust file has %d bytes: expected at most %d: name fewer in witnessedBy", c.Code, n, proof.MaxTrust)
 		}
 	}
 	return nil
@@ -144,11 +149,17 @@ func (v validator) cosigner(c Cosigner, owner string) error {
 func (v validator) noteKey(key, owner, use string) error {
 	parts := strings.SplitN(key, "+", 3)
 	raw, _ := base64.StdEncoding.DecodeString(parts[len(parts)-1])
-	if !isWord(key) || len(raw) != 1+ed25519.PublicKeySize {
-		return fmt.Errorf("key %.80q: expected NAME+HASH+KEY for Ed25519", key)
+	var public string
+	switch encoded := base64.StdEncoding.EncodeToString(raw); {
+	case isWord(key) && len(raw) == 1+ed25519.PublicKeySize:
+		public = string(MultikeyOf(raw[1:]))
+	case use == "cosigner" && len(raw) == 1+mldsaKeySize && strings.HasSuffix(key, encoded) && isWord(strings.TrimSuffix(key, encoded)):
+		public = encoded
+	default:
+		return fmt.Errorf("key %.80q: expected NAME+HASH+KEY for Ed25519 or, for a cosigner, ML-DSA-44", key)
 	}
 	host, _, _ := strings.Cut(parts[0], "/")
-	return cmp.Or(v.claim("key", string(MultikeyOf(raw[1:])), "the "+use+" of "+owner), v.claim("host", host, owner))
+	return cmp.Or(v.claim("key", public, "the "+use+" of "+owner), v.claim("host", host, owner))
 }
 
 // MultikeyOf returns an Ed25519 key as a Multikey. It does not check the key.

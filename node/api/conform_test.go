@@ -237,6 +237,10 @@ func template(path string) string {
 		return wire.PathTiles + "{tile}"
 	case strings.HasPrefix(path, wire.PathRecords) && path != wire.PathRecords:
 		return wire.PathRecords + "{did}"
+	case strings.Contains(path, wire.PathTiles):
+		return "/{log}" + wire.PathTiles + "{tile}"
+	case strings.HasSuffix(path, wire.PathCheckpoint) && path != wire.PathCheckpoint:
+		return "/{log}" + wire.PathCheckpoint
 	}
 	return path
 }

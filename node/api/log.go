@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -22,11 +23,40 @@ import (
 )
 
 // A tile never changes within one log. A partial one is soon replaced by a longer one, so it is not worth
-// keeping.
+// keeping. Neither is one whose URL names no log, since it has other content after a restore.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
 )
+
+// logPrefixes are where the present log is served: at the root, and under the path of its origin, which is
+// where C2SP tlog-tiles has clients look.
+var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
+
+// logPrefix returns the part of the request's path that names a log, or "".
+func logPrefix(c echo.Context) string {
+	if !strings.HasPrefix(c.Path(), "/:country") {
+		return ""
+	}
+	if strings.HasPrefix(c.Path(), "/:country/:epoch") {
+		return "/" + c.Param("country") + "/" + c.Param("epoch")
+	}
+	return "/" + c.Param("country")
+}
+
+// checkPrefix refuses a prefix that names another log than the published one. p can be nil.
+func checkPrefix(prefix string, p *state.Publication) error {
+	if prefix == "" {
+		return nil
+	}
+	if p == nil {
+		return state.ErrUnpublished
+	}
+	if _, path, _ := strings.Cut(p.Origin, "/"); prefix != "/"+path {
+		return registry.Errorf(registry.NotFound, "%.80q: this registry serves only the log %s, under /%s", prefix, p.Origin, path)
+	}
+	return nil
+}
 
 // checkpoint answers GET /checkpoint (C2SP tlog-tiles).
 func (s *Server) checkpoint(c echo.Context) error {
@@ -40,6 +70,9 @@ func (s *Server) checkpoint(c echo.Context) error {
 	p := s.state.Log().Published()
 	if p == nil {
 		return state.ErrUnpublished
+	}
+	if err := checkPrefix(logPrefix(c), p); err != nil {
+		return err
 	}
 	return text(c, p.Note)
 }
@@ -59,13 +92,14 @@ func (s *Server) tile(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	t, err := merkle.ParseTile(strings.TrimPrefix(r.URL.Path, "/"))
+	prefix := logPrefix(c)
+	t, err := merkle.ParseTile(strings.TrimPrefix(r.URL.Path, prefix+"/"))
 	if err != nil {
 		return registry.Errorf(registry.NotFound, "%.200v", err)
 	}
 	var body []byte
 	keep := valueFullTile
-	if t.Width < 256 {
+	if t.Width < 256 || prefix == "" && epoch == 0 {
 		keep = valuePartialTile
 	}
 	err = s.certain(r.Context(), func() (err error) { // the client may have its checkpoint from another node
@@ -76,7 +110,7 @@ func (s *Server) tile(c echo.Context) error {
 		if present := s.state.Incarnations().Present().Number; epoch != 0 && epoch != present {
 			return registry.Errorf(registry.NotFound, "epoch %d: this registry serves only the log of epoch %d", epoch, present)
 		}
-		return err
+		return cmp.Or(checkPrefix(prefix, s.state.Log().Published()), err)
 	})
 	if err != nil {
 		return err

@@ -120,21 +120,27 @@ func TestTiles(t *testing.T) {
 	}
 	all.Wait()
 	f.trust()
+	epoch := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
 	for path, want := range map[string]struct {
 		size int
 		kept string
 	}{
-		"0/000": {256 * 32, "immutable"}, "entries/000": {256 * 84, "immutable"}, "1/000.p/1": {32, "max-age=60"},
-		"entries/001.p/2": {2 * 84, "max-age=60"},
+		"/zz/tile/0/000": {256 * 32, "immutable"}, "/zz/tile/entries/000": {256 * 84, "immutable"},
+		"/zz/tile/1/000.p/1": {32, "max-age=60"}, "/tile/entries/001.p/2": {2 * 84, "max-age=60"},
+		"/tile/0/000": {256 * 32, "max-age=60"}, "/tile/0/000?epoch=0": {256 * 32, "max-age=60"}, // a restore changes these
+		"/tile/0/000?epoch=" + epoch: {256 * 32, "immutable"},
 	} {
-		if a := f.get(wire.PathTiles+path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.kept) {
+		if a := f.get(path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.kept) {
 			t.Errorf("%s: %d bytes, %v", path, len(a.body), a.Header)
 		}
 	}
 	for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
 		f.get(wire.PathTiles+path).problem(t, registry.NotFound)
 	}
-	if a := f.get(wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(string(a.body), "registry.example/zz\n") {
+	for _, path := range []string{"/de/checkpoint", "/zz/1/checkpoint", "/de/tile/0/000", "/zz/" + epoch + "/tile/0/000"} {
+		f.get(path).problem(t, registry.NotFound)
+	}
+	if a := f.get("/zz"+wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(string(a.body), "registry.example/zz\n") {
 		t.Errorf("%v\n%s", a.Header, a.body)
 	}
 }

@@ -471,7 +471,72 @@ paths:
           description: Hashes of 32 bytes, or leaves of 82 bytes, each after its length in 2 bytes
           headers:
             Cache-Control:
-              description: For a full tile, for a partial one, and for one that is not published yet
+              description: For a full tile whose URL names its log, for any other, and for one that is not published yet
+              required: true
+              schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
+          content:
+            application/octet-stream: {schema: {type: string}}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /{log}/checkpoint:
+    get:
+      tags: [proofs]
+      operationId: getLogCheckpoint
+      summary: The same as `/checkpoint`, under the path of the log's origin (C2SP tlog-tiles)
+      parameters:
+        - $ref: "#/components/parameters/log"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200":
+          description: Origin, size and root, an empty line, and the signatures
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+          content:
+            text/plain: {schema: {type: string}}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /{log}/tile/{tile}:
+    get:
+      tags: [proofs]
+      operationId: getLogTile
+      summary: The same as `/tile/{tile}`, under the path of the log's origin. The content of such a URL never changes
+      parameters:
+        - $ref: "#/components/parameters/log"
+        - name: tile
+          in: path
+          required: true
+          description: "Level or `entries`, index, and the width of a partial tile: `0/x001/234`, `entries/000.p/5`"
+          schema: {$ref: "#/components/schemas/TilePath"}
+        - name: epoch
+          in: query
+          description: |
+            The epoch in the seal of the asker's checkpoint; any other than the present one or 0 is 404. After a
+            restore, the same path has other content. With this parameter, no cache mixes the two
+          schema: {$ref: "#/components/schemas/Count"}
+        - name: pending
+          in: query
+          description: Also serve what is sealed and not yet published. An auditor replays that before it cosigns
+          schema: {type: boolean, default: false}
+      responses:
+        "200":
+          description: Hashes of 32 bytes, or leaves of 82 bytes, each after its length in 2 bytes
+          headers:
+            Cache-Control:
+              description: For a full tile whose URL names its log, for any other, and for one that is not published yet
               required: true
               schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
@@ -960,6 +1025,12 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
 components:
   parameters:
+    log:
+      name: log
+      in: path
+      required: true
+      description: The log's origin without its host, such as `fr`, or `fr/1795000000000` after a restore. An ended log is 404
+      schema: {type: string, pattern: "^[a-z]{2}(/[0-9]+)?$"}
     sealed:
       name: sealed
       in: query

@@ -78,7 +78,8 @@ type request struct {
 
 func (r *request) target() string {
 	value := url.PathEscape(r.path)
-	path := strings.NewReplacer("{did}", value, "{subject}", value, "{tile}", value, "{file}", value).Replace(r.op.path)
+	path := strings.NewReplacer("{did}", value, "{subject}", value, "{tile}", value, "{file}", value,
+		"{log}", string(country)).Replace(r.op.path)
 	for i, q := range r.query {
 		value := strings.ReplaceAll(url.QueryEscape(q[1]), "+", "%20")
 		path += string("?&"[min(i, 1)]) + url.QueryEscape(q[0]) + "=" + value
@@ -135,7 +136,7 @@ func (r *request) fault(c *contract) error {
 		if p.in == "header" {
 			value, given = r.header.Get(p.name), r.header.Get(p.name) != ""
 		}
-		if given {
+		if given && p.name != "log" { // target fills that in
 			if err := p.schema.Validate(textValue(value, p.schema)); err != nil {
 				return err
 			}

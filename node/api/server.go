@@ -147,8 +147,10 @@ func (s *Server) register() {
 	s.route(slices.Concat(get, post), wire.PathRecords+":did"+wire.SuffixBundle, s.recordBundle).vary = valueVaryCoding
 	s.route(post, wire.PathRecords+":did"+wire.SuffixPrivate, s.private)
 	s.route(get, wire.PathSubjects+":subject"+wire.SuffixBundle, s.subjectBundle).vary = valueVaryCoding
-	s.route(get, wire.PathCheckpoint, s.checkpoint)
-	s.route(get, wire.PathTiles+"*", s.tile)
+	for _, prefix := range logPrefixes {
+		s.route(get, prefix+wire.PathCheckpoint, s.checkpoint)
+		s.route(get, prefix+wire.PathTiles+"*", s.tile)
+	}
 	s.route(get, wire.PathZone+":file", s.zoneFile)
 	for _, how := range append([]wire.Submission{{Path: wire.PathArrivals}, {Path: wire.PathDepartures}}, wire.Submissions...) {
 		s.route(post, how.Path, s.submission(how))

@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -32,11 +33,12 @@ func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) 
 	return body, err
 }
 
-// Latest returns the last checkpoint of a log that the witness has cosigned, or "" if it shows none. The
-// error's kind is one of those of Add.
+// Latest returns the last checkpoint of a log that the witness has cosigned, or "" if it shows none. That
+// page is optional, and servers say in many ways that they lack it. The error's kind is one of those of Add.
 func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
-	if status == http.StatusNotFound {
+	refused := status >= 300 && status != http.StatusRequestTimeout && !errors.Is(err, registry.Unavailable)
+	if refused || status == http.StatusNotImplemented || err == nil && strings.HasPrefix(strings.TrimSpace(body), "<") {
 		return "", nil
 	}
 	return body, err

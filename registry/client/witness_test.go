@@ -1,0 +1,27 @@
+package client_test
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+)
+
+func TestAMissingMonitoringPageIsNoFailure(t *testing.T) {
+	t.Parallel()
+	for status, want := range map[int]error{
+		200: nil, 302: nil, 400: nil, 403: nil, 404: nil, 405: nil, 501: nil,
+		429: registry.Unavailable, 500: registry.Unavailable, 503: registry.Unavailable,
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, "<!doctype html><p>A witness", status)
+		}))
+		signed, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Latest(t.Context(), "log.example/xa")
+		if server.Close(); !errors.Is(err, want) || err == nil && signed != "" {
+			t.Errorf("status %d: %q, %v: expected %v", status, signed, err, want)
+		}
+	}
+}
