@@ -28,6 +28,13 @@ func (p *Party) active(role registry.Role) bool {
 	return p.Record != nil && p.Standing == registry.OrgActive && p.Record.HasRole(role)
 }
 
+func (p *Party) notARecipient(id registry.ID) error {
+	if p.Record != nil && p.Standing != "" && p.Standing != registry.OrgActive {
+		return Errorf(GranteeInactive, "%s is %s: only its registry's operator can make it an active recipient", id, p.Standing)
+	}
+	return Errorf(GranteeInactive, "%s is not an active, accredited recipient", id)
+}
+
 // ActiveProvider reports whether the party is proved to be an active, accredited provider.
 func (p *Party) ActiveProvider() bool { return p.Unproved == nil && p.active(registry.RoleProvider) }
 
@@ -161,7 +168,7 @@ func checkParties(g *Content, f *Facts) error {
 	switch {
 	case g.Open():
 	case !f.Grantee.active(registry.RoleRecipient):
-		return Errorf(GranteeInactive, "%s is not an active, accredited recipient", g.Grantee.ID)
+		return f.Grantee.notARecipient(g.Grantee.ID)
 	case f.Grantee.Epoch != g.Grantee.Epoch:
 		return Errorf(EpochChanged, "the grant is for epoch %d of %s, which is in epoch %d now: after a sale or a merger, ask again",
 			g.Grantee.Epoch, g.Grantee.ID, f.Grantee.Epoch)

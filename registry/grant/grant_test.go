@@ -177,6 +177,11 @@ func TestLinksAsPeopleCopyThem(t *testing.T) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
+	for _, cut := range []string{link[:400], link[:len(link)-10]} {
+		if _, err := grant.ParseLink(cut); err == nil || !strings.Contains(err.Error(), "cut off") {
+			t.Errorf("a link that is cut off: %v", err)
+		}
+	}
 	if _, err := grant.ParseLink("https://wallet.example/"); err == nil || !strings.Contains(err.Error(), "#request=") {
 		t.Errorf("a link without its fragment: %v", err)
 	}

@@ -107,8 +107,8 @@ func (p Permission) notAccredited(company registry.ID, uses []registry.Purpose, 
 			return Errorf(UseNotAccredited, "%s is accredited for this use only with %s", company, p.beyond(u.Max, life))
 		}
 	}
-	return Errorf(UseNotAccredited, "%s has no accredited use with the purpose %s and all of the classes %s", company, p.Purpose,
-		strings.Join(p.Class, ", "))
+	return Errorf(UseNotAccredited, "%s has no accredited use with the purpose %s and all of the classes %s: "+
+		"the company must add that use to its record, and have it accredited", company, p.Purpose, strings.Join(p.Class, ", "))
 }
 
 func seconds(d registry.Days) int64 { return int64(d) * 24 * 60 * 60 }
@@ -132,7 +132,7 @@ func (p Permission) check(open bool) error {
 	}
 	for i, c := range p.Class {
 		if _, ok := dpv.PersonalData(c); !ok || slices.Contains(p.Class[:i], c) {
-			return invalid("class[%d] %.80q: expected a class of the bundled vocabulary, once", i, c)
+			return invalid("class[%d] %.80q: expected a class that FORMAT.md lists under Terms, and none twice", i, c)
 		}
 	}
 	if p.Terms != nil {
@@ -147,7 +147,7 @@ func (p Permission) check(open bool) error {
 		return nil
 	}
 	if _, ok := dpv.Purpose(p.Purpose); !ok {
-		return invalid("purpose %.80q: expected a purpose of the bundled vocabulary", p.Purpose)
+		return invalid("purpose %.80q: expected a purpose that FORMAT.md lists under Terms", p.Purpose)
 	}
 	if p.Onward != "" && p.Onward != OnwardNone && p.Onward != OnwardProcessors {
 		return invalid("onward %.16q: expected none or processors", p.Onward)

@@ -86,6 +86,9 @@ func ParseLink(link string) (*Request, error) {
 	if text == "" || strings.Contains(text, "/") {
 		return nil, invalid("the link has no request: copy all of it, with the part after #request=")
 	}
+	if parts := strings.Split(text, "."); len(parts) < 3 || len(parts[2]) < len(jws.EncodeBase64(make([]byte, jws.SignatureLen))) {
+		return nil, invalid("the link is cut off: copy all of it again")
+	}
 	return ParseRequest(text)
 }
 
@@ -157,7 +160,7 @@ func (r *Request) Check(company Party, now time.Time) error {
 		return company.Unproved
 	}
 	if !company.active(registry.RoleRecipient) {
-		return Errorf(GranteeInactive, "%s is not an active, accredited recipient", r.Company)
+		return company.notARecipient(r.Company)
 	}
 	if _, err := r.jwt.verify(company.Record, registry.UseSign); err != nil {
 		return err
