@@ -179,7 +179,14 @@ func TestALogThatIsMostlyFreeIsWrittenAnew(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.disk.sparse.Store(sparse)
-		n.upkeep.trim()
+		if sparse {
+			eventually(t, "the node shrinks the file, although no cut is due", func() bool {
+				after, err := os.Stat(n.data.Log.Path())
+				return err == nil && !os.SameFile(before, after)
+			})
+		} else if err := n.upkeep.shrinkLog(); err != nil {
+			t.Fatal(err)
+		}
 		if after, err := os.Stat(n.data.Log.Path()); err != nil || os.SameFile(before, after) == sparse {
 			t.Errorf("mostly free is %v: %v: expected a new file then, and only then", sparse, err)
 		}

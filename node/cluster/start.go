@@ -123,6 +123,7 @@ func run(life *lifetime, cfg Config, start begin.Ready, watch *clock.Watch, log 
 	c.others.Enter(c.members, c.answer)
 	loops := []func(){
 		c.entrance.disconnectFailed, filter.forward, c.office.lead, c.office.watchLeaderClock, c.writes.proposer.run, c.upkeep.maintain, c.upkeep.watchLogStall, c.follower.follow, c.sealer.run,
+		c.upkeep.watchLogSize,
 		func() { c.reads.serveRounds(&c.reads.leaderReads, c.reads.readIndex) },
 		func() { c.reads.serveRounds(&c.reads.followerReads, c.reads.askLeader) },
 	}

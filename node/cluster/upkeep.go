@@ -97,18 +97,39 @@ const (
 )
 
 // trim cuts the log below its bound, so that the next cut is not due at once. If it fails, the next tick tries
-// again. After the log has held much more than its bound, trim also shrinks the file, if the copy leaves the
-// disk its reserve.
+// again.
 func (u *upkeep) trim() {
-	u.compacting.Lock()
-	defer u.compacting.Unlock()
-	log := u.data.Log
-	if u.cutLog(log.Trailing(u.cfg.TrailingBytes-min(u.cfg.TrailingBytes/4, trimAtMost))) != nil {
+	if !u.compacting.TryLock() { // a copy of the file takes long, and maintain has other work
 		return
 	}
-	if log.FreeBytes() > freeAtMost && u.writes.space.measure() > u.cfg.MinFree+uint64(log.Bytes()) {
-		_ = log.Rewrite() // tried again at the next cut
+	defer u.compacting.Unlock()
+	_ = u.cutLog(u.data.Log.Trailing(u.cfg.TrailingBytes - min(u.cfg.TrailingBytes/4, trimAtMost)))
+}
+
+// watchLogSize shrinks the log's file when it is mostly free: after the log has held much more than its bound,
+// under this release or an earlier one.
+func (u *upkeep) watchLogSize() {
+	var failed time.Time
+	u.repeat(5*time.Second, func() {
+		if time.Since(failed) < 10*time.Minute {
+			return
+		}
+		if err := u.shrinkLog(); err != nil {
+			failed = time.Now()
+			u.cfg.OnChange(fmt.Sprintf("the file of the Raft log stays large, which slows writes: %v", err))
+		}
+	})
+}
+
+// shrinkLog writes a file that is mostly free anew, if the copy leaves the disk its reserve.
+func (u *upkeep) shrinkLog() error {
+	log := u.data.Log
+	if log.FreeBytes() <= freeAtMost || u.writes.space.measure() <= u.cfg.MinFree+uint64(log.Bytes()) {
+		return nil
 	}
+	u.compacting.Lock()
+	defer u.compacting.Unlock()
+	return log.Rewrite()
 }
 
 // cutLog makes Raft take a snapshot, which flushes the state, and then delete old entries. trailing is how

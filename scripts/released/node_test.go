@@ -114,6 +114,14 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 			}
 			s.run("cluster check --admin unix:xa/n1/data/admin.sock")
 		}
+		for _, program := range []string{s.old, s.today} { // until the level rises, a node can go back
+			s.dcann = program
+			s.end("xa/n3", syscall.SIGTERM)
+			s.serve("xa/n3")
+			s.dcann = s.today
+			s.awaitHealthy(urls)
+			w.more()
+		}
 		s.raiseLevel()
 		w.more()
 		ids := w.stop()
