@@ -171,7 +171,7 @@ func TestADistantWitnessIsWaitedForAndASlowOneIsNot(t *testing.T) {
 			for i := range 8 { // one checkpoint follows the other at once, or after a rest
 				began := time.Now()
 				has, took := strings.Contains(publish(), "far.example"), time.Since(began)
-				if took > latecomers || i > 0 && (has != (d < latecomers) || !has && took > 0) {
+				if took > time.Second || i > 0 && (has != (d < time.Second) || !has && took > 0) {
 					t.Errorf("at a distance of %s, checkpoint %d took %s; it has the cosignature: %t", d, i, took, has)
 				}
 				if i%4 == 0 {
