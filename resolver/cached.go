@@ -187,6 +187,31 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 	return a, failure
 }
 
+// bundle fetches the pages of a record's bundle. They are not cached, and a wrong one removes the stored answer.
+func (c *answerCache) bundle(ctx context.Context, country registry.Country, id registry.ID, version registry.OpID,
+	q Query) (pages []byte, err error) {
+	home, err := c.trust.Registry(ctx, country)
+	if err != nil {
+		return nil, classify(err)
+	}
+	if q.Miss != nil {
+		if err := q.Miss(country); err != nil {
+			return nil, err
+		}
+	}
+	_, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
+		pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
+		return err
+	})
+	if failure == nil {
+		return pages, nil
+	}
+	if failure.Kind == Unverifiable {
+		_ = c.store.shelves(country, nil).dropAnswer(id) // the failure says more
+	}
+	return nil, failure
+}
+
 // doubt drops an answer that rests on the word of a node. The next fetch asks another node.
 func (c *answerCache) doubt(country registry.Country, id registry.ID) {
 	_ = c.store.shelves(country, nil).dropAnswer(id) // or it ends with its age

@@ -29,8 +29,22 @@ type fetcher struct {
 	consulted sync.Map // by country: see mayConsult
 }
 
-// fetch asks the nodes of a country for a record, behind the bulkhead and the breaker of that country.
-func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
+// fetch asks the nodes of a country for a record.
+func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (a *answer, _ *Error) {
+	refused, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
+		a, err = l.resolve(ctx, id, q)
+		return err
+	})
+	if failure != nil {
+		return nil, failure
+	}
+	a.Refused, a.Keys = refused, keysOf(home.Signers, a.Proof.Origin)
+	return a, nil
+}
+
+// askGuarded is ask behind the bulkhead and the breaker of the country. q is about the record id.
+func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+	q question) (refused []error, _ *Error) {
 	g := f.guardOf(country)
 	defer g.queued.Add(-1)
 	if g.queued.Add(1) > fetchesQueued {
@@ -48,13 +62,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		return nil, failure
 	}
 	began := f.store.forgettings.turn(id)
-	var a *answer
-	refused, failure := f.ask(ctx, country, home, func(ctx context.Context, l *lookup) (err error) {
-		if a, err = l.resolve(ctx, id, q); err == nil {
-			a.Keys = keysOf(home.Signers, a.Proof.Origin)
-		}
-		return err
-	})
+	refused, failure := f.ask(ctx, country, home, q)
 	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // the caller has gone, which says nothing
 		return nil, failure
 	}
@@ -64,11 +72,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	if f.options.OnFetch != nil {
 		f.options.OnFetch(country, failure)
 	}
-	if failure != nil {
-		return nil, failure
-	}
-	a.Refused = refused
-	return a, nil
+	return refused, failure
 }
 
 // gravity orders the failures of nodes after which the next node is asked.

@@ -156,6 +156,23 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	return b, a, nil
 }
 
+// wholeBundle fetches and verifies a bundle that does not build on what is held, and returns its pages.
+func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version registry.OpID, sealed bool) ([]byte, error) {
+	if err := l.checkZone(ctx); err != nil {
+		return nil, err
+	}
+	b, pages, err := l.node.Bundle(ctx, id, proof.Query{Version: version}, sealed)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := l.verify(ctx, b); err != nil {
+		return nil, err
+	}
+	here := func(registry.ID) registry.Country { return l.country }
+	_, err = proof.VerifyAt(here, b, l.signers, nil, l.options.Now()) // as its reader will, who remembers nothing
+	return pages, err
+}
+
 // history returns what is held in full of a subject, or nil. Within one lookup that stays the same, whatever
 // other lookups learn: the node was asked for what follows it.
 func (l *lookup) history(k merkle.Key) *proof.Subject {

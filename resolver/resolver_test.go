@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"bytes"
+	"errors"
 	"net/http"
 	"os/exec"
 	"reflect"
@@ -252,5 +253,31 @@ func TestNothingHeavyIsImported(t *testing.T) {
 	}
 	if heavy := regexp.MustCompile(`.*(raft|pebble|bbolt|labstack|theupdateframework|prometheus|dcann/node).*`).FindAll(all, -1); heavy != nil {
 		t.Errorf("the resolver imports %s", heavy)
+	}
+}
+
+func TestABundleToKeep(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	w.leadsTo(endpoint) // the resolver holds the policy and the vault now
+	signers := rogue.Must(proof.ParseTrust([]byte(w.trustFile)))
+	for id, want := range map[registry.ID]registry.Status{w.Alice: registry.Active, w.Vault: registry.Active, rogue.New().Alice: ""} {
+		b := rogue.Must(proof.ParsePages(rogue.Must(w.resolver.Bundle(t.Context(), string(id), Query{}))))
+		if a, err := proof.Verify(b, signers, nil, time.Now()); err != nil || a.Record(id).Status() != want {
+			t.Errorf("%s: %v: expected a proof of the status %q", id, err, want)
+		}
+	}
+	v := w.Seal()
+	partial := v.Bundle(w.Vault, proof.Query{From: 3, PolicyFrom: 1})
+	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		isBundle := strings.HasSuffix(r.URL.Path, wire.SuffixBundle)
+		map[bool]http.Handler{false: v, true: says(wire.TypeJSON, string(partial.JSON()))}[isBundle].ServeHTTP(out, r)
+	})
+	if _, err := w.resolver.Bundle(t.Context(), string(w.Vault), Query{}); !errors.Is(err, Unverifiable) {
+		t.Errorf("a bundle that only this resolver could verify: %v", err)
+	}
+	w.node.Close()
+	if _, err := w.resolver.Bundle(t.Context(), string(w.Alice), Query{}); !errors.Is(err, Unreachable) {
+		t.Errorf("during an outage: %v", err)
 	}
 }

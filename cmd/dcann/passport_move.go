@@ -41,8 +41,8 @@ registry that it leaves. There are four steps:
   1. You sign a transfer. For 72 hours the passport resolves as before, and cannot be changed.
      A key that is stronger than --key can undo it (dcann passport recover).
   2. The old registry closes the passport. It does not resolve until step 3, so do not be late.
-  3. This command brings the proof of that to the new registry, with the granted strands that
-     your wallet directory keeps. What their providers have accepted stays accepted, unless they
+  3. This command brings the proof of that to the new registry, with all granted strands, also
+     those of your other devices. What their providers have accepted stays accepted, unless they
      declare a theft. The new log shows how many strands that are: see --discreet.
   4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
 

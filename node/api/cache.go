@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // representation is a form in which a record is rendered.
@@ -47,15 +48,11 @@ type rendered struct {
 const measured = 2048
 
 // newRendered completes an answer. The ETag is a hash of the body. Unlike the stamp, it is the same on every
-// node of a country.
+// node of a country. That of a resolver is weak: see etagOf.
 func newRendered(status int, contentType, vary []string, body []byte, v *state.View, now registry.Millis) *rendered {
-	sum := sha256.Sum256(body)
-	var etag [2 + 32]byte
-	etag[0], etag[33] = '"', '"'
-	hex.Encode(etag[1:33], sum[:16])
 	a := &rendered{
 		status: status, body: body, contentType: contentType, vary: vary,
-		etag:  []string{string(etag[:])},
+		etag:  []string{etagOf(body, v.Proof)},
 		stamp: v.Stamp, proof: v.Proof,
 	}
 	if vary == nil || len(body) > measured {
@@ -65,6 +62,24 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 		a.expires = v.FinalAt
 	}
 	return a
+}
+
+// etagOf returns the ETag of an answer. proved is nil for a node. The time and the size in a resolver's proof change
+// with each seal, and say nothing of the record. So they are left out, which makes the tag weak (RFC 9110, section
+// 8.8.1). Dcann-Staleness has the new age, also in a 304.
+func etagOf(body []byte, proved *state.ProofView) string {
+	etag := append(make([]byte, 0, 36), '"')
+	if proved != nil {
+		var p wire.Proof
+		_ = wire.Decode(proved.JSON, &p) // this server has encoded it
+		p.AsOf, p.Size = 0, 0
+		marks, _ := wire.Encode(p)
+		// The marks count also where the body has none: a 304 cannot take a header back.
+		body = append(append(bytes.Replace(body, proved.JSON, nil, 1), marks...), proved.Incomplete...)
+		etag = append(etag[:0], `W/"`...)
+	}
+	sum := sha256.Sum256(body)
+	return string(append(hex.AppendEncode(etag, sum[:16]), '"'))
 }
 
 // send writes a, or 304 if the client already has it. It returns an error if If-Match or If-None-Match is not

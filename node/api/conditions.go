@@ -36,6 +36,7 @@ func unmet(header, why string) error {
 // matches reports whether lists of entity tags contain etag or *. A weak comparison treats W/"x" like "x"
 // (RFC 9110, section 8.8.3.2).
 func matches(lists []string, etag string, weakly bool) bool {
+	etag, weakETag := strings.CutPrefix(etag, "W/")
 	for _, list := range lists {
 		if strings.TrimSpace(list) == "*" {
 			return true
@@ -50,7 +51,7 @@ func matches(lists []string, etag string, weakly bool) bool {
 			if end < 2 {
 				break
 			}
-			if tag[:end] == etag && (weakly || !weak) {
+			if tag[:end] == etag && (weakly || !weak && !weakETag) {
 				return true
 			}
 			list = tag[end:]

@@ -132,7 +132,8 @@ func (s *Server) recordBundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(c.Request(), wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed)
+	q, fresh, err := readQuery(c.Request(), wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed,
+		wire.ParamHint)
 	if err != nil {
 		return err
 	}
@@ -173,6 +174,9 @@ func (s *Server) readDisclosures(c echo.Context, memory *limit.Hold) (all []regi
 }
 
 func bundleQuery(q url.Values) (want proof.Query, err error) {
+	if _, err := parseHint(q); err != nil {
+		return want, err
+	}
 	if want.From, err = optionalUint(q, wire.ParamFrom); err != nil {
 		return want, err
 	}

@@ -117,6 +117,7 @@ paths:
         - $ref: "#/components/parameters/versionId"
         - $ref: "#/components/parameters/versionTime"
         - $ref: "#/components/parameters/noCache"
+        - $ref: "#/components/parameters/hint"
         - $ref: "#/components/parameters/expandRelativeUrls"
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/relativeRef"
@@ -182,6 +183,7 @@ paths:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - $ref: "#/components/parameters/ifNoneMatch"
+        - $ref: "#/components/parameters/hint"
       responses:
         "200":
           description: The record
@@ -289,11 +291,15 @@ paths:
     get:
       tags: [proofs]
       operationId: getRecordBundle
+      x-dcann-resolver: also
       summary: The proof of a record, or of its absence, as of the published checkpoint
       description: |
         A record that does not exist, or was erased, is answered with 200 and the proof of that. If `record.more`
         is true, ask again with `from`. 404 is for a `versionId` that the record does not have. 503 is also the
         answer of a registry that publishes no log.
+
+        A resolver fetches the bundle where the record lives, and verifies it. It takes only a `from` at which a page has
+        ended, and always sends the whole policy.
       parameters:
         - $ref: "#/components/parameters/did"
         - name: from
@@ -311,10 +317,12 @@ paths:
         - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/hint"
       responses:
         "200": {$ref: "#/components/responses/Proved"}
         "304": {$ref: "#/components/responses/NoNews"}
         "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Suspended"}
         "404": {$ref: "#/components/responses/NoRecord"}
         "409": {$ref: "#/components/responses/CountUnknown"}
         "412": {$ref: "#/components/responses/ConditionFailed"}
@@ -322,6 +330,7 @@ paths:
         "429": {$ref: "#/components/responses/Quota"}
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
+        "502": {$ref: "#/components/responses/Unverifiable"}
         "503": {$ref: "#/components/responses/Unavailable"}
     post:
       tags: [proofs]
@@ -1069,6 +1078,13 @@ components:
         The version of the record that was in force at the end of that second; UTC with Z and no fractions. The
         services are of today
       schema: {$ref: "#/components/schemas/Second"}
+    hint:
+      name: hint
+      in: query
+      description: >-
+        The country in which you believe a passport to live. A resolver asks there first if a country on the passport's way
+        has left the federation. A node ignores it
+      schema: {type: string, pattern: "^[a-z]{2}$"}
     noCache:
       name: noCache
       in: query
@@ -1148,9 +1164,11 @@ components:
       x-dcann-resolver: only
       schema: {$ref: "#/components/schemas/Incomplete"}
     ETag:
-      description: A hash of the answer, the same on every node
+      description: >-
+        A hash of the answer, the same on every node. That of a resolver is weak: it stays the same when only the time and
+        the size in its proof have changed
       required: true
-      schema: {type: string, pattern: "^\"[0-9a-f]{32}\"$"}
+      schema: {type: string, pattern: "^(W/)?\"[0-9a-f]{32}\"$"}
     CacheControl:
       description: What has an ETag may be kept and asked for again; all else is not to be kept
       required: true
@@ -1181,7 +1199,7 @@ components:
       content:
         application/json: {schema: {$ref: "#/components/schemas/Bundle"}}
     CountUnknown:
-      description: "`from` or `policy_from` is no count that the published log had, or `min_index` was lost"
+      description: "`from` or `policy_from` is no count that the published log had, or `min_index` was lost. At a resolver also: the passport is moving"
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
@@ -1190,7 +1208,7 @@ components:
             allOf:
               - $ref: "#/components/schemas/Problem"
               - properties:
-                  type: {const: "https://dcann.org/problems/conflict"}
+                  type: {enum: ["https://dcann.org/problems/conflict", "https://dcann.org/problems/moved"]}
                   status: {const: 409}
     Resolved:
       description: The document, or what the DID URL names in it
@@ -2583,6 +2601,7 @@ components:
           oneOf: [{type: boolean}, {type: string, enum: ["true", "false"], deprecated: true}]
         service: {type: string, minLength: 1}
         relativeRef: {type: string}
+        hint: {type: string, pattern: "^[a-z]{2}$"}
         consistency: {type: string, enum: [bounded, linearizable, stale]}
         min_index:
           oneOf:

@@ -21,6 +21,7 @@ type resolution struct {
 	versionTime registry.Millis // the last millisecond of the requested second
 	noCache     bool
 	fresh       freshness
+	hint        registry.Country
 
 	// Only for a DID URL that is more than a DID.
 	path        string
@@ -126,10 +127,10 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 	return unacceptable
 }
 
-// knownOptions are the options of the specification, and the registry's own options for freshness.
+// knownOptions are the options of the specification, and the registry's own options.
 var knownOptions = []string{
 	"accept", "expandRelativeUrls", "noCache", "relativeRef", "service", "versionId", "versionTime",
-	wire.ParamConsistency, wire.ParamMinIndex,
+	wire.ParamConsistency, wire.ParamMinIndex, wire.ParamHint,
 }
 
 // readOptions collects the options of a request from the parameters of the DID URL, the query and the body.
@@ -236,6 +237,9 @@ func (r *resolution) takeOptions(o url.Values) *resolutionError {
 	// All ids in the registry's documents are absolute, so expandRelativeUrls changes nothing.
 	r.noCache = o.Get("noCache") == "true"
 	var err error
+	if r.hint, err = parseHint(o); err != nil {
+		return refused(wire.InvalidOptions, err.Error())
+	}
 	named := o.Has(wire.ParamConsistency)
 	if r.fresh, err = takeFreshness(o); err != nil {
 		return refused(wire.InvalidOptions, err.Error())

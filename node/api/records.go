@@ -17,7 +17,11 @@ func (s *Server) record(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	_, fresh, err := readQuery(c.Request())
+	q, fresh, err := readQuery(c.Request(), wire.ParamHint)
+	if err != nil {
+		return err
+	}
+	hint, err := parseHint(q)
 	if err != nil {
 		return err
 	}
@@ -25,7 +29,7 @@ func (s *Server) record(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	a, err := s.recordAnswer(c.Request(), did, fresh.level == wire.Linearizable)
+	a, err := s.recordAnswer(c.Request(), did, fresh.level == wire.Linearizable, hint)
 	if err != nil {
 		return at.failed(c, err)
 	}
@@ -34,7 +38,7 @@ func (s *Server) record(c echo.Context) error {
 
 // recordAnswer returns the rendered record whose identifier is did. The error's kind is Invalid, NotFound,
 // Misdirected or Unavailable.
-func (s *Server) recordAnswer(r *http.Request, did string, fresh bool) (*rendered, error) {
+func (s *Server) recordAnswer(r *http.Request, did string, fresh bool, hint registry.Country) (*rendered, error) {
 	if a, ok := s.cached(registry.ID(did), asRecord, fresh); ok {
 		s.metrics.hits.Inc()
 		return a, nil
@@ -43,7 +47,7 @@ func (s *Server) recordAnswer(r *http.Request, did string, fresh bool) (*rendere
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.records.view(r, wanted{id: id, fresh: fresh})
+	v, err := s.records.view(r, wanted{id: id, fresh: fresh, hint: hint})
 	if err != nil {
 		return nil, err
 	}

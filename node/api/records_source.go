@@ -3,12 +3,14 @@ package api
 import (
 	"context"
 	"net/http"
+	"net/url"
 
 	"github.com/labstack/echo/v4"
 
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // records is where a Server finds what it renders: in the state of a node, or with a resolver.
@@ -36,7 +38,20 @@ type wanted struct {
 	id      registry.ID
 	version registry.OpID
 	time    registry.Millis
-	fresh   bool // past all caches
+	fresh   bool             // past all caches
+	hint    registry.Country // only a resolver uses it
+}
+
+// parseHint returns the parameter hint, or "". The error's kind is Invalid.
+func parseHint(q url.Values) (registry.Country, error) {
+	if !q.Has(wire.ParamHint) {
+		return "", nil
+	}
+	hint, err := registry.ParseCountry(q.Get(wire.ParamHint))
+	if err != nil {
+		return "", invalid("%s: %v", wire.ParamHint, err)
+	}
+	return hint, nil
 }
 
 // ownRecords are those of a node.

@@ -104,7 +104,7 @@ func (s *Server) answer(c echo.Context, req *resolution) (err error) {
 			return s.send(c, a, at)
 		}
 	}
-	v, err := s.records.view(c.Request(), wanted{req.id, req.versionID, req.versionTime, fresh})
+	v, err := s.records.view(c.Request(), wanted{req.id, req.versionID, req.versionTime, fresh, req.hint})
 	if err != nil {
 		return at.failed(c, err)
 	}

@@ -43,7 +43,7 @@ const (
 )
 
 // NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution,
-// records, batches and monitoring.
+// records, their bundles, batches and monitoring.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
 	s, err := newBase(config, log)
 	if err != nil {
@@ -57,10 +57,11 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	s.metrics.limited.WithLabelValues("misses")
 	s.records = p
 	s.registerReads(p.ready)
+	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
 			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver has only the paths that /openapi.yaml "+
-				"marks with x-dcann-resolver: ask a node for histories, bundles, searches and writes")}
+				"marks with x-dcann-resolver: ask a node for histories, searches and writes")}
 		})
 	}
 	return s, nil
@@ -102,26 +103,35 @@ func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
 	stamp := new(resolver.Stamp)
-	found, err := p.Resolver.Find(ctx, string(w.id), resolver.Query{
-		Version: w.version, Time: w.time, Fresh: w.fresh, Stamp: stamp, Miss: func(registry.Country) error { return p.miss(r) },
-	})
-	switch e, failed := errors.AsType[*resolver.Error](err); {
-	case failed && e.Kind == resolver.Gone:
+	found, err := p.Resolver.Find(ctx, string(w.id), p.query(r, w, stamp))
+	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {
 		found = e.Result
-	case failed:
-		refusal := e.Refusal()
-		if e.Kind == resolver.Untrusted {
-			refusal.Country = w.id.Country()
-		}
-		return nil, refusal
-	case err != nil:
-		return nil, err
+	} else if err != nil {
+		return nil, resolverRefusal(w.id, err)
 	}
 	v := viewOf(found)
 	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: incomplete(v),
 		Current: func() bool { return p.Resolver.Current(stamp) }}
 	v.Proof.JSON, err = wire.Encode(found.Proof)
 	return v, err
+}
+
+func (p *provedRecords) query(r *http.Request, w wanted, stamp *resolver.Stamp) resolver.Query {
+	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp,
+		Miss: func(registry.Country) error { return p.miss(r) }}
+}
+
+// resolverRefusal returns an error of the resolver as the server tells it.
+func resolverRefusal(id registry.ID, err error) error {
+	e, ok := errors.AsType[*resolver.Error](err)
+	if !ok {
+		return err
+	}
+	refusal := e.Refusal()
+	if e.Kind == resolver.Untrusted {
+		refusal.Country = id.Country()
+	}
+	return refusal
 }
 
 // miss counts a question to a registry. The error's kind is Quota.

@@ -29,6 +29,7 @@ type border struct {
 	trust                  atomic.Pointer[proof.Trust]
 	failure                atomic.Value // resolver.Kind: of the country at home
 	ahead                  atomic.Int64 // the resolver's clock
+	left                   atomic.Bool  // the country at home, if it is suspended
 }
 
 func (b *border) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
@@ -46,6 +47,14 @@ func (b *border) Registry(_ context.Context, c registry.Country) (resolver.Regis
 		return r, &resolver.Error{Kind: kind, Detail: "so the zone says"}
 	}
 	return r, nil
+}
+
+// Remaining implements resolver.Federation.
+func (b *border) Remaining(registry.Country) []registry.Country {
+	if !b.left.Load() {
+		return nil
+	}
+	return []registry.Country{"xb"}
 }
 
 func newBorder(t *testing.T, misses int) *border {
@@ -165,7 +174,7 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	b.ask(t, path).problem(t, registry.Unavailable)
 	b.ask(t, path+"?min_index=3").problem(t, registry.Invalid)
 	b.ask(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
-	if a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixBundle, nil, nil)); !bytes.Contains(a.body,
+	if a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil)); !bytes.Contains(a.body,
 		[]byte("ask a node")) {
 		t.Errorf("a path of nodes: %s", a.body)
 	}
@@ -190,6 +199,58 @@ func TestAServiceWhoseCountryGivesNoProofIsNotAbsent(t *testing.T) {
 		if a.Header.Get(wire.HeaderIncomplete) != why || !bytes.Contains(a.body, []byte(`"incomplete":"`+why)) {
 			t.Errorf("%v %s: expected the mark %s", a.Header, a.body, why)
 		}
+	}
+}
+
+func TestAResolverSays304ForWhatHasNotChanged(t *testing.T) {
+	b := newBorder(t, -1)
+	alice, vault, _ := b.home.placed("https://a.example/")
+	for i, path := range []string{wire.RecordPath(alice.id), wire.PathIdentifiers + string(alice.id)} {
+		const afresh = "?consistency=linearizable"
+		first := b.ask(t, path+afresh)
+		since := func(path string) answer {
+			b.ask(t, path)
+			return rogue.Must(b.resolver.exchange(http.MethodGet, path, nil, http.Header{"If-None-Match": first.Header["Etag"]}))
+		}
+		b.home.placed("https://other.example/") // the log grows
+		if bytes.Equal(b.ask(t, path+afresh).body, first.body) {
+			t.Fatal("the proof is still the same")
+		}
+		if a := since(path+afresh).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
+			t.Errorf("304 without the age: %v", a.Header)
+		}
+		b.failure.Store(resolver.Unreachable)
+		b.ahead.Store(int64(2 * time.Minute))
+		since(path).want(t, http.StatusOK) // it is stale now
+		b.failure.Store(resolver.Kind(""))
+		b.ahead.Store(0)
+		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += fmt.Sprint(i, "/") })
+		since(path+afresh).want(t, http.StatusOK)
+	}
+}
+
+func TestAResolverHandsOutBundlesAndTakesAHint(t *testing.T) {
+	b := newBorder(t, -1)
+	alice, _, d := b.home.placed("https://a.example/")
+	b.move(t, alice, d)
+	b.left.Store(true)
+	b.failure.Store(resolver.Suspended)
+	path := wire.RecordPath(alice.id)
+	b.ask(t, path+"?hint=XB").problem(t, registry.Invalid)
+	b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=France").want(t, http.StatusBadRequest)
+	b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=xb").want(t, http.StatusOK)
+	b.ask(t, path+"?hint=xb").want(t, http.StatusOK)
+	b.ask(t, path+wire.SuffixBundle+"?hint=xb").want(t, http.StatusOK)
+	b.ask(t, path+wire.SuffixBundle+"?from=1").problem(t, registry.Conflict)
+
+	c := rogue.Must(client.New(b.resolver.url, client.Options{}))
+	defer c.Close()
+	bundle, _, err := c.Bundle(t.Context(), alice.id, proof.Query{}, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now()); err != nil || a.Record(alice.id).Status() != registry.Active {
+		t.Errorf("the bundle of the resolver: %v", err)
 	}
 }
 

@@ -30,6 +30,7 @@ import (
 	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 )
@@ -40,6 +41,10 @@ type Config struct {
 	Zone        federation.Config // without Dir; its clock is that of the resolver too
 	ZoneRefresh time.Duration
 	Trust       *proof.Trust // see resolver.Demanding; can be nil
+
+	// Pinned is for a resolver without a root zone: see resolver.Pinned. Of Zone, only Now and TLS count then, and
+	// Trust does not.
+	Pinned resolver.Trust
 
 	// MinFree is the free space below which nothing new is stored, in bytes. On a disk that is quite full,
 	// Pebble would end the process.
@@ -64,7 +69,7 @@ type Server struct {
 	http.Handler
 	config   Config
 	log      *slog.Logger
-	zone     *federation.Follower
+	zone     *federation.Follower // nil with Config.Pinned
 	store    *store
 	resolver *resolver.Resolver
 	api      *api.Server
@@ -83,23 +88,23 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		c.Zone.Now = time.Now
 	}
 	s = &Server{config: c, log: log, failing: map[registry.Country]resolver.Kind{}, told: map[string]time.Time{}}
-	if s.zone, err = federation.NewFollower(c.Zone); err != nil {
-		return nil, fmt.Errorf("zone-root: %w", err)
-	}
-	if err := s.zone.Load(); err != nil {
+	trust, err := s.openTrust()
+	if err != nil {
 		return nil, err
 	}
 	if s.store, err = openStore(c.Data, cmp.Or(c.MinFree, DefaultMinFree), c.Zone.Now, log); err != nil {
 		return nil, err
 	}
-	s.resolver = resolver.New(resolver.Demanding(s.zone, cmp.Or(c.Trust, new(proof.Trust))), resolver.Options{
+	transport := client.NewTransport() // a root zone has its own
+	transport.TLSClientConfig = c.Zone.TLS.Clone()
+	s.resolver = resolver.New(trust, resolver.Options{
 		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: cmp.Or(c.NodeTimeout, DefaultNodeTimeout),
-		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now,
+		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: transport,
 	})
 	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
-	c.HTTP.Metrics.MustRegister(s.fetches, zonewatch.Metrics(s.zone), collectors.NewGoCollector(),
+	c.HTTP.Metrics.MustRegister(s.fetches, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log. Page when above 0."}, func() float64 { return float64(s.evidence()) }))
@@ -112,13 +117,30 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	return s, nil
 }
 
+// openTrust returns whom the resolver believes.
+func (s *Server) openTrust() (_ resolver.Trust, err error) {
+	if s.config.Pinned != nil {
+		return s.config.Pinned, nil
+	}
+	if s.zone, err = federation.NewFollower(s.config.Zone); err != nil {
+		return nil, fmt.Errorf("zone-root: %w", err)
+	}
+	if err := s.zone.Load(); err != nil {
+		return nil, err
+	}
+	s.config.HTTP.Metrics.MustRegister(zonewatch.Metrics(s.zone))
+	return resolver.Demanding(s.zone, cmp.Or(s.config.Trust, new(proof.Trust))), nil
+}
+
 // Run follows the root zone and tends the cache, until ctx is done.
 func (s *Server) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
-	work.Go(func() {
-		s.zone.Run(ctx, cmp.Or(s.config.ZoneRefresh, federation.DefaultRefresh), zonewatch.Reporter(s.zone, s.log))
-	})
+	if s.zone != nil {
+		work.Go(func() {
+			s.zone.Run(ctx, cmp.Or(s.config.ZoneRefresh, federation.DefaultRefresh), zonewatch.Reporter(s.zone, s.log))
+		})
+	}
 	for syncs, sweeps := time.Tick(time.Second), time.After(time.Minute); ; {
 		var err error
 		select {
@@ -139,7 +161,9 @@ func (s *Server) Run(ctx context.Context) {
 func (s *Server) Close() error {
 	s.api.Close()
 	s.resolver.Close()
-	s.zone.Close()
+	if s.zone != nil {
+		s.zone.Close()
+	}
 	return s.store.db.Close()
 }
 
@@ -176,10 +200,13 @@ func (s *Server) evidence() int {
 
 // ready implements api.ResolverConfig.Ready. A country that fails is only a warning: the others are served.
 func (s *Server) ready() (string, error) {
-	if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) { // no zone, or an expired one
-		return "", err
+	var warnings []string
+	if s.zone != nil {
+		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) { // no zone, or an expired one
+			return "", err
+		}
+		warnings = s.zone.Zone().Warnings(s.config.Zone.Now())
 	}
-	warnings := s.zone.Zone().Warnings(s.config.Zone.Now())
 	if n := s.evidence(); n > 0 {
 		warnings = append(warnings, fmt.Sprintf("there is evidence of lies (%d): see dcann evidence", n))
 	}

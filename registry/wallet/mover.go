@@ -10,7 +10,6 @@ import (
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
-	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -38,6 +37,8 @@ type mover struct {
 // Move takes a move as far as it can go now, and returns the donor's answer to the last step. It keeps no
 // state: the two registries say which step is next. The error's kind is Unavailable while the transfer can
 // still be undone; call Move again then. Make sure before that the recipient takes passports.
+//
+// Granted strands travel also if another device keeps them: the donor shows them to the holder of move.Key.
 func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err error) {
 	m := mover{Wallet: w, Move: move}
 	from, err := m.Donor.Registry(ctx)
@@ -47,11 +48,6 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 	if m.granted, err = w.Dir.Strands(m.ID); err != nil {
 		return none, err
 	}
-	plural := "s"
-	if len(m.granted) == 1 {
-		plural = ""
-	}
-	w.say("this wallet keeps %d granted strand%s of the passport; any other granted strand stays behind", len(m.granted), plural)
 	if err := m.leave(ctx); err != nil {
 		return none, err
 	}
@@ -113,9 +109,7 @@ func (m *mover) leave(ctx context.Context) error {
 
 // arrive brings the passport to the recipient, unless it is there. It returns the statement of the arrival.
 func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
-	closing, err := FetchClosing(m.granted, func(q proof.Query) (*proof.Bundle, []byte, error) {
-		return m.Donor.Bundle(ctx, m.ID, q, true)
-	})
+	closing, err := m.fetchClosing(ctx)
 	if err == nil && m.Discreet {
 		err = closing.LeaveBehind(m.granted)
 	}
@@ -132,6 +126,9 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 		if _, away := m.Recipient.Home(ctx, m.ID); away == nil {
 			err = nil
 		}
+	}
+	if err == nil {
+		m.checkStrands(ctx, closing)
 	}
 	if err == nil {
 		m.say("3/4: it has arrived in country %s", m.To)

@@ -99,6 +99,7 @@ const (
 	ParamVersion     = "versionId"   // for bundles: proof.Query.Version
 	ParamEpoch       = "epoch"       // for tiles: keeps caches from mixing the logs before and after a restore
 	ParamPending     = "pending"     // for tiles: true also serves what is sealed and not yet published
+	ParamHint        = "hint"        // for a resolver: the country in which the asker believes a passport to live
 	ParamRole        = "role"
 	ParamName        = "name"
 	ParamDomain      = "domain"

@@ -29,6 +29,7 @@ type resolverSettings struct {
 	server  resolving.Config
 	zone    cli.ZoneFlags
 	trust   string
+	nodes   []string
 }
 
 func (s *resolverSettings) add(f *pflag.FlagSet, a *cli.Session) {
@@ -40,7 +41,9 @@ func (s *resolverSettings) add(f *pflag.FlagSet, a *cli.Session) {
 	f.StringVar(&s.service.HTTP, "listen", "127.0.0.1:7420", "address to answer at, host:port; port 0 picks a free one")
 	f.StringVar(&s.service.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
 	f.StringVar(&s.service.TLSKey, "tls-key", "", "PEM key of --tls-cert")
-	f.StringVar(&s.trust, "trust", "", "trust file: demand its witnesses instead of the zone's, for the countries that it names")
+	f.StringVar(&s.trust, "trust", "",
+		"trust file: without a zone, the countries to answer for; with one, the witnesses to demand for those that it names")
+	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
 	f.StringVar(&a.CA, "ca", "", "PEM file with the authorities that sign the certificates of registries (default: the system's)")
 	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long an answer is used without asking again: 1s to 5m")
 	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
@@ -78,29 +81,49 @@ func (s *resolverSettings) read(a *cli.Session, f *pflag.FlagSet) (err error) {
 	if c.Data, s.service.Public = s.service.Data, true; c.Data == "" {
 		return cli.Usagef("expected --data: the directory in which the resolver keeps what it has proved")
 	}
-	if c.Zone, err = s.zone.Config(a); err != nil {
+	if c.HTTP.TrustedProxies, err = s.TrustedProxies(); err != nil {
 		return err
 	}
-	if c.HTTP.TrustedProxies, err = s.TrustedProxies(); err != nil || s.trust == "" {
+	return s.readTrust(a)
+}
+
+// readTrust reads the settings of the root zone, the trust file, or both.
+func (s *resolverSettings) readTrust(a *cli.Session) (err error) {
+	c := &s.server
+	var text []byte
+	if s.trust != "" {
+		if text, err = cli.ReadAtMost(s.trust, proof.MaxTrust); err == nil {
+			c.Trust, err = proof.ParseTrust(text)
+		}
+		if err != nil {
+			return cli.ConfigError(err)
+		}
+	}
+	if c.Zone, err = s.zone.Config(a); !errors.Is(err, cli.ErrNoZone) {
 		return err
 	}
-	text, err := cli.ReadAtMost(s.trust, proof.MaxTrust)
-	if err == nil {
-		c.Trust, err = proof.ParseTrust(text)
+	if s.trust == "" {
+		return cli.Usagef("expected --zone and --zone-root, or --trust: they say which registries the resolver believes")
 	}
-	return cli.ConfigError(err)
+	if c.Pinned, err = resolver.Pinned(text, s.nodes...); err != nil {
+		return cli.Usagef("--trust and --registry: %w", err)
+	}
+	c.Zone.Now = a.Now
+	c.Zone.TLS, err = a.TLS()
+	return err
 }
 
 // NewResolverCommand returns dcann resolver.
 func NewResolverCommand(a *cli.Session) *cobra.Command {
 	var s resolverSettings
 	c := &cobra.Command{
-		Use:   "resolver --zone URL --zone-root FILE --data DIR",
+		Use:   "resolver (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "answer for the passports of all countries, and verify every answer",
 		Long: `Runs a validating resolver, until it is interrupted. Your programs ask it as they would ask
 a node: DID Resolution, /v1/records and /v1/resolve. It finds the country in the root zone,
 verifies what that answers, follows passports that have moved, and proves providers abroad.
 It believes only the root that you give it. Your programs believe it, so run it near them.
+With --trust and no root zone, it answers for the countries of that file.
 
 Answers are cached under --data. While a country cannot be reached, its last answers are given
 with the header Dcann-Stale. A country that is suspended (403) or gives a wrong proof (502) is
@@ -108,6 +131,7 @@ refused. Evidence of a lie is kept in evidence/ under --data, for dcann evidence
 
 Settings come from flags, then from DCANN_* variables, then from the YAML file of --config.`,
 		Example: `  dcann resolver --zone https://zone.example --zone-root 1.root.json --data ./resolver
+  dcann resolver --trust trust.txt --registry https://registry.example --data ./resolver
   curl http://127.0.0.1:7420/v1/records/did:dcann:fr:b…`,
 		Args: cli.Exactly(),
 	}

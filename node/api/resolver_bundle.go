@@ -1,0 +1,65 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// bundle answers GET /v1/records/{did}/bundle at a resolver. It has verified the whole bundle, and sends one page of
+// it, as a node does. The policy's history is always whole.
+func (p *provedRecords) bundle(c echo.Context) error {
+	r := c.Request()
+	id, err := idParam(c)
+	if err != nil {
+		return err
+	}
+	q, fresh, err := readQuery(r, wire.ParamFrom, wire.ParamPolicyFrom, wire.ParamVersion, wire.ParamSealed, wire.ParamHint)
+	if err != nil {
+		return err
+	}
+	want, err := bundleQuery(q)
+	if err != nil {
+		return err
+	}
+	w := wanted{id: id, version: want.Version, hint: registry.Country(q.Get(wire.ParamHint))}
+	if w.fresh, err = parseBool(q, wire.ParamSealed, fresh.level == wire.Linearizable); err != nil {
+		return err
+	}
+	if _, err := p.readBarrier(r.Context(), fresh); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
+	defer cancel()
+	pages, err := p.Resolver.Bundle(ctx, string(id), p.query(r, w, nil))
+	if err != nil {
+		return resolverRefusal(id, err)
+	}
+	b, err := pageFrom(pages, want.From)
+	if err != nil {
+		return err
+	}
+	answer := &page{body: b.JSON(), memory: limit.Hold{Of: p.server.limits.memory, From: p.server.limits.Source(r)}}
+	defer answer.memory.Release()
+	if err := answer.memory.Resize(len(answer.body)); err != nil {
+		return err
+	}
+	return answer.send(c, p.server, asOf{staleness: stalenessValue(time.Duration(p.now()-b.Seal.Time)*time.Millisecond, true)})
+}
+
+// pageFrom returns the page that begins after so many entries. The error's kind is Conflict if there is none.
+func pageFrom(pages []byte, from uint64) (*proof.Bundle, error) {
+	for text := range bytes.Lines(pages) {
+		if b, err := proof.ParseBundle(text); err == nil && b.Record.From == from {
+			return b, nil
+		}
+	}
+	return nil, registry.Errorf(registry.Conflict, "from is %d: a resolver expects 0, or the count at which a page has ended", from)
+}
