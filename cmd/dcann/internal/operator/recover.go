@@ -58,7 +58,7 @@ this node instead. --force does not ask.`,
 			without = "without " + strings.Join(done.Without, ", ")
 		}
 		a.Say("%s goes on alone, %s, from index %d: start it, then join others to it with empty data directories", config.Name, without, done.Last)
-		a.Say("the registry will sign its log under a new origin: its witnesses, its users and the board of its root zone need the new log line, "+
+		a.Say("the registry will sign its log under a new origin: its witnesses, its users and the board of its root zone need the new log line, " +
 			"from the leader's log or dcann trust")
 		return nil
 	}
