@@ -104,8 +104,8 @@ func newFetchReceiptsCommand(a *app) *cobra.Command {
 		Use:   "receipts --key FILE GRANT",
 		Short: "list the receipts of all your grants at the vault of one of them",
 		Long: `Lists what the vault has signed about your grants, oldest first: given, read, added to,
-revoked, replaced. Each signature and each chain is checked. If a receipt is missing or out of
-order, the exit code is 1. With -o json, each receipt is a line.`,
+revoked, replaced, or restored from a backup. Each signature and each chain is checked. If a receipt
+is missing or out of order, the exit code is 1. With -o json, each receipt is a line.`,
 		Example: `  dcann fetch receipts --key sign.pem alice.grant`,
 		Args:    cli.Exactly("GRANT"),
 	}, func(ctx context.Context, a *asCompany, args []string) error {
@@ -140,7 +140,11 @@ func (a *asCompany) printReceipt(r company.Receipt) error {
 		}
 		return err
 	}
-	return cli.PrintLine(a.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, r.Event,
+	event := string(r.Event)
+	if r.Event == grant.EventRestored {
+		event += ": " + restoredMeans
+	}
+	return cli.PrintLine(a.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
 		after(" ", r.Path), after("/", r.File), after(" by ", string(r.Successor)), after("  FAULT: ", line.Fault))
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/registry/grant"
 )
 
 // shortName is how much of a grant's name is shown. The first four characters of all names are the same.
@@ -21,7 +22,7 @@ const shortName = 12
 func short(g *holder.Grant) string { return string(g.Name[:shortName]) }
 
 func newGrantListCommand(a *app) *cobra.Command {
-	var all bool
+	var all, check bool
 	c := a.holding(&cobra.Command{
 		Use:   "list",
 		Short: "list your grants",
@@ -30,18 +31,24 @@ grant allows nothing now:
 
   paused, missing   the vault was restored from a backup: dcann grant confirm, or revoke
   key-gone          the key that signed it was removed: dcann grant renew, or revoke
+  unconfirmed       the vault says that it has ended, but shows no receipt: dcann grant revoke
   unknown           the vault does not answer; the exit code is 3
 
-Any other is the reason that the vault gives the company, such as epoch-changed after a sale.`,
+Any other is the reason that the vault gives the company. Those that lie with the company, such
+as epoch-changed after a sale, show with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
 		Args: cli.Exactly(),
 	}, false, func(ctx context.Context, h *holder.Holder, _ []string) error {
 		list, unreached := h.Grants(ctx)
 		list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !all })
+		if check {
+			unreached = errors.Join(unreached, h.CheckCompanies(ctx, list))
+		}
 		return errors.Join(a.showGrants(list), unreached)
 	})
-	c.Flags().BoolVar(&all, "all", false, "also those that were revoked or replaced, or have expired")
+	c.Flags().BoolVar(&check, "check", false, "look the companies up; their registry can then tell whom you grant to")
+	c.Flags().BoolVar(&all, "all", false, "also those that were revoked, replaced or dropped, or have expired")
 	return c
 }
 
@@ -54,17 +61,17 @@ func (a *app) showGrants(list []*holder.Grant) error {
 // eachGrant completes a command that does something with each grant that its arguments name, and lists the results.
 // One that fails does not keep it from the others.
 func (a *app) eachGrant(c *cobra.Command, asks bool,
-	do func(context.Context, *holder.Holder, *holder.Grant) (*holder.Grant, error)) *cobra.Command {
+	do func(context.Context, *holder.Holder, *holder.Grant) ([]*holder.Grant, error)) *cobra.Command {
 	c.Args = cli.AtLeast("GRANT")
 	return a.holding(c, asks, func(ctx context.Context, h *holder.Holder, args []string) error {
 		found, failed := h.Find(ctx, args...)
 		var done []*holder.Grant
 		for _, g := range found {
-			if result, err := do(ctx, h, g); err != nil {
-				failed = errors.Join(failed, err)
-			} else {
-				done = append(done, result)
+			if slices.ContainsFunc(done, func(d *holder.Grant) bool { return d.Name == g.Name }) {
+				continue // as the successor of an earlier one
 			}
+			results, err := do(ctx, h, g)
+			done, failed = append(done, results...), errors.Join(failed, err)
 		}
 		if done == nil {
 			return failed
@@ -99,11 +106,14 @@ func newGrantRevokeCommand(a *app) *cobra.Command {
 		Use:   "revoke GRANT…",
 		Short: "take grants back, at once and for good",
 		Long: `Ends grants. Once your vault has answered, it lets no read through, and your wallet keeps its
-signed receipt of that. What the company has read before, it keeps as long as it has promised.`,
+signed receipt of that. What the company has read before, it keeps as long as it has promised.
+
+The successors that a renewal or a move has given a grant end with it. A grant that a restored
+vault has lost, and does not take again, is dropped without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke did:dcann:xz:b…`,
-	}, false, func(ctx context.Context, h *holder.Holder, g *holder.Grant) (*holder.Grant, error) {
-		return g, h.Revoke(ctx, g)
+	}, false, func(ctx context.Context, h *holder.Holder, g *holder.Grant) ([]*holder.Grant, error) {
+		return h.Revoke(ctx, g)
 	})
 }
 
@@ -115,12 +125,15 @@ func newGrantRenewCommand(a *app) *cobra.Command {
 		Long: `Signs the same grant anew with this device's key, and ends the old one. Your vault sends the
 company on to the successor, so it need not ask you again.`,
 		Example: `  dcann grant renew bciqk3v5xa2m --days 30`,
-	}, true, func(ctx context.Context, h *holder.Holder, g *holder.Grant) (*holder.Grant, error) {
+	}, true, func(ctx context.Context, h *holder.Holder, g *holder.Grant) ([]*holder.Grant, error) {
 		life, err := days.life(a.command)
 		if err != nil {
 			return nil, err
 		}
-		return h.Renew(ctx, g, life)
+		if g, err = h.Renew(ctx, g, life); g == nil {
+			return nil, err
+		}
+		return []*holder.Grant{g}, err
 	})
 	days.add(c, 0, "a shorter life than you gave at first")
 	return c
@@ -133,10 +146,16 @@ func newGrantConfirmCommand(a *app) *cobra.Command {
 		Long: `A vault that was restored from a backup may not know what you have revoked since, so it
 pauses your grants. Confirm those that still hold, and revoke the others.`,
 		Example: `  dcann grant confirm bciqk3v5xa2m`,
-	}, true, func(ctx context.Context, h *holder.Holder, g *holder.Grant) (*holder.Grant, error) {
-		return g, h.Resume(ctx, g)
+	}, true, func(ctx context.Context, h *holder.Holder, g *holder.Grant) ([]*holder.Grant, error) {
+		if err := h.Resume(ctx, g); err != nil {
+			return nil, err
+		}
+		return []*holder.Grant{g}, nil
 	})
 }
+
+// restoredMeans explains the event of a receipt.
+const restoredMeans = "the vault was restored from a backup, and may have lost receipts before this one"
 
 func newReceiptsCommand(a *app) *cobra.Command {
 	return a.holding(&cobra.Command{
@@ -146,7 +165,8 @@ func newReceiptsCommand(a *app) *cobra.Command {
 up to an hour of reads of one strand. It also adds up the money that companies have promised.
 
 Each signature is verified, and that no receipt of a grant is missing or follows its
-revocation. If one is, the exit code is 1. Your wallet directory keeps them as evidence.`,
+revocation. If one is, the exit code is 1. Your wallet directory keeps them as evidence.
+After the restore of a vault from a backup, it is no fault that receipts are lost.`,
 		Example: `  dcann receipts
   dcann receipts -o json bciqk3v5xa2m`,
 		Args: cobra.ArbitraryArgs,
@@ -164,6 +184,9 @@ revocation. If one is, the exit code is 1. Your wallet directory keeps them as e
 				return []string{when(r.Time), string(r.Event), r.Company, strings.Join(r.Strands, ",") + after("/", r.File),
 					string(r.Grant[:shortName])}
 			})
+			if slices.ContainsFunc(all.Receipts, func(r holder.Receipt) bool { return r.Event == grant.EventRestored }) {
+				_ = cli.PrintLine(w, "%s: %s", grant.EventRestored, restoredMeans)
+			}
 			for _, o := range all.Owed {
 				_ = cli.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency,
 					o.Grant[:shortName])

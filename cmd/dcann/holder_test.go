@@ -22,7 +22,6 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 type disturbance = func(w http.ResponseWriter, r *http.Request, pass http.Handler)
@@ -183,7 +182,10 @@ func TestRequestsThatAreRefused(t *testing.T) {
 	m.approve(p)
 	m.setStatus(m.shop.ID, "suspended")
 	p.fails(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", m.request())
-	p.hasGrants("grantee-inactive")
+	p.hasGrants("live")
+	if list := p.must("grant", "list", "--check"); !strings.Contains(list, "grantee-inactive") {
+		t.Errorf("her grants are\n%s", list)
+	}
 }
 
 func TestGrantsFollowTheirStrand(t *testing.T) {
@@ -266,30 +268,6 @@ func TestAVaultThatLies(t *testing.T) {
 	}))
 	p.fails(cli.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
 	p.hasGrants("revoked")
-}
-
-func TestAfterTheRestoreOfAVault(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v := m.vault("Vault")
-	p, _ := m.alice(v)
-	kept, revoked := m.approve(p), m.approve(p)
-	var backup bytes.Buffer
-	m.check(v.gate.Load().Backup(t.Context(), &backup, true))
-	p.must("grant", "revoke", string(revoked.name))
-	later := m.approve(p)
-	m.newStores(v)
-	_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs)
-	m.check(err)
-	m.start(v)
-
-	p.hasGrants("missing", "paused", "revoked")
-	m.reads(kept, "paused")
-	p.fails(cli.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
-	p.must("grant", "confirm", "--yes", string(kept.name), string(later.name))
-	m.reads(kept, "shoes")
-	m.reads(later, "shoes")
-	m.reads(revoked, "paused")
 }
 
 func TestSheRevokesWhileHerRegistryIsAway(t *testing.T) {

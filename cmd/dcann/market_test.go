@@ -87,8 +87,13 @@ func (v *testVault) disturb(does func(w http.ResponseWriter, r *http.Request, pa
 }
 
 func (m *market) vault(name string) *testVault {
+	return m.vaultAt(name, "http://localhost:%d/", httptest.NewServer)
+}
+
+// vaultAt starts a vault whose endpoint is address, with the port filled in.
+func (m *market) vaultAt(name, address string, serve func(http.Handler) *httptest.Server) *testVault {
 	v := new(testVault)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if does := v.line.Load(); does != nil {
 			(*does)(w, r, v.gate.Load())
 			return
@@ -96,7 +101,7 @@ func (m *market) vault(name string) *testVault {
 		v.gate.Load().ServeHTTP(w, r)
 	}))
 	m.t.Cleanup(server.Close)
-	v.url = fmt.Sprintf("http://localhost:%d/", server.Listener.Addr().(*net.TCPAddr).Port)
+	v.url = fmt.Sprintf(address, server.Listener.Addr().(*net.TCPAddr).Port)
 	by := m.organisation(name, "--role", "provider", "--endpoint", v.url)
 	trust, err := resolver.Pinned([]byte(m.office.must("trust")+"\n"), m.address)
 	m.check(err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -111,7 +112,10 @@ func (a *app) withHolder(ctx context.Context, run func(*holder.Holder) error) (e
 			return err
 		}
 	}
-	h := &holder.Holder{Wallet: a.wallet(), Send: a.send, Patience: a.Timeout}
+	h := &holder.Holder{Wallet: a.wallet(), Send: a.send, Patience: a.Timeout, StallLimit: a.Timeout}
+	if a.Timeout == defaultTimeout { // a gate may need longer to store a large file
+		h.StallLimit = time.Minute
+	}
 	h.Confirm = func(lines []string, question string) (bool, error) { return a.confirm(ctx, lines, question) }
 	h.Transport = func(provider registry.ID) (http.RoundTripper, error) {
 		return a.GateTransport(h.Owner.Passport, provider, a.allowPrivate)

@@ -55,7 +55,8 @@ func newStrandMoveCommand(a *app) *cobra.Command {
 a successor there, and deletes the old place. The old vault sends companies on to the new one, so
 they need not ask you again. Strands that share a grant move together.
 
-If it is interrupted, type it again: it goes on where it was.`,
+If it is interrupted, type it again: it goes on where it was. Of a file that changes at both
+vaults meanwhile, you get both versions. A transfer that stands still ends after a minute, or --timeout.`,
 		Example: `  dcann strand move purchases --to did:dcann:xz:b…`,
 		Args:    cli.AtLeast("STRAND"),
 	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {

@@ -31,7 +31,8 @@ func newVaultPutCommand(a *app) *cobra.Command {
 		Short: "store files in a strand",
 		Long: `Stores files in a strand, or in a folder of it that ends in a slash. They keep their names.
 With STRAND/NAME, one file gets that name; - is standard input. A file that has the name
-already is replaced, and can be brought back for four days.`,
+already is replaced, and can be brought back for four days. A transfer that stands still ends
+after a minute, or --timeout.`,
 		Example: `  dcann vault put purchases 2026.json
   dcann vault put purchases/scans/ *.pdf
   echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
@@ -110,7 +111,8 @@ func newVaultGetCommand(a *app) *cobra.Command {
 		Use:   "get STRAND/NAME [--out FILE]",
 		Short: "fetch a file from a strand",
 		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show, since a
-company may have written the file. With --out, the file there is whole, or stays as it was.`,
+company may have written the file. With --out, the file there is whole, or stays as it was.
+A transfer that stands still ends after a minute, or --timeout.`,
 		Example: `  dcann vault get purchases/2026.json
   dcann vault get purchases/scans/march.pdf --out march.pdf`,
 		Args: cli.Exactly("STRAND/NAME"),

@@ -7,8 +7,8 @@
 // Beside what wallet.Dir describes, the wallet directory has these files. Each has a version.
 //
 //	owner.json         the passport, its registry, and the names of this device's keys
-//	grants/NAME.json   a grant with its receipts
-//	moves/ID.json      the old place of a strand, while the strand moves to another vault
+//	grants/NAME.json   a grant with its receipts and its company's name
+//	moves/ID.json      the old place of a strand and what was copied from it, while the strand moves
 //
 // Start reading at holder.go.
 package holder

@@ -21,7 +21,7 @@ func (h *Holder) Grants(ctx context.Context) (all []*Grant, unreached error) {
 	}
 	providers := h.providers()
 	for _, g := range all {
-		if g.end() == nil && h.Wallet.Now().Before(g.Expires) {
+		if g.end() == nil && !g.dropped && h.Wallet.Now().Before(g.Expires) {
 			providers = append(providers, g.Provider)
 		}
 	}
@@ -66,6 +66,7 @@ func (h *Holder) merge(ctx context.Context, all []*Grant, provider registry.ID) 
 			g.held, byText[g.Text] = Missing, g
 		}
 	}
+	var unproved []*Grant // that have ended, by the vault's word alone
 	for _, held := range listed.Grants {
 		g := byText[held.Grant]
 		if g == nil {
@@ -80,14 +81,55 @@ func (h *Holder) merge(ctx context.Context, all []*Grant, provider registry.ID) 
 			h.say("WARNING: %s has signed that grant %s was %s, and lists it as %s: type dcann grant revoke %[2]s",
 				provider, g.Name, g.end().Event, g.held)
 		}
+		if g.held != vault.Live && g.held != string(grant.Paused) {
+			if g.held = heldEnded; g.end() == nil && (held.Status != string(grant.Expired) || h.Wallet.Now().Before(g.Expires)) {
+				unproved = append(unproved, g)
+			}
+		}
 	}
+	h.confirmEnds(ctx, provider, unproved)
 	return all, nil
+}
+
+// heldEnded stands for every status that a vault states beside live and paused.
+const heldEnded = "ended"
+
+// confirmEnds looks for the receipts that have ended grants, as when a company or another device has done that.
+func (h *Holder) confirmEnds(ctx context.Context, provider registry.ID, grants []*Grant) {
+	if grants == nil {
+		return
+	}
+	if err := h.fetchReceipts(ctx, provider, grants); err != nil {
+		h.say("WARNING: %v", err)
+	}
+	for _, g := range grants {
+		if g.end() == nil && h.Wallet.Now().Before(g.Expires) {
+			g.held = Unconfirmed
+		}
+	}
+}
+
+// CheckCompanies proves the companies of grants that have not ended, so that each status also tells if a company was
+// suspended or sold. The registry sees which companies are looked up.
+func (h *Holder) CheckCompanies(ctx context.Context, grants []*Grant) (failed error) {
+	for _, g := range grants {
+		if !g.Ended() && !g.grant.Open() {
+			_, err := h.party(ctx, g.Grantee)
+			g.Status, failed = h.status(g), errors.Join(failed, err)
+		}
+	}
+	return failed
 }
 
 // describe completes and sorts grants.
 func (h *Holder) describe(ctx context.Context, list []*Grant) []*Grant {
 	for _, g := range list {
-		g.Company, g.Vault, g.Status, g.Strands = h.nameOf(ctx, g.Grantee), h.nameOf(ctx, g.Provider), h.status(g), nil
+		if g.Company == "" {
+			if g.Company = h.companyName(ctx, g.Grantee); g.Company != string(g.Grantee) {
+				h.keep(g)
+			}
+		}
+		g.Vault, g.Status, g.Strands = h.nameOf(ctx, g.Provider), h.status(g), nil
 		for _, path := range g.grant.Paths {
 			g.Strands = append(g.Strands, h.strandAt(g.Provider, path))
 		}
@@ -106,17 +148,17 @@ func (h *Holder) strandAt(provider registry.ID, path string) string {
 	return path
 }
 
-// status says whether a grant allows anything, and why not. It needs the parties that describe has looked up.
+// status says whether a grant allows anything, and why not. It judges the company only if that has been proved.
 func (h *Holder) status(g *Grant) string {
 	switch {
 	case g.end() != nil:
 		return string(g.end().Event)
-	case !g.atGate() && g.held != Unknown && g.held != Missing:
-		return g.held
+	case g.dropped && !g.atGate():
+		return Dropped
 	case !h.Wallet.Now().Before(g.Expires):
 		return string(grant.Expired)
-	case g.held == Unknown:
-		return Unknown
+	case g.held == Unknown || g.held == Unconfirmed:
+		return g.held
 	case !slices.ContainsFunc(h.record.Keys, func(k registry.Key) bool { return k.Key == g.key }):
 		return string(grant.KeyGone)
 	case g.held != vault.Live:
@@ -124,8 +166,14 @@ func (h *Holder) status(g *Grant) string {
 	}
 	f := grant.Facts{Now: h.Wallet.Now(), Deposit: grant.Deposit{Time: g.grant.Iat, Key: g.key},
 		Provider: h.parties[g.Provider], Grantee: h.parties[g.Grantee], Holder: grant.Party{Record: h.record}}
-	if _, proved := h.parties[g.Grantee]; !proved && !g.grant.Open() || f.Provider.Unproved != nil || f.Grantee.Unproved != nil {
+	if f.Provider.Unproved != nil {
 		return vault.Live // as far as the wallet can tell
+	}
+	content := g.grant.Content
+	_, proved := h.parties[g.Grantee]
+	unjudged := !content.Open() && (!proved || f.Grantee.Unproved != nil)
+	if unjudged { // an open grant for public strands passes the same checks, but for those of the company
+		content.Grantee, f.Grantee = grant.Grantee{ID: grant.Anyone}, grant.Party{}
 	}
 	var refusal error
 	for _, f.Path = range g.grant.Paths {
@@ -133,10 +181,10 @@ func (h *Holder) status(g *Grant) string {
 		for _, d := range h.strands() {
 			if s := d.Strand; s.Provider == g.Provider && s.Path == f.Path {
 				f.Strands = append(f.Strands,
-					grant.Strand{Digest: d.Digest, Public: s.Visibility == registry.Public, Class: s.Class})
+					grant.Strand{Digest: d.Digest, Public: unjudged || s.Visibility == registry.Public, Class: s.Class})
 			}
 		}
-		if refusal = grant.Check(&g.grant.Content, &f); refusal == nil {
+		if refusal = grant.Check(&content, &f); refusal == nil {
 			return vault.Live
 		}
 	}
@@ -147,7 +195,7 @@ func (h *Holder) status(g *Grant) string {
 // for its grants that have not ended. The result may be good in part: the error then tells of a vault that was not
 // reached, where a company may have more.
 func (h *Holder) Find(ctx context.Context, words ...string) ([]*Grant, error) {
-	return h.find(ctx, words, func(g *Grant) bool { return !g.Ended() || g.atGate() })
+	return h.find(ctx, words, (*Grant).toRevoke)
 }
 
 // History is Find with a company's ended grants. Without words, it returns all.

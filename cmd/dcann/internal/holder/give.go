@@ -203,9 +203,11 @@ func (h *Holder) send(ctx context.Context, g *Grant) error {
 // answered notes what a gate has done with a grant.
 func (h *Holder) answered(ctx context.Context, g *Grant, status string, r *grant.Receipt) error {
 	_, err := h.addReceipt(g, r)
-	g.held = status
-	h.keep(g)
+	if err == nil || status == vault.Live { // only a verified receipt ends a grant
+		g.held = status
+	}
 	h.describe(ctx, []*Grant{g})
+	h.keep(g)
 	return err
 }
 

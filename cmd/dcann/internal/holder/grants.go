@@ -19,6 +19,9 @@ import (
 const (
 	Unknown = "unknown" // its vault was not reached
 	Missing = "missing" // its vault has lost it
+	Dropped = "dropped" // she has revoked it, but its vault had lost it and did not take it again
+
+	Unconfirmed = "unconfirmed" // its vault says that it has ended, and shows no receipt of that
 )
 
 // Grant is a grant that a key of her passport has signed.
@@ -26,7 +29,7 @@ type Grant struct {
 	Name     grant.Name  `json:"name"`
 	Status   string      `json:"status"`
 	Grantee  registry.ID `json:"grantee"`
-	Company  string      `json:"company"` // the grantee's name in the registry
+	Company  string      `json:"company"` // the grantee's name in the registry, when the wallet first saw it
 	Provider registry.ID `json:"provider"`
 	Vault    string      `json:"vault"`   // the provider's name in the registry
 	Strands  []string    `json:"strands"` // their names; the path of one that the wallet does not know
@@ -37,8 +40,9 @@ type Grant struct {
 	Text string `json:"grant"`
 
 	grant    *grant.Grant
-	key      jws.Multikey     // that has signed it
-	held     string           // its status as the vault states it; Unknown, or Missing
+	key      jws.Multikey // that has signed it
+	held     string       // its status as the vault states it; Unknown, Missing or Unconfirmed
+	dropped  bool
 	receipts []*grant.Receipt // verified, in the order of seq
 }
 
@@ -46,16 +50,23 @@ type Grant struct {
 type grantFile struct {
 	V        int      `json:"v"`
 	Grant    string   `json:"grant"`
+	Company  string   `json:"company,omitzero"`
+	Dropped  bool     `json:"dropped,omitzero"`
 	Receipts []string `json:"receipts"`
 }
 
 // Ended reports whether the grant has ended for good.
 func (g *Grant) Ended() bool {
-	return slices.Contains([]grant.Reason{grant.Revoked, grant.Replaced, grant.Expired}, grant.Reason(g.Status))
+	return g.end() != nil || g.Status == string(grant.Expired) || g.Status == Dropped
 }
 
 // atGate reports whether the vault may still allow something under the grant, now or later.
-func (g *Grant) atGate() bool { return g.held == vault.Live || g.held == string(grant.Paused) }
+func (g *Grant) atGate() bool {
+	return g.held == vault.Live || g.held == string(grant.Paused) || g.held == Unconfirmed
+}
+
+// toRevoke reports whether revoking the grant would change anything.
+func (g *Grant) toRevoke() bool { return !g.Ended() || g.atGate() }
 
 func (g *Grant) names(s registry.Strand) bool {
 	return g.Provider == s.Provider && slices.Contains(g.grant.Paths, s.Path)
@@ -123,6 +134,10 @@ func (h *Holder) keptGrants() (list []*Grant, err error) {
 		if err != nil {
 			return nil, damaged(path, err)
 		}
+		if g.dropped = file.Dropped; file.Company != "" {
+			h.noteCompany(g.Grantee, file.Company)
+		}
+		g.Company = file.Company
 		for _, text := range file.Receipts {
 			r, err := grant.ParseReceipt(text)
 			if err != nil {
@@ -137,11 +152,18 @@ func (h *Holder) keptGrants() (list []*Grant, err error) {
 
 // keep writes a grant to the wallet directory. The vault has it too, so a failure is only reported.
 func (h *Holder) keep(g *Grant) {
-	file := grantFile{V: fileVersion, Grant: g.Text}
+	if err := h.write(g); err != nil {
+		h.say("WARNING: grant %s and its receipts are not kept on this machine: %v", g.Name, err)
+	}
+}
+
+func (h *Holder) write(g *Grant) error {
+	file := grantFile{V: fileVersion, Grant: g.Text, Dropped: g.dropped}
+	if g.Company != string(g.Grantee) {
+		file.Company = g.Company
+	}
 	for _, r := range g.receipts {
 		file.Receipts = append(file.Receipts, r.Text())
 	}
-	if err := writeFile(pathIn(h.Wallet.Dir, "grants", string(g.Name)+".json"), file); err != nil {
-		h.say("WARNING: grant %s and its receipts are not kept on this machine: %v", g.Name, err)
-	}
+	return writeFile(pathIn(h.Wallet.Dir, "grants", string(g.Name)+".json"), file)
 }

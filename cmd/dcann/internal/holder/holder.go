@@ -38,13 +38,17 @@ type Holder struct {
 	// Patience is how long a gate may take to see a change that the registry has published.
 	Patience time.Duration
 
-	keys     keys
-	country  registry.Country      // where the passport lives
-	record   *registry.Record      // in force
-	records  []*registry.Record    // of all operations, undone ones too
-	known    []registry.Disclosure // of her strands, past ones too
-	parties  map[registry.ID]grant.Party
-	sessions map[registry.ID]*vault.Session
+	// StallLimit is how long a gate may let a transfer stand still.
+	StallLimit time.Duration
+
+	keys      keys
+	country   registry.Country      // where the passport lives
+	record    *registry.Record      // in force
+	records   []*registry.Record    // of all operations, undone ones too
+	known     []registry.Disclosure // of her strands, past ones too
+	parties   map[registry.ID]grant.Party
+	companies map[registry.ID]string // the names that are kept with her grants
+	sessions  map[registry.ID]*vault.Session
 }
 
 // ErrDeclined says that the person has answered no.

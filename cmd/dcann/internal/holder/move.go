@@ -1,13 +1,11 @@
 package holder
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 
@@ -18,14 +16,17 @@ import (
 
 // moveFile is the content of moves/ID.json. Once the passport has the new strand, nothing else says where the old one is.
 type moveFile struct {
-	V    int             `json:"v"`
-	From registry.Strand `json:"from"`
+	V      int                `json:"v"`
+	From   registry.Strand    `json:"from"`
+	Copied map[string]version `json:"copied"` // by the file's name
 }
 
 // move is the move of one strand.
 type move struct {
-	from, to registry.Strand
-	swapped  bool // the passport has the new strand
+	from, to       registry.Strand
+	swapped        bool // the passport has the new strand
+	copied         map[string]version
+	source, target *vault.Session
 }
 
 // Moved is the result of Move.
@@ -46,13 +47,20 @@ func (h *Holder) Move(ctx context.Context, names []string, to registry.ID, invit
 	if err != nil {
 		return done, err
 	}
+	for _, m := range moves {
+		if m.target = target; !m.swapped {
+			if _, err := h.filesToMove(ctx, m); err != nil { // a refusal comes before any question or copy
+				return done, err
+			}
+		}
+	}
 	grants, err := h.grantsToMove(ctx, moves)
 	if err != nil {
 		return done, err
 	}
 	var want []registry.Strand
 	for _, m := range moves {
-		if err := h.prepare(ctx, m, target, invitation); err != nil {
+		if err := h.prepare(ctx, m, invitation); err != nil {
 			return done, err
 		}
 		want = append(want, m.to)
@@ -62,14 +70,17 @@ func (h *Holder) Move(ctx context.Context, names []string, to registry.ID, invit
 	}
 	for _, old := range grants {
 		g, err := h.succeed(ctx, old, to, newPaths(old, moves), old.grant.Exp)
+		if err != nil && g == nil { // the answer to the deposit may have been lost
+			err = fmt.Errorf("the new vault has not confirmed a successor of grant %s to %s: %w. "+
+				"To move without it: dcann grant revoke %[1]s", old.Name, old.Company, err)
+		}
 		if err != nil {
-			return done, fmt.Errorf("grant %s to %s has no successor yet: %w. To move without it: dcann grant revoke %[1]s",
-				old.Name, old.Company, err)
+			return done, err
 		}
 		done.Grants = append(done.Grants, g)
 	}
 	for _, m := range moves {
-		if err := h.leave(ctx, m, target); err != nil {
+		if err := h.leave(ctx, m); err != nil {
 			return done, err
 		}
 	}
@@ -110,6 +121,8 @@ func (h *Holder) planMoves(names []string, to registry.ID) (moves []*move, err e
 				"the last move of %s is not finished: type dcann strand move --to %s %[1]s, "+
 					"or delete %[3]s to leave its old place as it is", name, d.Strand.Provider, h.moveFile(name))
 		}
+		m.copied = map[string]version{}
+		maps.Copy(m.copied, begun.Copied)
 		m.to.Provider, moves = to, append(moves, m)
 	}
 	return moves, nil
@@ -130,7 +143,7 @@ func (h *Holder) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			return nil, err
 		}
 		for _, g := range grants {
-			if g.Ended() || !g.atGate() || newPaths(g, moves) == nil {
+			if g.Ended() || newPaths(g, moves) == nil {
 				continue
 			}
 			for _, d := range h.strands() {
@@ -140,6 +153,7 @@ func (h *Holder) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 						"or revoke it", g.Name, g.Company, d.Strand.ID)
 				}
 			}
+			_ = h.CheckCompanies(ctx, []*Grant{g}) // the new gate does so too, and has the last word
 			if !slices.Contains([]string{vault.Live, string(grant.StrandGone), string(grant.ProviderInactive)}, g.Status) {
 				h.say("WARNING: grant %s to %s is %s: it ends with the move", g.Name, g.Company, g.Status)
 				continue
@@ -157,23 +171,24 @@ func (h *Holder) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 }
 
 // prepare does all that comes before the passport changes.
-func (h *Holder) prepare(ctx context.Context, m *move, target *vault.Session, invitation string) error {
+func (h *Holder) prepare(ctx context.Context, m *move, invitation string) error {
 	if m.swapped {
 		return nil
 	}
-	place, err := target.Place(ctx, m.to.ID, invitation)
+	place, err := m.target.Place(ctx, m.to.ID, invitation)
 	if err != nil {
 		return err
 	}
 	m.to.Path = place.Path
-	if err := h.copyFiles(ctx, m, target, true); err != nil {
-		return err
-	}
-	return writeFile(h.moveFile(m.to.ID), moveFile{fileVersion, m.from})
+	return errors.Join(h.copyAll(ctx, m), h.keepMove(m))
+}
+
+func (h *Holder) keepMove(m *move) error {
+	return writeFile(h.moveFile(m.to.ID), moveFile{fileVersion, m.from, m.copied})
 }
 
 // leave ends the old place. Its grants end first, so that nothing is appended after the last copy.
-func (h *Holder) leave(ctx context.Context, m *move, target *vault.Session) error {
+func (h *Holder) leave(ctx context.Context, m *move) error {
 	if m.from.Provider == m.to.Provider {
 		return nil
 	}
@@ -182,8 +197,8 @@ func (h *Holder) leave(ctx context.Context, m *move, target *vault.Session) erro
 		return err
 	}
 	for _, g := range grants {
-		if g.names(m.from) && g.atGate() {
-			if err := h.Revoke(ctx, g); err != nil {
+		if g.names(m.from) && g.toRevoke() {
+			if err := h.revokeOne(ctx, g); err != nil {
 				return err
 			}
 		}
@@ -194,7 +209,7 @@ func (h *Holder) leave(ctx context.Context, m *move, target *vault.Session) erro
 	source := h.sessions[m.from.Provider]
 	held, err := source.Holder(ctx)
 	if err == nil && slices.ContainsFunc(held.Places, func(p vault.Place) bool { return p.Path == m.from.Path }) {
-		if err = h.copyFiles(ctx, m, target, false); err == nil {
+		if err = h.copyChanges(ctx, m); err == nil {
 			err = source.DeletePlace(ctx, m.from.ID, m.from.Path)
 		}
 	}
@@ -202,65 +217,4 @@ func (h *Holder) leave(ctx context.Context, m *move, target *vault.Session) erro
 		return err
 	}
 	return os.Remove(h.moveFile(m.to.ID))
-}
-
-// copyFiles copies the files that the new place lacks. With overwrite, it also copies those that differ there. After
-// the swap it must not: she may have changed them at the new place.
-func (h *Holder) copyFiles(ctx context.Context, m *move, target *vault.Session, overwrite bool) error {
-	source, err := h.session(ctx, m.from.Provider)
-	if err != nil {
-		return err
-	}
-	files, err := source.Files(ctx, m.from.Path)
-	if err != nil {
-		return err
-	}
-	copies, err := target.Files(ctx, m.to.Path)
-	if err != nil {
-		return err
-	}
-	sizes := map[string]int64{}
-	for _, f := range copies {
-		sizes[f.Name] = f.Size
-	}
-	for _, f := range files {
-		size, there := sizes[f.Name]
-		if there && (!overwrite || size == f.Size && m.copied(ctx, source, target, f.Name)) {
-			continue
-		}
-		if err := m.copyFile(ctx, source, target, f.Name); err != nil {
-			return fmt.Errorf("copy %s/%s: %w", m.to.ID, f.Name, err)
-		}
-		h.say("copied %s/%s", m.to.ID, f.Name)
-	}
-	return nil
-}
-
-func (m *move) copyFile(ctx context.Context, source, target *vault.Session, name string) error {
-	file, err := source.Get(ctx, m.from.Path, name)
-	if err != nil {
-		return err
-	}
-	defer file.Body.Close()
-	return target.Put(ctx, m.to.Path, name,
-		vault.Upload{Body: file.Body, Size: file.ContentLength, Type: file.Header.Get("Content-Type")})
-}
-
-// copied reports whether both places have the same content under a name. A vault keeps what is overwritten, so a
-// needless copy would count for her quota.
-func (m *move) copied(ctx context.Context, source, target *vault.Session, name string) bool {
-	sum := func(s *vault.Session, path string) []byte {
-		file, err := s.Get(ctx, path, name)
-		if err != nil {
-			return nil
-		}
-		defer file.Body.Close()
-		hash := sha256.New()
-		if _, err := io.Copy(hash, file.Body); err != nil {
-			return nil
-		}
-		return hash.Sum(nil)
-	}
-	old := sum(source, m.from.Path)
-	return old != nil && bytes.Equal(old, sum(target, m.to.Path))
 }

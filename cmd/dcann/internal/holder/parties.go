@@ -121,6 +121,22 @@ func (h *Holder) nameOf(ctx context.Context, id registry.ID) string {
 	return string(id)
 }
 
+// companyName is nameOf for a grantee. It prefers a kept name, because a look-up that follows her signed read of the
+// passport tells the registry whom she grants to.
+func (h *Holder) companyName(ctx context.Context, id registry.ID) string {
+	if _, proved := h.parties[id]; !proved && h.companies[id] != "" {
+		return h.companies[id]
+	}
+	return h.nameOf(ctx, id)
+}
+
+func (h *Holder) noteCompany(id registry.ID, name string) {
+	if h.companies == nil {
+		h.companies = map[registry.ID]string{}
+	}
+	h.companies[id] = name
+}
+
 // session returns her session at a provider's gate. The provider need not be active.
 func (h *Holder) session(ctx context.Context, provider registry.ID) (*vault.Session, error) {
 	if s := h.sessions[provider]; s != nil {
@@ -138,7 +154,7 @@ func (h *Holder) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	if err != nil {
 		return nil, err
 	}
-	gate, err := vault.Discover(ctx, provider, p.Record, transport)
+	gate, err := vault.Discover(ctx, provider, p.Record, stallGuard{transport, h.StallLimit})
 	if err != nil {
 		return nil, err
 	}

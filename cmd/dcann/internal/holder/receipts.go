@@ -53,9 +53,8 @@ func (h *Holder) Receipts(ctx context.Context, grants []*Grant) (out Receipts, f
 		faults = errors.Join(faults, h.fetchReceipts(ctx, provider, grants))
 	}
 	for _, g := range grants {
-		chain := grant.Chains{}
+		faults = errors.Join(faults, h.checkChain(g))
 		for _, r := range g.receipts {
-			faults = errors.Join(faults, chain.Add(r))
 			strands := g.Strands
 			if r.Path != "" {
 				strands = []string{h.strandAt(g.Provider, r.Path)}
@@ -109,7 +108,7 @@ func (h *Holder) fetchReceipts(ctx context.Context, provider registry.ID, grants
 		if g.Provider == provider && g.held != Missing && hidden >= 0 {
 			h.say("WARNING: %s no longer shows receipt %d of grant %s: it was restored from a backup, or hides it. "+
 				"This wallet keeps it",
-				g.Vault, g.receipts[hidden].Seq, g.Name)
+				h.nameOf(ctx, provider), g.receipts[hidden].Seq, g.Name)
 		}
 	}
 	return faults
@@ -141,7 +140,7 @@ func owed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	for _, r := range receipts {
 		if r.Event.Ends() {
 			end = min(end, r.Iat)
-		} else if r.Event != grant.EventGranted {
+		} else if r.Event == grant.EventRead || r.Event == grant.EventAppended {
 			accesses++
 		}
 	}

@@ -167,7 +167,7 @@ func (h *Holder) Review(ctx context.Context, ask bool) ([]*Grant, error) {
 			case err == nil && keep:
 				g, err = h.succeed(ctx, g, g.Provider, g.grant.Paths, g.grant.Exp)
 			case err == nil:
-				err = h.Revoke(ctx, g)
+				_, err = h.Revoke(ctx, g)
 			}
 			if err != nil {
 				return left, errors.Join(err, unreached)

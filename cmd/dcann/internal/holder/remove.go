@@ -22,8 +22,8 @@ func (h *Holder) RevokeStrand(ctx context.Context, pick func(registry.Disclosure
 		return err
 	}
 	for _, g := range grants {
-		if g.names(strands[at].Strand) && g.atGate() {
-			if err := h.Revoke(ctx, g); err != nil {
+		if g.names(strands[at].Strand) && g.toRevoke() {
+			if err := h.revokeOne(ctx, g); err != nil {
 				return err
 			}
 		}

@@ -97,6 +97,16 @@ func (h *Holder) undeletePlace(ctx context.Context, name string) (back []Deleted
 	if !found { // an interrupted command may have brought the place back
 		d, found = h.strandOfPlace(ctx, name)
 	}
+	if !found { // the clocks of two vaults do not tell which place was her last
+		last, _ := h.lastSigned(slices.DeleteFunc(slices.Clone(h.known),
+			func(k registry.Disclosure) bool { return k.Strand.ID != name })...)
+		elsewhere := func(gone Deleted) bool {
+			return gone.Name != "" || gone.Provider != last.Strand.Provider || gone.Path != last.Strand.Path
+		}
+		if there := slices.DeleteFunc(slices.Clone(all), elsewhere); len(there) > 0 {
+			all = there
+		}
+	}
 	for _, gone := range slices.Backward(all) {
 		if gone.Name == "" && (!found || gone.Provider == d.Strand.Provider && gone.Path == d.Strand.Path) {
 			if err := h.sessions[gone.Provider].Undelete(ctx, gone.ID); err != nil {

@@ -1,0 +1,74 @@
+package holder
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// stallGuard ends a request during which the gate neither takes nor sends a byte for some time. A transfer may take
+// any time as a whole, and waiting for her own end of it, such as a pipe, does not count.
+type stallGuard struct {
+	next  http.RoundTripper
+	limit time.Duration
+}
+
+func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	stalled := func() { cancel(fmt.Errorf("no byte has passed for %v (--timeout)", g.limit)) }
+	sending := time.AfterFunc(g.limit, stalled)
+	if r = r.WithContext(ctx); r.Body != nil && r.Body != http.NoBody {
+		r.Body = upload{r.Body, sending, g.limit}
+	}
+	answer, err := g.next.RoundTrip(r)
+	if sending.Stop(); err != nil {
+		cancel(err)
+		return nil, context.Cause(ctx)
+	}
+	receiving := time.AfterFunc(g.limit, stalled)
+	receiving.Stop()
+	answer.Body = download{answer.Body, receiving, g.limit, r.URL.Host, cancel}
+	return answer, nil
+}
+
+// upload is the body of a request. Its timer runs between reads.
+type upload struct {
+	io.ReadCloser
+	timer *time.Timer
+	limit time.Duration
+}
+
+func (u upload) Read(p []byte) (int, error) {
+	u.timer.Stop()
+	defer u.timer.Reset(u.limit)
+	return u.ReadCloser.Read(p)
+}
+
+// download is the body of an answer. Its timer runs during reads.
+type download struct {
+	body   io.ReadCloser
+	timer  *time.Timer
+	limit  time.Duration
+	host   string
+	cancel context.CancelCauseFunc
+}
+
+func (d download) Read(p []byte) (int, error) {
+	d.timer.Reset(d.limit)
+	defer d.timer.Stop()
+	n, err := d.body.Read(p)
+	if err != nil && err != io.EOF {
+		err = grant.Errorf(vault.Unreachable, "the answer of the vault at %s broke off: %v", d.host, err)
+	}
+	return n, err
+}
+
+func (d download) Close() error {
+	defer d.cancel(nil)
+	return d.body.Close()
+}

@@ -1,0 +1,55 @@
+package holder
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+)
+
+// slow is a reader that takes some time for each read, unless its context ends.
+type slow struct {
+	io.Reader
+	ctx   context.Context
+	pause time.Duration
+}
+
+func (s slow) Read(p []byte) (int, error) {
+	select {
+	case <-time.After(s.pause):
+		return s.Reader.Read(p)
+	case <-s.ctx.Done():
+		return 0, context.Cause(s.ctx)
+	}
+}
+
+// slowEcho takes and returns one byte in each of its pauses.
+type slowEcho time.Duration
+
+func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {
+	text, err := io.ReadAll(slow{iotest.OneByteReader(r.Body), r.Context(), time.Duration(e)})
+	back := slow{iotest.OneByteReader(strings.NewReader(string(text))), r.Context(), time.Duration(e)}
+	return &http.Response{Body: io.NopCloser(back)}, err
+}
+
+func TestOnlyTheGatesSilenceEndsATransfer(t *testing.T) {
+	for gatePause, passes := range map[time.Duration]bool{59 * time.Second: true, 61 * time.Second: false} {
+		synctest.Test(t, func(t *testing.T) {
+			pipe := func(r io.Reader) io.Reader { return slow{r, t.Context(), time.Hour} }
+			r, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "/", pipe(strings.NewReader("shoes")))
+			var text []byte
+			answer, err := stallGuard{slowEcho(gatePause), time.Minute}.RoundTrip(r)
+			if err == nil {
+				defer answer.Body.Close()
+				text, err = io.ReadAll(pipe(answer.Body))
+			}
+			if (err == nil && string(text) == "shoes") != passes {
+				t.Errorf("with pauses of %v: %q, %v", gatePause, text, err)
+			}
+		})
+	}
+}
