@@ -18,8 +18,8 @@ func newGrantCommand(a *app) *cobra.Command {
 		`A grant lets one company read, or add to, some of your strands, for a purpose and a time.
 Your vault keeps it and enforces it. No registry sees it.
 
-GRANT is the name of a grant, or its beginning as dcann grant list shows it. The identifier
-of a company stands for all grants to it that have not ended.`,
+GRANT is the name of a grant, or its beginning as dcann grant list shows it. The name or
+identifier of a company stands for all grants to it that have not ended.`,
 		newGrantApproveCommand(a), newGrantDenyCommand(a), newGrantListCommand(a), newGrantShowCommand(a),
 		newGrantRenewCommand(a), newGrantRevokeCommand(a), newGrantConfirmCommand(a), newGrantOpenCommand(a))
 }
@@ -38,8 +38,9 @@ func (l *lifeFlag) life(c *cobra.Command) (registry.Days, error) {
 	return registry.Days(l.days), nil
 }
 
-// readRequest returns the request in a link, or on standard input for "-".
-func (a *app) readRequest(ctx context.Context, link string) (*grant.Request, error) {
+// readRequest returns the request in a link, or on standard input for "-". A link that was wrapped comes in parts.
+func (a *app) readRequest(ctx context.Context, parts []string) (*grant.Request, error) {
+	link := strings.Join(parts, "")
 	if link == "-" {
 		text, err := a.ReadStdin(ctx, "the link", 4*grant.MaxText)
 		if err != nil {
@@ -69,13 +70,13 @@ It prints a link: open that in your browser to tell the company. If you say no, 
 says so, and the exit code is 1. LINK may be - for standard input.`,
 		Example: `  dcann grant approve 'https://wallet.example/#request=eyJ…'
   dcann grant approve --strand purchases --days 30 --yes "$link"`,
-		Args: cli.Exactly("LINK"),
+		Args: cli.AtLeast("LINK"),
 	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
 		life, err := days.life(a.command)
 		if err != nil {
 			return err
 		}
-		r, err := a.readRequest(ctx, args[0])
+		r, err := a.readRequest(ctx, args)
 		if err != nil {
 			return err
 		}
@@ -109,9 +110,9 @@ func newGrantDenyCommand(a *app) *cobra.Command {
 		Long: `Prints the link that tells the company that your answer is no. It says nothing about you.
 You need not answer a request at all.`,
 		Example: `  dcann grant deny 'https://wallet.example/#request=eyJ…'`,
-		Args:    cli.Exactly("LINK"),
+		Args:    cli.AtLeast("LINK"),
 	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		r, err := a.readRequest(ctx, args[0])
+		r, err := a.readRequest(ctx, args)
 		if err != nil {
 			return err
 		}

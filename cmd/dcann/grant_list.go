@@ -42,6 +42,13 @@ as epoch-changed after a sale, show with --check.`,
 	}, false, func(ctx context.Context, h *holder.Holder, _ []string) error {
 		list, unreached := h.Grants(ctx)
 		list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !all })
+		switch {
+		case len(list) > 0 || unreached != nil:
+		case all:
+			a.Say("you have given no grant")
+		default:
+			a.Say("you have no grant in force: --all also lists those that have ended")
+		}
 		if check {
 			unreached = errors.Join(unreached, h.CheckCompanies(ctx, list))
 		}
@@ -111,7 +118,7 @@ signed receipt of that. What the company has read before, it keeps as long as it
 The successors that a renewal or a move has given a grant end with it. A grant that a restored
 vault has lost, and does not take again, is dropped without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
-  dcann grant revoke did:dcann:xz:b…`,
+  dcann grant revoke "Corner Shop"`,
 	}, false, func(ctx context.Context, h *holder.Holder, g *holder.Grant) ([]*holder.Grant, error) {
 		return h.Revoke(ctx, g)
 	})

@@ -170,3 +170,16 @@ func TestTheRegistryIsNotToldWhomSheGrantsTo(t *testing.T) {
 		t.Error("--check has not looked the shop up")
 	}
 }
+
+func TestACompanyIsFoundByItsName(t *testing.T) {
+	t.Parallel()
+	m := newMarket(t)
+	p, _ := m.alice(m.vault("Vault"))
+	g := m.approve(p)
+	p.must("grant", "revoke", "corner shop")
+	m.reads(g, "revoked")
+	m.office = newPerson(t, m.address)
+	m.shop = m.organisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
+	m.approve(p)
+	p.fails(cli.ExitUsage, "2 companies are called", "grant", "revoke", "Corner Shop")
+}

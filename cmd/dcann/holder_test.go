@@ -178,6 +178,9 @@ func TestRequestsThatAreRefused(t *testing.T) {
 	p.fails(cli.ExitUsage, "strand health has no class, or one beyond", "grant", "approve", "--yes", "--strand", "health",
 		m.request())
 	p.prints("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.request())
+	wrapped := m.request()
+	p.must("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
+	p.fails(cli.ExitOK, "no grant in force: --all", "grant", "list")
 	p.hasGrants()
 	m.approve(p)
 	m.setStatus(m.shop.ID, "suspended")

@@ -135,6 +135,9 @@ func (a *app) withHolder(ctx context.Context, run func(*holder.Holder) error) (e
 	if _, told := errors.AsType[unanswered](err); !told && (vault.Temporary(err) || errors.Is(err, registry.Unavailable)) {
 		return fmt.Errorf("%w (it is safe to type the same command again)", err)
 	}
+	if errors.Is(err, vault.InvitationNeeded) {
+		return fmt.Errorf("%w, and give it with --invitation", err)
+	}
 	if errors.Is(err, vault.Invalid) {
 		return cli.Usage(err)
 	}

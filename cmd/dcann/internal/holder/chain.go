@@ -21,7 +21,7 @@ func (h *Holder) checkChain(g *Grant) (faults error) {
 			last := chain[g.Name]
 			gap := last != nil && !last.Event.Ends() && r.Seq > last.Seq+1 && r.Event != grant.EventRestored
 			if gap && (unlisted || lostInRestore(run, last, r)) {
-				h.say("WARNING: grant %s: the receipts between %d and %d are not known: its vault has lost them, or was not reached",
+				h.say("WARNING: grant %s: the receipts between %d and %d are not known: its vault lost them, or was not reached",
 					g.Name, last.Seq, r.Seq)
 				chain[g.Name] = r
 			}

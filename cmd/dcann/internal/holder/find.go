@@ -191,9 +191,9 @@ func (h *Holder) status(g *Grant) string {
 	return string(grant.ReasonOf(refusal))
 }
 
-// Find returns the grants that words name. A word is the beginning of a grant's name, or the identifier of a company
-// for its grants that have not ended. The result may be good in part: the error then tells of a vault that was not
-// reached, where a company may have more.
+// Find returns the grants that words name. A word is the beginning of a grant's name, or the identifier or name of a
+// company for its grants that have not ended. The result may be good in part: the error then tells of a vault that
+// was not reached, where a company may have more.
 func (h *Holder) Find(ctx context.Context, words ...string) ([]*Grant, error) {
 	return h.find(ctx, words, (*Grant).toRevoke)
 }
@@ -209,6 +209,12 @@ func (h *Holder) History(ctx context.Context, words ...string) ([]*Grant, error)
 func (h *Holder) find(ctx context.Context, words []string, counts func(*Grant) bool) (found []*Grant, incomplete error) {
 	all, unreached := h.Grants(ctx)
 	for _, word := range words {
+		switch ids := companiesNamed(all, word); {
+		case len(ids) > 1:
+			return nil, invalid("%d companies are called %.80q: type one of %v", len(ids), word, ids)
+		case len(ids) == 1:
+			word = string(ids[0])
+		}
 		company := word == string(grant.Anyone) || strings.HasPrefix(word, "did:")
 		named := slices.DeleteFunc(slices.Clone(all), func(g *Grant) bool {
 			if company {
@@ -228,6 +234,19 @@ func (h *Holder) find(ctx context.Context, words []string, counts func(*Grant) b
 		found = append(found, slices.DeleteFunc(named, func(g *Grant) bool { return slices.Contains(found, g) })...)
 	}
 	return found, incomplete
+}
+
+// companiesNamed returns the grantees with this name. No company can take over a word that means something else.
+func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
+	for _, g := range all {
+		if word == string(g.Grantee) || len(word) >= minName && strings.HasPrefix(string(g.Name), word) {
+			return nil
+		}
+		if strings.EqualFold(g.Company, strings.TrimSpace(word)) {
+			ids = append(ids, g.Grantee)
+		}
+	}
+	return unique(ids)
 }
 
 // minName is how much of a grant's name must be typed. The first four characters of all names are the same.
