@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -43,9 +42,17 @@ const MaxRole = 64 << 10
 
 // Read returns a whole file of a source. The error's kind is Unverifiable for one that is too long.
 func Read(ctx context.Context, from Source, name string) ([]byte, error) {
+	return readAtMost(ctx, from, name, 0)
+}
+
+// readAtMost is Read for a file whose length a signed file has stated. 0 means that none has.
+func readAtMost(ctx context.Context, from Source, name string, length int64) ([]byte, error) {
 	limit := MaxRole
 	if strings.HasSuffix(name, Target) {
 		limit = MaxCountries
+	}
+	if length > 0 && length < int64(limit) {
+		limit = int(length)
 	}
 	var text []byte
 	f, err := from.Open(ctx, name)
@@ -97,39 +104,6 @@ func (d Dir) Write(files ...File) error {
 		}
 	}
 	return nil
-}
-
-// SourceAt returns the zone at an http or https URL, or else in a directory. It follows no redirect.
-func SourceAt(place string, transport http.RoundTripper) Source {
-	if strings.HasPrefix(place, "http://") || strings.HasPrefix(place, "https://") {
-		return web{strings.TrimSuffix(place, "/"), transport}
-	}
-	return Dir(place)
-}
-
-type web struct {
-	url       string
-	transport http.RoundTripper
-}
-
-func (w web) String() string { return w.url }
-
-func (w web) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+"/"+name, nil)
-	if err != nil {
-		return nil, err
-	}
-	res, err := w.transport.RoundTrip(req)
-	switch {
-	case err != nil:
-		return nil, err
-	case res.StatusCode == http.StatusOK:
-		return res.Body, nil
-	}
-	if res.Body.Close(); res.StatusCode == http.StatusNotFound {
-		return nil, fs.ErrNotExist
-	}
-	return nil, fmt.Errorf("status %d", res.StatusCode)
 }
 
 func refused(format string, args ...any) error {

@@ -11,16 +11,15 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -34,6 +33,9 @@ type Config struct {
 	TLS *tls.Config      // for the sources and for the addresses in the zone; nil: the system's authorities
 	Now func() time.Time // nil: time.Now
 
+	// ProxyAll: the addresses in the zone are reached through the proxy of HTTPS_PROXY, as Sources always are.
+	ProxyAll bool
+
 	Timeout time.Duration // for all files of one source; 0: DefaultTimeout
 }
 
@@ -42,9 +44,13 @@ type Config struct {
 type Follower struct {
 	config        Config
 	open, guarded http.RoundTripper
-	zone          atomic.Pointer[Zone] // stored only under the lock of the directory
+	zone          atomic.Pointer[Zone] // stored only under mu
 	behind        chan struct{}        // holds a value when a registry was seen to follow a later zone
 	outdated      atomic.Bool          // the same, until the next Refresh
+	trouble       atomic.Bool          // the directory was damaged or could not be written, when that was last tried
+
+	mu    sync.Mutex // held with the lock of the directory, and never while a source is asked
+	roots files      // from the pinned root to the newest trusted one; the directory may lack some
 }
 
 // NewFollower does no I/O: call Load or Refresh. The error's kind is Invalid.
@@ -55,9 +61,11 @@ func NewFollower(c Config) (*Follower, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	open := client.NewTransport()
-	open.TLSClientConfig = c.TLS.Clone()
-	return &Follower{config: c, open: open, guarded: fetch.NewTransport(c.TLS), behind: make(chan struct{}, 1)}, nil
+	guarded := fetch.NewTransport
+	if c.ProxyAll {
+		guarded = fetch.NewProxiedTransport
+	}
+	return &Follower{config: c, open: outbound.New(c.TLS), guarded: guarded(c.TLS), behind: make(chan struct{}, 1)}, nil
 }
 
 // Zone returns the zone, which may have expired. It is nil before the first was verified.
@@ -82,41 +90,6 @@ func (f *Follower) Close() {
 	}
 }
 
-// Load reads the zone that was followed before, if there is one. It asks nobody.
-func (f *Follower) Load() error { return f.locked(func([]byte) error { return nil }) }
-
-// locked locks the directory, loads the zone from it, and calls do with the newest root.
-func (f *Follower) locked(do func(root []byte) error) error {
-	d := f.config.Dir
-	unlock, err := d.Lock(0o700)
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	roots, err := Roots(context.Background(), f.config.Root, d)
-	if _, none := Read(context.Background(), d, roots[0].Name); errors.Is(none, fs.ErrNotExist) {
-		_ = os.Remove(filepath.Join(string(d), TimestampFile)) // another root was pinned: begin again from there
-	}
-	if _, none := Read(context.Background(), d, TimestampFile); err == nil && !errors.Is(none, fs.ErrNotExist) {
-		var z *Zone
-		if z, err = OpenOwn(roots, d); err == nil && z.checkFollows(f.Zone(), f.config.Now()) == nil {
-			f.adopt(z)
-		}
-	}
-	if err != nil {
-		return invalid("the copy of the zone in %s is damaged, or does not fit the pinned root: %v: move it away to begin again",
-			d, err)
-	}
-	return do(roots[len(roots)-1].Text)
-}
-
-func (f *Follower) adopt(z *Zone) {
-	if old := f.Zone(); old != nil && old.Version == z.Version {
-		z.signers = old.signers
-	}
-	f.zone.Store(z)
-}
-
 // DefaultTimeout is the default of Config.Timeout.
 const DefaultTimeout = 10 * time.Second
 
@@ -134,7 +107,7 @@ func (f *Follower) Refresh(ctx context.Context) error {
 	}
 	z := f.Zone()
 	outdated = outdated && before != nil && before.Version == z.Version
-	if z != nil && (outdated || !slices.Contains(errs, nil) || z.Timestamp().Warning(f.config.Now()) != "") {
+	if z != nil && (outdated || !slices.ContainsFunc(errs, isGood) || z.Timestamp().Warning(f.config.Now()) != "") {
 		var others []string
 		for _, c := range z.Countries.Countries {
 			if c.Serves() {
@@ -151,37 +124,29 @@ func (f *Follower) Refresh(ctx context.Context) error {
 	if slices.Contains(errs, nil) {
 		return nil
 	}
+	if i := slices.IndexFunc(errs, isGood); i >= 0 {
+		return errs[i]
+	}
 	return cmp.Or(append(errs, invalid("no source of the zone is known"))...)
 }
 
 // RefreshFrom asks one source. The error's kind is Unavailable or Unverifiable, or Invalid if the Follower's
-// own files are damaged.
+// own files are damaged. With ErrNotStored, the new zone is followed all the same.
 func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
-	err := f.locked(func(root []byte) error {
-		ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
-		defer cancel()
-		roots, err := Roots(ctx, root, from)
-		// A good root stays even if nothing else is good: it may revoke the keys of whoever serves the rest.
-		if err = cmp.Or(f.config.Dir.Write(roots...), err); err != nil {
-			return err
-		}
-		z, err := Open(ctx, roots[len(roots)-1].Text, cached{f.Zone(), from})
-		if err != nil {
-			return err
-		}
-		if err := cmp.Or(z.checkFollows(f.Zone(), f.config.Now()), z.CheckTime(f.config.Now())); err != nil {
-			return err
-		}
-		if err = f.config.Dir.Write(z.files...); err == nil {
-			f.adopt(z)
-		}
-		return err
-	})
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
+	defer cancel()
+	err := f.refreshOnce(ctx, from)
+	for err == errOvertaken && ctx.Err() == nil {
+		err = f.refreshOnce(ctx, from)
+	}
 	if err != nil {
 		return fmt.Errorf("the zone at %v: %w", from, err)
 	}
 	return nil
 }
+
+// isGood reports whether a result of RefreshFrom says that the source has a good zone.
+func isGood(err error) bool { return err == nil || errors.Is(err, ErrNotStored) }
 
 // files is a Source in memory.
 type files []File

@@ -1,13 +1,10 @@
 package federation
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"sync"
 	"time"
@@ -79,6 +76,8 @@ func Countdown(left time.Duration) string {
 // Timestamp returns the role of timestamp.json.
 func (z *Zone) Timestamp() Role { return z.Roles[3] }
 
+func (z *Zone) timestampText() []byte { return z.files[len(z.files)-1].Text }
+
 // Warnings returns those of all roles.
 func (z *Zone) Warnings(now time.Time) (all []string) {
 	for _, r := range z.Roles {
@@ -130,7 +129,7 @@ func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err 
 	for text := trusted; len(chain) < maxRoots; {
 		chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text})
 		name := RoleFile(metadata.ROOT, t.Root.Signed.Version+1)
-		if text, err = Read(ctx, from, name); errors.Is(err, fs.ErrNotExist) {
+		if text, err = Read(ctx, from, name); isAbsent(err) {
 			return chain, nil
 		} else if err != nil {
 			return chain, err
@@ -160,63 +159,6 @@ func malformed(err *error) {
 	if p := recover(); p != nil {
 		*err = refused("a file of the zone lacks a member: %v", p)
 	}
-}
-
-// Open reads the zone under one trusted root, whatever the time is: see CheckTime. The error's kind is
-// Unavailable or Unverifiable.
-func Open(ctx context.Context, root []byte, from Source) (_ *Zone, err error) {
-	defer malformed(&err)
-	t, err := trustedmetadata.New(root)
-	if err != nil {
-		return nil, refused("root: %v", err)
-	}
-	t.RefTime = time.Time{}
-	z := &Zone{Root: t.Root, signers: new(sync.Map)}
-	take := func(name string, verify func([]byte) error) error {
-		text, err := Read(ctx, from, name)
-		if err != nil {
-			return err
-		}
-		if err := verify(text); err != nil {
-			return refused("%s: %v", name, err)
-		}
-		z.files = slices.Insert(z.files, 0, File{name, text})
-		return nil
-	}
-	if err := take(TimestampFile, func(b []byte) error { _, err := t.UpdateTimestamp(b); return err }); err != nil {
-		return nil, err
-	}
-	name := RoleFile(metadata.SNAPSHOT, t.Timestamp.Signed.Meta["snapshot.json"].Version)
-	if err := take(name, func(b []byte) error { _, err := t.UpdateSnapshot(b, false); return err }); err != nil {
-		return nil, err
-	}
-	name = RoleFile(metadata.TARGETS, t.Snapshot.Signed.Meta["targets.json"].Version)
-	if err := take(name, func(b []byte) error { _, err := t.UpdateTargets(b); return err }); err != nil {
-		return nil, err
-	}
-	targets := t.Targets[metadata.TARGETS].Signed
-	if targets.UnrecognizedFields[RootMember] != Digest(t.Root.Signed) {
-		return nil, refused("%s was not signed for root %d: a root is missing, or a new one is being published",
-			name, t.Root.Signed.Version)
-	}
-	err = take(TargetFile(targets.Targets[Target].Hashes["sha256"]), func(b []byte) (err error) {
-		if err = targets.Targets[Target].VerifyLengthHashes(b); err == nil {
-			z.Countries, err = ParseCountries(b)
-		}
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	z.Version.Root = registry.RoleVersion{Version: t.Root.Signed.Version, SHA256: Digest(t.Root.Signed)}
-	z.Version.Targets = registry.RoleVersion{Version: targets.Version, SHA256: Digest(targets)}
-	z.Roles = [...]Role{
-		{metadata.ROOT, t.Root.Signed.Version, t.Root.Signed.Expires, BoardValidity},
-		{metadata.TARGETS, targets.Version, targets.Expires, BoardValidity},
-		{metadata.SNAPSHOT, t.Snapshot.Signed.Version, t.Snapshot.Signed.Expires, SnapshotValidity},
-		{metadata.TIMESTAMP, t.Timestamp.Signed.Version, t.Timestamp.Signed.Expires, TimestampValidity},
-	}
-	return z, nil
 }
 
 // Verify reads and checks the zone at a source as a newcomer does, from a trusted root on.
@@ -293,26 +235,6 @@ func (z *Zone) CheckBoardFollows(earlier *Zone) error {
 	}
 	if err := z.CheckFollows(earlier.Countries); err != nil {
 		return refused("%v", err)
-	}
-	return nil
-}
-
-// checkFollows is CheckBoardFollows for all files. A new online key may begin with lower versions, since the
-// old one may have been stolen. A version that was taken while the clock was ahead does not count.
-func (z *Zone) checkFollows(earlier *Zone, now time.Time) error {
-	if err := z.CheckBoardFollows(earlier); err != nil || earlier == nil {
-		return err
-	}
-	for i, r := range z.Roles {
-		sameKeys := slices.Equal(z.Root.Signed.Roles[r.Name].KeyIDs, earlier.Root.Signed.Roles[r.Name].KeyIDs)
-		if was := earlier.Roles[i].Version; sameKeys && r.Version < was && was <= now.Add(clockSlack).Unix() {
-			return refused("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
-		}
-	}
-	for i, f := range earlier.files { // a crash while one is replaced would leave no zone
-		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
-			return refused("%s has changed: expected a new version", f.Name)
-		}
 	}
 	return nil
 }

@@ -114,6 +114,14 @@ type Config struct {
 	// ZoneRefresh is how often the zone is fetched, from 1 s to 1 h. Default 1 min.
 	ZoneRefresh time.Duration
 
+	// CA is a PEM file with authorities that may sign the certificates of the zone's hosts, of other countries and
+	// of witnesses. The system's authorities count too. Default: none.
+	CA string
+
+	// ProxyAll makes the node use the proxy of HTTPS_PROXY also for the addresses that the zone names. Each must
+	// still be a public address. Default: only the addresses in Zone and Witnesses are reached through the proxy.
+	ProxyAll bool
+
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
 	// (accreditation.pem, mode 0600) and signs a first policy with it. Only user-assigned countries are
 	// allowed (DESIGN 3), because anyone who controls the machine can accredit any organisation.

@@ -38,6 +38,7 @@ type Node struct {
 	mesh      *peer.Mesh           // nil if the node is alone
 	notary    *notary.Notary       // nil without a checkpoint key
 	witnesses *proof.Trust         // nil if none is configured
+	transport http.RoundTripper    // for the witnesses of Config.Witnesses
 	zone      *rootZone
 	self      selfCheck
 	current   atomic.Pointer[session]

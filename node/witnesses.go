@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -18,7 +19,12 @@ import (
 )
 
 // openSigners opens what the log is signed and cosigned with.
-func (n *Node) openSigners(ctx context.Context) (err error) {
+func (n *Node) openSigners(ctx context.Context) error {
+	authorities, err := n.config.clientTLS()
+	if err != nil {
+		return err
+	}
+	n.transport = outbound.New(authorities)
 	if n.config.signs() {
 		n.notary, err = openNotary(n.config)
 	}
@@ -26,7 +32,7 @@ func (n *Node) openSigners(ctx context.Context) (err error) {
 		n.witnesses, err = readWitnesses(n.config)
 	}
 	if n.config.ZoneRoot != "" && err == nil {
-		n.zone, err = openZone(ctx, n.config, n.log)
+		n.zone, err = openZone(ctx, n.config, authorities, n.log)
 	}
 	return err
 }
@@ -34,7 +40,7 @@ func (n *Node) openSigners(ctx context.Context) (err error) {
 // witnessesOf implements cluster.Config.Witnesses.
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	if n.witnesses != nil {
-		return n.witnesses, nil
+		return n.witnesses, n.transport
 	}
 	return n.zone.witnesses(country)
 }

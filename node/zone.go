@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -16,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -36,7 +39,8 @@ type rootZone struct {
 func (c Config) validateZone() error {
 	switch {
 	case (len(c.Zone) == 0) != (c.ZoneRoot == ""):
-		return invalid("zone is %q and zone-root is %q: expected both or neither", c.Zone, c.ZoneRoot)
+		return invalid("zone is %s and zone-root is %q: expected both or neither", outbound.Redact(fmt.Sprintf("%q", c.Zone)),
+			c.ZoneRoot)
 	case c.ZoneRefresh != 0 && (c.ZoneRefresh < time.Second || c.ZoneRefresh > time.Hour):
 		return invalid("zone-refresh is %v: expected 1s to 1h", c.ZoneRefresh)
 	}
@@ -45,12 +49,12 @@ func (c Config) validateZone() error {
 
 // openZone reads the node's copy of the zone. Without one it tries to fetch the zone, so that the node knows
 // its witnesses before it signs. The error's kind is Invalid.
-func openZone(ctx context.Context, c Config, log *slog.Logger) (*rootZone, error) {
+func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.Logger) (*rootZone, error) {
 	z := &rootZone{}
 	root, err := os.ReadFile(c.ZoneRoot)
 	if err == nil {
 		z.Follower, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
-			Sources: c.Zone})
+			Sources: c.Zone, TLS: authorities, ProxyAll: c.ProxyAll})
 	}
 	if err != nil {
 		return nil, invalid("zone-root: %v", err)

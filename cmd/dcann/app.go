@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"
@@ -80,7 +81,7 @@ func (a *app) explain(err error) {
 				text += ": try --registry " + cli.Visible(typed.Endpoints[0])
 			}
 		}
-		fmt.Fprintf(a.Stderr, "dcann: %s: %s\n", cli.Visible(string(kind)), cli.VisibleLines(text))
+		fmt.Fprintf(a.Stderr, "dcann: %s: %s\n", cli.Visible(string(kind)), cli.VisibleLines(outbound.Redact(text)))
 		return
 	}
 	problem := struct {
@@ -104,6 +105,7 @@ func (a *app) explain(err error) {
 	if errors.As(err, &typed) {
 		problem.Head = typed.Head
 	}
+	problem.Detail = outbound.Redact(problem.Detail)
 	_ = cli.WriteJSON(a.Stderr, map[string]any{"error": problem})
 }
 

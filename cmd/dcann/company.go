@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
@@ -67,17 +66,15 @@ func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _
 	if err != nil {
 		return err
 	}
-	config, err := a.TLS()
+	newTransport := a.GuardedTransport
+	if a.private {
+		newTransport = a.Transport
+	}
+	transport, err := newTransport()
 	if err != nil {
 		return err
 	}
-	o := company.Options{Transport: fetch.NewTransport(config), OnReplaced: replaced}
-	if a.private {
-		if o.Transport, err = a.Transport(); err != nil {
-			return err
-		}
-	}
-	c := company.New(by, p.resolver, o)
+	c := company.New(by, p.resolver, company.Options{Transport: transport, OnReplaced: replaced})
 	defer c.Close()
 	return run(c)
 }

@@ -225,6 +225,8 @@ func TestGateKeepsItsSecrets(t *testing.T) {
 			conn.Close()
 		}
 	}()
+	s.says(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
+	s.says(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
 	user := "gate:" + secret + "@" + database.Addr().String()
 	for _, args := range [][]string{
 		{"--store", "postgres://" + user + "/gate"},

@@ -100,6 +100,7 @@ func (a *app) addSharedFlags(flags *pflag.FlagSet) {
 		"PEM `file` of the authorities to verify an https registry against, instead of the system's (DCANN_CA)")
 	flags.BoolVar(&a.Insecure, "insecure", false,
 		"do not check the certificate of an https registry; for trials only (DCANN_INSECURE)")
+	flags.BoolVar(&a.ProxyAll, "proxy-all", false, cli.ProxyAllUsage+" (DCANN_PROXY_ALL)")
 	flags.StringVarP(&a.Output, "output", "o", "text", "text for people, json for programs (DCANN_OUTPUT)")
 	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
 	flags.DurationVar(&a.Retry, "retry", 0, "how long to try again when the registry cannot answer now (DCANN_RETRY)")

@@ -11,21 +11,33 @@ import (
 	"time"
 
 	"code.dny.dev/ssrf"
+
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // NewTransport returns a transport that speaks only HTTPS, uses no proxy, and connects only to public
 // addresses. It checks each address as it dials, so a name that changes its answer gains nothing. config can
 // be nil.
 func NewTransport(config *tls.Config) http.RoundTripper {
-	return httpsOnly{&http.Transport{
-		DialContext: newDialer().DialContext, TLSClientConfig: config.Clone(), ForceAttemptHTTP2: true,
-		TLSHandshakeTimeout: 5 * time.Second, MaxResponseHeaderBytes: 64 << 10,
-		MaxIdleConns: 1024, MaxIdleConnsPerHost: 32, IdleConnTimeout: time.Minute,
-	}}
+	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment})
+}
+
+// NewProxiedTransport is NewTransport through the http or https proxy of HTTPS_PROXY, except for the hosts in
+// NO_PROXY. It still looks up each name and checks the address. The proxy is asked for that address.
+func NewProxiedTransport(config *tls.Config) http.RoundTripper {
+	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment, proxied: true})
+}
+
+func newTransport(r route) http.RoundTripper {
+	t := outbound.New(r.config)
+	t.Proxy, t.DialContext, t.MaxIdleConnsPerHost = nil, r.dial, 32
+	return httpsOnly{t}
 }
 
 func newDialer() *net.Dialer {
-	return &net.Dialer{Timeout: 5 * time.Second, Control: ssrf.New(ssrf.WithAnyPort()).Safe}
+	d := outbound.NewDialer()
+	d.Timeout, d.Control = 5*time.Second, ssrf.New(ssrf.WithAnyPort()).Safe
+	return d
 }
 
 type httpsOnly struct{ *http.Transport }

@@ -2,21 +2,20 @@ package fetch
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"net/netip"
 	"syscall"
-	"time"
+
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // WithLocalhost returns a transport that reaches http://localhost:PORT itself, and leaves all other addresses to
 // next. Use it only for addresses from a test country, which alone has such addresses (DESIGN 5).
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
-	dialer := &net.Dialer{Timeout: 5 * time.Second, Control: onlyLoopback}
-	return withLocalhost{next, &http.Transport{
-		DialContext: dialer.DialContext, MaxResponseHeaderBytes: 64 << 10, MaxIdleConnsPerHost: 32, IdleConnTimeout: time.Minute,
-		ExpectContinueTimeout: time.Second,
-	}}
+	dialer, local := outbound.NewDialer(), outbound.New(nil)
+	dialer.Control = onlyLoopback
+	local.Proxy, local.DialContext = nil, dialer.DialContext
+	return withLocalhost{next, local}
 }
 
 // onlyLoopback refuses other addresses, which a name server can give for localhost.

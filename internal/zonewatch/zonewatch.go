@@ -17,19 +17,20 @@ import (
 // is about to expire. It is not safe for concurrent use.
 func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 	var ( // what the operator was told last
-		version registry.ZoneVersion
-		failure bool
-		warned  time.Time
+		version   registry.ZoneVersion
+		failure   bool
+		copyFails bool
+		warned    time.Time
 	)
 	return func(err error) {
 		switch {
-		case err != nil && !failure:
+		case err != nil && (!failure || f.CopyFails() != copyFails):
 			log.Warn("the root zone cannot be refreshed", "error", err)
 		case err == nil && (failure || version != f.Zone().Version):
 			version = f.Zone().Version
 			log.Info("following the root zone", "root", version.Root.Version, "targets", version.Targets.Version)
 		}
-		failure = err != nil
+		failure, copyFails = err != nil, f.CopyFails()
 		if f.Zone() != nil && Warning(f) != "" && time.Since(warned) > time.Hour {
 			warned = time.Now()
 			log.Warn("root zone", "what", Warning(f))
@@ -39,10 +40,19 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 
 // Warning returns what is wrong with the zone, or "".
 func Warning(f *federation.Follower) string {
-	if f.Zone() == nil {
-		return "the root zone has not been fetched yet"
+	warnings := []string{"the root zone has not been fetched yet"}
+	if z := f.Zone(); z != nil {
+		warnings = z.Warnings(time.Now())
 	}
-	return strings.Join(f.Zone().Warnings(time.Now()), "; ")
+	return strings.Join(append(warnings, CopyWarnings(f)...), "; ")
+}
+
+// CopyWarnings returns what is wrong with the server's own copy of the zone.
+func CopyWarnings(f *federation.Follower) []string {
+	if f.CopyFails() {
+		return []string{"the copy of the root zone is damaged or cannot be written: the log says why"}
+	}
+	return nil
 }
 
 // Gauge is a metric with one value for each signed file of the zone, under the label role.

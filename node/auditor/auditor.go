@@ -24,6 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -136,7 +137,7 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 		return c, registry.Errorf(registry.Unavailable, "fetch the checkpoint: %v", err)
 	}
 	if c, err = a.registry.Load().trust.Open(signed); err != nil {
-		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", node.Base(), err)
+		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", outbound.Shown(node.Base()), err)
 	}
 	c.Note = signed
 	return c, nil

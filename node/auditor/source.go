@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
@@ -22,7 +23,7 @@ func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) (e
 		if err = (source{node}).catchUp(ctx, l, c); !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			return err
 		}
-		err, a.good = fmt.Errorf("node %s: %w", node.Base(), err), a.good+1
+		err, a.good = fmt.Errorf("node %s: %w", outbound.Shown(node.Base()), err), a.good+1
 	}
 	return err
 }

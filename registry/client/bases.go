@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -23,7 +24,8 @@ func parseBases(list string) ([]string, error) {
 		base = strings.TrimSpace(base)
 		u, err := url.Parse(base)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
-			return nil, registry.Errorf(registry.Invalid, "registry %q: expected http://host or https://host, without query; or several with commas between", base)
+			return nil, registry.Errorf(registry.Invalid, "registry %q: expected http://host or https://host, without query; or several with commas between",
+				outbound.Shown(base))
 		}
 		urls = append(urls, strings.TrimSuffix(base, "/"))
 	}

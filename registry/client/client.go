@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -102,11 +103,14 @@ func New(baseURL string, o Options) (*Client, error) {
 	}, nil
 }
 
-// NewTransport returns a transport like http.DefaultTransport that keeps up to 128 idle connections to a
-// registry.
+// NewTransport returns a transport with the proxy and the TLS settings of http.DefaultTransport. It keeps up to 128
+// idle connections to a registry, and drops a connection that has gone silent.
 func NewTransport() *http.Transport {
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.MaxIdleConns, t.MaxIdleConnsPerHost = 128, 128
+	t := outbound.New(nil)
+	if standard, ok := http.DefaultTransport.(*http.Transport); ok {
+		standard = standard.Clone()
+		t.Proxy, t.TLSClientConfig = standard.Proxy, standard.TLSClientConfig
+	}
 	return t
 }
 
@@ -179,7 +183,7 @@ func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
 func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, r.method, r.base+r.path, bytes.NewReader(r.body))
 	if err != nil {
-		return nil, registry.Errorf(registry.Invalid, "request: %v", err)
+		return nil, registry.Errorf(registry.Invalid, "request: %s", outbound.Redact(err.Error()))
 	}
 	if r.body == nil {
 		req.Body, req.ContentLength = nil, 0

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -58,6 +59,7 @@ func misread(r call, res *http.Response, err error) error {
 // notARegistry describes the server that answered instead of a registry, with what helps to find the right
 // address.
 func notARegistry(r call, res *http.Response, body []byte) string {
+	r.base = outbound.Shown(r.base)
 	if res.StatusCode == http.StatusBadRequest && strings.HasPrefix(r.base, "http:") && bytes.Contains(body, []byte("HTTPS")) {
 		return "registry " + r.base + " speaks https, not http: expected https" + strings.TrimPrefix(r.base, "http")
 	}
@@ -83,6 +85,7 @@ func (n noAnswer) Unwrap() error { return n.cause }
 // trying again cannot help: the server cannot prove its identity, or speaks another protocol than the URL
 // says. If the caller has cancelled the call, the error wraps context.Canceled and has no kind.
 func unreachable(base string, err error) error {
+	base = outbound.Shown(base)
 	if cause, ok := errors.AsType[*url.Error](err); ok {
 		err = cause.Err
 	}

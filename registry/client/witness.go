@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -49,6 +50,7 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 	req, err := http.NewRequestWithContext(ctx, method, w.URL+path, bytes.NewReader(content))
 	var res *http.Response
 	if err == nil {
+		outbound.Authorize(req)
 		res, err = w.Transport.RoundTrip(req)
 	}
 	var text []byte
@@ -56,12 +58,12 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		defer res.Body.Close()
 		text, err = io.ReadAll(io.LimitReader(res.Body, proof.MaxCheckpoint+1))
 	}
-	kind := registry.Forbidden
+	kind, shown := registry.Forbidden, outbound.Shown(w.URL)
 	switch {
 	case err != nil:
-		return 0, "", registry.Errorf(registry.Unavailable, "%s did not answer: %v", w.URL, err)
+		return 0, "", registry.Errorf(registry.Unavailable, "%s did not answer: %v", shown, err)
 	case len(text) > proof.MaxCheckpoint:
-		return 0, "", registry.Errorf(kind, "the answer of %s is longer than %d bytes", w.URL, proof.MaxCheckpoint)
+		return 0, "", registry.Errorf(kind, "the answer of %s is longer than %d bytes", shown, proof.MaxCheckpoint)
 	case res.StatusCode == http.StatusOK:
 		return res.StatusCode, string(text), nil
 	case res.StatusCode == http.StatusUnprocessableEntity:
@@ -70,7 +72,7 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		kind = registry.Unavailable
 	}
 	refusal := &registry.Error{Kind: kind,
-		Detail: fmt.Sprintf("%s answered with status %d: %.300q", w.URL, res.StatusCode, bytes.TrimSpace(text))}
+		Detail: fmt.Sprintf("%s answered with status %d: %.300q", shown, res.StatusCode, bytes.TrimSpace(text))}
 	if kind == registry.Unavailable {
 		refusal.RetryAfter = wire.ReadProblem(res.StatusCode, res.Header, nil, now()).RetryAfter
 	}

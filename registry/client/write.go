@@ -39,7 +39,7 @@ func (c *Client) submit(ctx context.Context, r call) (Result, error) {
 	r.tries = &done.Tries
 	res, err := c.do(ctx, r, maxAnswer, &done.Submitted)
 	if err == nil && (done.ID == "" || done.Op == "") { // any JSON object decodes as a result
-		err = registry.Errorf(registry.Unverifiable, "the answer to %s names neither record nor object: expected a registry's", r.path)
+		err = noRegistryf("the answer to %s names neither record nor object: expected a registry's", r.path)
 	}
 	if err != nil {
 		return Result{Tries: done.Tries}, err

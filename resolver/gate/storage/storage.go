@@ -90,3 +90,8 @@ func CheckName(name string) error {
 	}
 	return nil
 }
+
+// SettingError says that the address of a store is malformed, so that another try cannot help.
+type SettingError string
+
+func (e SettingError) Error() string { return string(e) }

@@ -19,6 +19,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -71,11 +72,11 @@ func New(base string, o Options) (*Vault, error) {
 	}
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Transport == nil {
-		o.Transport = &http.Transport{
-			ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, TLSHandshakeTimeout: o.Timeout, MaxResponseHeaderBytes: 64 << 10,
-			// Apache and Node close an idle connection after 5 s, and an upload that meets that cannot be sent again.
-			IdleConnTimeout: 4 * time.Second,
-		}
+		t := outbound.New(nil)
+		t.Proxy, t.MaxIdleConnsPerHost, t.TLSHandshakeTimeout = nil, 256, o.Timeout
+		// Apache and Node close an idle connection after 5 s, and an upload that meets that cannot be sent again.
+		t.IdleConnTimeout = 4 * time.Second
+		o.Transport = t
 	}
 	return &Vault{base: *u, options: o}, nil
 }

@@ -55,5 +55,5 @@ func Choices(c *cobra.Command, flag string, values ...string) {
 
 // SharedFlags returns the flags that all commands share. Each also has an environment variable.
 func SharedFlags() []string {
-	return []string{"registry", "ca", "insecure", "output", "timeout", "retry", "wallet", "outbox", "trust", "proof-wait"}
+	return []string{"registry", "ca", "insecure", "proxy-all", "output", "timeout", "retry", "wallet", "outbox", "trust", "proof-wait"}
 }

@@ -11,14 +11,12 @@ import (
 // the address, so it must be public and https. If both are of test countries, http://localhost:PORT is allowed too.
 // With private, which is a flag's value, every address is.
 func (s *Session) GateTransport(own, provider registry.ID, private bool) (http.RoundTripper, error) {
-	config, err := s.TLS()
-	switch {
-	case err != nil:
-		return nil, err
-	case private:
+	if private {
 		return s.Transport()
-	case own.Country().UserAssigned() && provider.Country().UserAssigned():
-		return fetch.WithLocalhost(fetch.NewTransport(config)), nil
 	}
-	return fetch.NewTransport(config), nil
+	guarded, err := s.GuardedTransport()
+	if err == nil && own.Country().UserAssigned() && provider.Country().UserAssigned() {
+		return fetch.WithLocalhost(guarded), nil
+	}
+	return guarded, err
 }

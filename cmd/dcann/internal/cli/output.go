@@ -8,16 +8,18 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // Say writes a message to stderr: a line of text or, with -o json, {"message":"…"}.
 func (s *Session) Say(format string, args ...any) {
+	text := outbound.Redact(fmt.Sprintf(format, args...))
 	if s.Output == "json" {
-		_ = WriteJSON(s.Stderr, map[string]string{"message": fmt.Sprintf(format, args...)})
+		_ = WriteJSON(s.Stderr, map[string]string{"message": text})
 		return
 	}
-	_ = PrintLine(s.Stderr, format, args...)
+	_ = PrintLine(s.Stderr, "%s", text)
 }
 
 // Did reports what a command has done: with -o json it writes v to stdout, otherwise a line of text to

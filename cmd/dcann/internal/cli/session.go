@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -33,6 +32,7 @@ type Session struct {
 	Registry string        // --registry
 	CA       string        // --ca
 	Insecure bool          // --insecure
+	ProxyAll bool          // --proxy-all
 	Timeout  time.Duration // --timeout
 	Retry    time.Duration // --retry
 	Output   string        // --output: text or json
@@ -68,7 +68,9 @@ func (s *Session) ClientAt(base, flag string, o client.Options) (*client.Client,
 	}
 	o.Transport, o.UserAgent = t, "dcann/"+s.Version
 	if o.Abroad = t; slices.ContainsFunc(strings.Split(base, ","), isRemote) {
-		o.Abroad = fetch.NewTransport(s.tls)
+		if o.Abroad, err = s.GuardedTransport(); err != nil {
+			return nil, err
+		}
 	}
 	c, err := client.New(base, o)
 	if err != nil {

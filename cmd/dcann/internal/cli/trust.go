@@ -8,7 +8,8 @@ import (
 	"net/http"
 	"os"
 
-	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/outbound"
 )
 
 // TLS returns the settings for an https registry. It trusts the authorities in --ca, or else those
@@ -50,10 +51,24 @@ func (s *Session) Transport() (http.RoundTripper, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := client.NewTransport()
-	t.TLSClientConfig = config.Clone()
-	return transport{t, s.CA}, nil
+	return transport{outbound.New(config), s.CA}, nil
 }
+
+// GuardedTransport returns a transport for addresses that others have chosen, with the settings of --ca, --insecure
+// and --proxy-all.
+func (s *Session) GuardedTransport() (http.RoundTripper, error) {
+	config, err := s.TLS()
+	switch {
+	case err != nil:
+		return nil, err
+	case s.ProxyAll:
+		return fetch.NewProxiedTransport(config), nil
+	}
+	return fetch.NewTransport(config), nil
+}
+
+// ProxyAllUsage is the help of --proxy-all.
+const ProxyAllUsage = "use HTTPS_PROXY also for addresses that others have chosen, such as countries and vaults"
 
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := t.Transport.RoundTrip(r)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -44,13 +46,21 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	case len(z.places) == 0 && z.root == "":
 		return c, ErrNoZone
 	case len(z.places) == 0 || z.root == "":
-		return c, Usagef("--zone is %q and --zone-root is %q: expected both", z.places, z.root)
+		return c, Usagef("--zone is %q and --zone-root is %q: expected both", shown(z.places), z.root)
 	}
 	c.Sources, c.Now, c.Timeout = z.places, s.Now, min(s.Timeout, federation.DefaultTimeout)
+	c.ProxyAll = s.ProxyAll
 	if c.Root, err = ReadAtMost(z.root, federation.MaxRole); err == nil {
 		c.TLS, err = s.TLS()
 	}
 	return c, err
+}
+
+func shown(places []string) (all []string) {
+	for _, place := range places {
+		all = append(all, outbound.Shown(place))
+	}
+	return all
 }
 
 // Follow refreshes the copy of the zone in the wallet directory. If that fails and there is a copy, it warns
@@ -78,7 +88,9 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 	if err = f.Refresh(ctx); f.Zone() == nil {
 		return nil, ConfigError(err)
 	}
-	if err != nil {
+	if errors.Is(err, federation.ErrNotStored) {
+		s.Say("WARNING: %v", err)
+	} else if err != nil {
 		s.Say("WARNING: going on with the root zone that was fetched before: %v", err)
 	}
 	return f, nil

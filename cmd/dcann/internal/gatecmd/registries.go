@@ -27,6 +27,7 @@ import (
 // registrySettings say which registries a gate believes.
 type registrySettings struct {
 	trust, ca                    string
+	proxyAll                     bool
 	nodes                        []string
 	zone                         cli.ZoneFlags
 	zoneRefresh, refresh, outage time.Duration
@@ -37,6 +38,7 @@ func (s *registrySettings) add(f *pflag.FlagSet) {
 		"trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
 	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
 	f.StringVar(&s.ca, "ca", "", "PEM file with the authorities that sign the certificates of registries (default: the system's)")
+	f.BoolVar(&s.proxyAll, "proxy-all", false, cli.ProxyAllUsage)
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
 	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a proved record is used without asking again: 1s to 5m")
@@ -67,7 +69,7 @@ type registries struct {
 
 // open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
 func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.Registerer) (*registries, error) {
-	a.CA = cmp.Or(s.ca, a.CA)
+	a.CA, a.ProxyAll = cmp.Or(s.ca, a.CA), s.proxyAll || a.ProxyAll
 	r := &registries{refresh: s.zoneRefresh}
 	trust, err := s.openTrust(a, data, r)
 	if err != nil {

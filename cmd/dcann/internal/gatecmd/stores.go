@@ -132,8 +132,12 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 	return nil
 }
 
-// remoteError is the error of a store on another server. That may only be late, so a service manager tries again.
+// remoteError is the error of a store on another server. That may only be late, so a service manager tries again,
+// unless the setting is malformed.
 func remoteError(flag string, err error) error {
+	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
+		return cli.Usagef("%s: %v", flag, err)
+	}
 	return registry.Errorf(registry.Unavailable, "%s: %v", flag, err)
 }
 

@@ -47,6 +47,8 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.Zone, "zone", nil, "URLs or absolute directories of the root zone, which the node follows and serves")
 	f.StringVar(&c.ZoneRoot, "zone-root", "", "with --zone: a root of the zone that you trust, such as 1.root.json")
 	f.DurationVar(&c.ZoneRefresh, "zone-refresh", 0, "how often the zone is fetched (default 1m)")
+	f.StringVar(&c.CA, "ca", "", "PEM file with authorities for the zone's hosts and for witnesses, beside the system's")
+	f.BoolVar(&c.ProxyAll, "proxy-all", false, cli.ProxyAllUsage)
 	f.BoolVar(&c.Dev, "dev", false, "a registry to try things on: makes its own accreditation key and policy under --data")
 	f.DurationVar(&c.RecoveryWindow, "recovery-window", 0, "with --dev: how long stronger keys can undo (default 72h)")
 	c.MinFree = node.DefaultMinFree
@@ -61,7 +63,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	s.addCluster(f)
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
 	process.Mark(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
-		"node-ca", "ready-file")
+		"node-ca", "ca", "ready-file")
 	process.Mark(f, process.IsSocket, "admin")
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -166,7 +167,7 @@ place of --zone. It asks no registry and remembers nothing, so it cannot see a r
 				}
 			}
 			if all = append(all, z); err != nil {
-				return cli.ConfigError(fmt.Errorf("%s: %w", place, err))
+				return cli.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(place), err))
 			}
 		}
 		return statusOf(all[0], s.Now()).show(s)

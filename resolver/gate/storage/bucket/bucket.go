@@ -17,10 +17,12 @@ import (
 	"os"
 	"path"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -56,7 +58,7 @@ type Store struct {
 func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	u, err := url.Parse(strings.TrimSpace(location))
 	if err != nil || u.Scheme != "s3" || !plain(u) || u.Port() != "" {
-		return nil, errors.New("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, without credentials, server or parameters")
+		return nil, storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, without credentials, server or parameters")
 	}
 	s := &Store{bucket: u.Host, prefix: path.Clean("/" + u.Path)[1:]}
 	if err := s.connect(o); err != nil {
@@ -81,17 +83,17 @@ func (s *Store) connect(o Options) error {
 	endpoint, err := url.Parse(strings.TrimSpace(
 		cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")))
 	if err != nil || endpoint.Scheme != "https" && endpoint.Scheme != "http" || !plain(endpoint) || len(endpoint.Path) > 1 {
-		return errors.New("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
+		return storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
 	}
 	creds := credentials.NewChainCredentials(sources(o))
 	if found, err := creds.GetWithContext(nil); err != nil || found.AccessKeyID == "" {
 		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
 	secure := endpoint.Scheme == "https"
-	if s.transport, err = minio.DefaultTransport(secure); err != nil {
-		return err
-	}
-	s.transport.MaxIdleConnsPerHost = s.transport.MaxIdleConns
+	// S3 speaks HTTP/1.1, and an object must arrive as it was stored.
+	s.transport = outbound.New(nil)
+	s.transport.ForceAttemptHTTP2, s.transport.DisableCompression = false, true
+	s.transport.MaxIdleConnsPerHost, s.transport.ResponseHeaderTimeout = 256, time.Minute
 	s.client.Client, err = minio.New(endpoint.Host, &minio.Options{
 		Creds: creds, Secure: secure, Transport: s.transport, MaxRetries: 4,
 		Region: cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),

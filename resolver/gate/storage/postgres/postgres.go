@@ -60,7 +60,7 @@ func parse(url string) (*pgxpool.Config, error) {
 	config, err := pgxpool.ParseConfig(url)
 	// The parser's error may quote the password. With an @ in the host or database, a part of it has landed there.
 	if err != nil || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {
-		return nil, errors.New("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
+		return nil, storage.SettingError("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
 			"percent-encode special characters in the password, and check its parameters and the files that they name")
 	}
 	if !strings.Contains(url, "pool_max_conns") {

@@ -1,0 +1,135 @@
+package federation
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// This file keeps a Follower and its copy of the zone in step. Several processes may share the copy.
+
+// ErrNotStored says that a zone is good and is followed, but that the directory is full or read-only. A later
+// process begins with the older copy. Its kind is Unavailable.
+var ErrNotStored error = registry.Errorf(registry.Unavailable, "it is followed, but cannot be stored")
+
+// errOvertaken says that another refresh has brought something new meanwhile.
+var errOvertaken error = registry.Errorf(registry.Unavailable, "it changes faster than it can be fetched")
+
+// Load reads the zone that was followed before, if there is one. It asks nobody.
+func (f *Follower) Load() error { return f.locked(func(error) error { return nil }) }
+
+// CopyFails reports whether the directory was damaged, or could not be written, when that was last tried.
+func (f *Follower) CopyFails() bool { return f.trouble.Load() }
+
+// locked locks the directory, loads the zone from it, and calls do. A directory that cannot be locked is still read,
+// and do is told why it must not write.
+func (f *Follower) locked(do func(unwritable error) error) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	unlock, unwritable := f.config.Dir.Lock(0o700)
+	if unwritable == nil {
+		defer unlock()
+	}
+	if err := f.load(); err != nil {
+		f.trouble.Store(true)
+		return invalid("the copy of the zone in %s is damaged, or does not fit the pinned root: %v: move it away to begin again",
+			f.config.Dir, err)
+	}
+	return do(unwritable)
+}
+
+// load is step 5.2 of the workflow.
+func (f *Follower) load() error {
+	ctx, d := context.Background(), f.config.Dir
+	roots, err := Roots(ctx, f.config.Root, d)
+	if err != nil {
+		return err
+	}
+	if len(roots) >= len(f.roots) {
+		f.roots = roots
+	}
+	if _, err := Read(ctx, d, roots[0].Name); errors.Is(err, fs.ErrNotExist) {
+		_ = os.Remove(filepath.Join(string(d), TimestampFile)) // another root was pinned: begin again from there
+		return nil
+	}
+	if _, err := Read(ctx, d, TimestampFile); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	z, err := OpenOwn(roots, d)
+	if err != nil {
+		return err
+	}
+	if u := (update{start: f.config.Now(), roots: roots, held: f.Zone()}); u.checkRollback(z) == nil {
+		f.adopt(z)
+	}
+	return nil
+}
+
+func (f *Follower) adopt(z *Zone) {
+	old := f.Zone()
+	if old != nil && old.Version == z.Version && bytes.Equal(old.timestampText(), z.timestampText()) {
+		return // z may be in use already
+	}
+	if old != nil && old.Version == z.Version {
+		z.signers = old.signers
+	}
+	f.zone.Store(z)
+}
+
+// newest returns the newest root and timestamp, which together tell what is trusted. The caller holds mu.
+func (f *Follower) newest() []byte {
+	root := f.roots[len(f.roots)-1].Text
+	if z := f.Zone(); z != nil {
+		return slices.Concat(root, z.timestampText())
+	}
+	return root
+}
+
+// refreshOnce runs the workflow. It holds no lock while it asks the source, so a silent host holds up nobody else.
+// The error is errOvertaken if the trusted files have changed meanwhile.
+func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
+	u := update{from: from}
+	var before []byte
+	err := f.locked(func(error) error {
+		u.start, u.roots, u.held, before = f.config.Now(), f.roots, f.Zone(), f.newest()
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	z, refusal := u.run(ctx)
+	return f.locked(func(unwritable error) error {
+		if !bytes.Equal(before, f.newest()) {
+			if ctx.Err() != nil {
+				return cmp.Or(refusal, errOvertaken)
+			}
+			return errOvertaken
+		}
+		// A good root stays even if nothing else is good: it may revoke the keys of whoever serves the rest.
+		f.roots = u.roots
+		all := u.roots
+		if refusal == nil {
+			all = slices.Concat(all, z.files)
+			defer f.adopt(z)
+		}
+		err := unwritable
+		if err == nil {
+			err = f.config.Dir.Write(all...)
+		}
+		if err != nil || refusal == nil {
+			f.trouble.Store(err != nil)
+		}
+		if err != nil {
+			err = fmt.Errorf("%w: %w", ErrNotStored, err)
+		}
+		return cmp.Or(refusal, err)
+	})
+}

@@ -1,0 +1,124 @@
+package fetch
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"time"
+
+	"github.com/dcann/dcann/internal/outbound"
+)
+
+// tunnelTimeout is for the lookup, and for the proxy's connection to one of the addresses.
+const tunnelTimeout = 20 * time.Second
+
+// route connects to public addresses, directly or through a proxy.
+type route struct {
+	direct   *net.Dialer // has the guard
+	config   *tls.Config // for a proxy that speaks HTTPS; can be nil
+	proxyFor func(*http.Request) (*url.URL, error)
+	proxied  bool // whether the user has chosen to use the proxy
+}
+
+func (r route) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	proxy, err := r.proxyFor(&http.Request{URL: &url.URL{Scheme: "https", Host: address}})
+	switch {
+	case r.proxied && err != nil:
+		return nil, fmt.Errorf("HTTPS_PROXY: %s", outbound.Redact(err.Error()))
+	case r.proxied && proxy != nil:
+		return r.dialThrough(ctx, proxy, address)
+	}
+	conn, err := r.direct.DialContext(ctx, network, address)
+	if err != nil && proxy != nil {
+		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all)", err)
+	}
+	return conn, err
+}
+
+// dialThrough looks the name up itself, and gives the proxy only an address that it has checked. Given the name,
+// the proxy could get another answer, and connect to its own private network.
+func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, tunnelTimeout)
+	defer cancel()
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	all, err := r.direct.Resolver.LookupNetIP(ctx, "ip", host)
+	if err != nil {
+		return nil, fmt.Errorf("%w (with a proxy too, this machine must look the name up, to check the address)", err)
+	}
+	var first error
+	for _, ip := range all {
+		target := net.JoinHostPort(ip.Unmap().String(), port)
+		if err := r.direct.Control(networkOf(ip), target, nil); err != nil {
+			first = cmp.Or(first, err)
+			continue
+		}
+		conn, err := r.tunnel(ctx, proxy, target)
+		if err == nil {
+			return conn, nil
+		}
+		first = cmp.Or(first, fmt.Errorf("the proxy %s: %w", proxy.Host, err))
+	}
+	return nil, cmp.Or(first, fmt.Errorf("%s has no address", host))
+}
+
+func networkOf(ip netip.Addr) string {
+	if ip.Unmap().Is4() {
+		return "tcp4"
+	}
+	return "tcp6"
+}
+
+// tunnel returns a connection to target through the proxy, which may have a private address.
+func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
+	dial, port := outbound.NewDialer().DialContext, "80"
+	switch proxy.Scheme {
+	case "http":
+	case "https":
+		dial, port = (&tls.Dialer{NetDialer: outbound.NewDialer(), Config: r.config}).DialContext, "443"
+	default:
+		return nil, fmt.Errorf("its scheme is %s: expected http or https", proxy.Scheme)
+	}
+	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(ctx, func() { conn.Close() })
+	err = connect(conn, proxy.User, target)
+	if !stop() {
+		err = ctx.Err()
+	}
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// connect makes the request CONNECT (RFC 9110, 9.3.6).
+func connect(conn net.Conn, user *url.Userinfo, target string) error {
+	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}
+	outbound.Authorize(req)
+	req.Header = http.Header{"Proxy-Authorization": req.Header["Authorization"]}
+	if err := req.Write(conn); err != nil {
+		return err
+	}
+	// The buffer takes nothing of the tunnel: in TLS the client speaks first.
+	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, 64<<10)), req)
+	if err != nil {
+		return err
+	}
+	if res.StatusCode/100 != 2 {
+		return fmt.Errorf("it refuses CONNECT %s with status %d", target, res.StatusCode)
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package fetch
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"net/url"
+	"strings"
+	"syscall"
+	"testing"
+
+	"code.dny.dev/ssrf"
+)
+
+// newProxy returns a proxy that connects to server, whatever it is asked for, and tells what that was.
+func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.URL {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if asked <- r.Host; r.Header.Get("Proxy-Authorization") != "Basic YW5uYTpzM2NyM3Q=" {
+			w.WriteHeader(http.StatusProxyAuthRequired)
+			return
+		}
+		back, err := net.Dial("tcp", server.Listener.Addr().String())
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		front, _, _ := http.NewResponseController(w).Hijack()
+		_, _ = io.WriteString(front, "HTTP/1.1 200 OK\r\n\r\n")
+		go func() { _, _ = io.Copy(back, front); back.Close() }()
+		_, _ = io.Copy(front, back)
+		front.Close()
+	}))
+	t.Cleanup(proxy.Close)
+	return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()}
+}
+
+func TestAProxyIsAChoiceAndGetsOnlyCheckedAddresses(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	t.Cleanup(server.Close)
+	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
+	const public = "93.184.215.14" // only named to the test's proxy
+	for name, c := range map[string]struct {
+		proxied                        bool
+		address, password, asked, want string
+	}{
+		"a public address":  {true, public, "s3cr3t", public + ":443", ""},
+		"a private address": {true, "10.0.0.1", "s3cr3t", "", ssrf.ErrProhibitedIP.Error()},
+		"loopback":          {true, "127.0.0.1", "s3cr3t", "", ssrf.ErrProhibitedIP.Error()},
+		"a wrong password":  {true, public, "s3cr3t2", public + ":443", "status 407"},
+		"no choice":         {false, public, "s3cr3t", "", "only with --proxy-all"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			asked := make(chan string, 8)
+			proxy := newProxy(t, server, asked)
+			proxy.User = url.UserPassword("anna", c.password)
+			d := newDialer()
+			guard := d.Control
+			d.Control = func(network, address string, socket syscall.RawConn) error {
+				if socket != nil {
+					return errors.New("the test makes no direct connection")
+				}
+				return guard(network, address, nil)
+			}
+			d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+				ours, theirs := net.Pipe()
+				go answerWith(theirs, netip.MustParseAddr(c.address))
+				return ours, nil
+			}}
+			client := http.Client{Transport: newTransport(route{d, config, http.ProxyURL(proxy), c.proxied})}
+			defer client.CloseIdleConnections()
+			res, err := client.Get("https://example.com/") // the name in the certificate of httptest
+			if err == nil {
+				res.Body.Close()
+			}
+			if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) ||
+				strings.Contains(err.Error(), "s3cr3t")) {
+				t.Errorf("%v: expected %q", err, c.want)
+			}
+			got := ""
+			if len(asked) > 0 {
+				got = <-asked
+			}
+			if got != c.asked {
+				t.Errorf("the proxy was asked for %q: expected %q", got, c.asked)
+			}
+		})
+	}
+}

@@ -1,0 +1,179 @@
+package federation_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func TestHostsOfStaticFiles(t *testing.T) {
+	t.Parallel()
+	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n<!doctype html>") }
+	forbidden := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
+	for name, c := range map[string]struct {
+		missing http.HandlerFunc
+		empty   bool
+		want    string
+	}{
+		"a bucket":          {forbidden, false, ""},
+		"a private bucket":  {forbidden, true, "timestamp.json is unavailable: status 403"},
+		"a web application": {page, false, ""},
+		"a captive portal":  {page, true, "a page of its own"},
+		"a host that moved": {http.RedirectHandler("/new?token=s3cr3t", http.StatusFound).ServeHTTP, true, `leads to "/new"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			w.setStatus(federation.Leaving)
+			host := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+				text, err := federation.Read(r.Context(), w.dir, r.URL.Path[1:])
+				if _, password, _ := r.BasicAuth(); password != "s3cr3t" {
+					out.WriteHeader(http.StatusUnauthorized)
+				} else if err != nil || c.empty {
+					c.missing(out, r)
+				} else {
+					_, _ = out.Write(text)
+				}
+			}))
+			defer host.Close()
+			source := federation.SourceAt(strings.Replace(host.URL, "//", "//anna:s3cr3t@", 1), host.Client().Transport)
+			err := w.follower.RefreshFrom(t.Context(), source)
+			if c.want == "" {
+				if w.must(err); w.follower.Zone().Version.Targets.Version != 2 {
+					t.Error(w.follower.Zone().Roles)
+				}
+			} else if w.refuses(err, registry.Unavailable, c.want); strings.Contains(err.Error(), "s3cr3t") {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+// watched is a source that calls a function before it opens a file.
+type watched struct {
+	federation.Source
+	before func(name string)
+}
+
+func (s watched) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	s.before(name)
+	return s.Source.Open(ctx, name)
+}
+
+func TestASlowSourceHoldsUpNobodyAndUndoesNothing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	old := federation.Dir(t.TempDir())
+	w.must(os.CopyFS(string(old), os.DirFS(string(w.dir))))
+	w.setStatus(federation.Suspended)
+	slow := w.follower
+	err := slow.RefreshFrom(t.Context(), watched{old, func(string) {
+		done := make(chan error, 1)
+		go func() { done <- w.refresh() }() // another process with the same directory
+		select {
+		case err := <-done:
+			w.must(err)
+		case <-time.After(time.Minute):
+			t.Fatal("a refresh waits for another one's source")
+		}
+	}})
+	w.refuses(err, registry.Unverifiable, "rolled back")
+	for _, f := range []*federation.Follower{slow, w.follow(string(slow.Dir()))} {
+		if w.must(f.Load()); f.Zone().Version.Targets.Version != 2 {
+			t.Error(f.Zone().Roles)
+		}
+	}
+}
+
+func TestACopyThatCannotBeWritten(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{".lock", ".new"} { // as on a read-only disk, and on a full one
+		w := newWorld(t)
+		obstacle := filepath.Join(string(w.follower.Dir()), name)
+		w.must(errors.Join(os.RemoveAll(obstacle), os.MkdirAll(filepath.Join(obstacle, "x"), 0o700)))
+		p := w.propose()
+		p.Board = board.Of(w.published())
+		w.must(w.publish(p, "anna", "ben"))
+		f := w.follow(string(w.follower.Dir()))
+		w.refuses(f.Refresh(t.Context()), federation.ErrNotStored, name)
+		if f.Zone().Version.Root.Version != 2 || !f.CopyFails() || w.node.Requests.Load() != 0 {
+			t.Errorf("%s: %+v, %t, %d requests", name, f.Zone().Roles, f.CopyFails(), w.node.Requests.Load())
+		}
+		w.must(errors.Join(os.RemoveAll(obstacle), f.Refresh(t.Context())))
+		if z := rogue.Must(federation.Verify(t.Context(), w.root, f.Dir(), w.now)); z.Version.Root.Version != 2 || f.CopyFails() {
+			t.Errorf("%s: the copy has %+v, %t", name, z.Roles, f.CopyFails())
+		}
+	}
+}
+
+// TUF 5.1
+func TestARefreshUsesTheTimeOfItsStart(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.setStatus(federation.Leaving)
+	w.must(w.follower.RefreshFrom(t.Context(), watched{w.dir, func(string) { w.now = w.now.Add(25 * time.Hour) }}))
+}
+
+// TUF 5.3.10
+func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.now = w.now.AddDate(0, 0, 366)
+	w.refuses(w.follower.RefreshFrom(t.Context(), watched{w.dir, func(name string) {
+		if name != "2.root.json" {
+			t.Errorf("%s is fetched", name)
+		}
+	}}), registry.Unverifiable, "root expired")
+}
+
+// TUF 5.3.11
+func TestAnyRotationOfTheOnlineKeyEndsHighVersions(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	restore, first := w.backup(), w.keys["online"]
+	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Version += 3000 })
+	w.must(w.refresh())
+	restore()
+	for _, key := range []string{"new", "first"} { // the follower sees both roots at once
+		w.keys["new"], w.keys["first"] = rogue.NewKey(), first
+		p := w.propose()
+		p.Board = board.Of(w.published())
+		w.keys["online"], p.Board.Online = w.keys[key], w.public(key)
+		w.must(w.publish(p, "anna", "ben"))
+	}
+	w.must(w.refresh())
+}
+
+// TUF 5.4.3.1
+func TestAnotherTimestampOfTheSameVersionIsDiscarded(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	want := w.follower.Zone().Roles
+	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.Add(time.Minute) })
+	if w.must(w.refresh()); w.follower.Zone().Roles != want {
+		t.Errorf("%+v: expected %+v", w.follower.Zone().Roles, want)
+	}
+}
+
+// TUF 5.7
+func TestATargetIsReadUpToItsSignedLength(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	name := filepath.Base(rogue.Must(filepath.Glob(filepath.Join(string(w.dir), "*."+federation.Target)))[0])
+	w.write(name, append(w.read(name), ' '))
+	w.refuses(w.follow(t.TempDir()).Refresh(t.Context()), registry.Unverifiable, "too long")
+}

@@ -1,0 +1,226 @@
+package federation
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+	"github.com/theupdateframework/go-tuf/v2/metadata/trustedmetadata"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// This file is the client workflow of the TUF specification 1.0, with the numbers of its steps. Two things differ.
+// Expiry and rollback are checked when all files are there, since the same steps open a stored zone that has expired.
+// And only roots are persisted one by one: the other files count together, or not at all.
+
+// update is one run of the workflow against one source.
+type update struct {
+	start time.Time // 5.1: every check uses this one time
+	roots []File    // 5.2: from the pinned root to the newest trusted one; 5.3 appends to them
+	held  *Zone     // the trusted timestamp, snapshot and targets; can be nil
+	from  Source
+}
+
+// run returns the zone that is to be trusted from now on, which may be u.held. Even after an error, u.roots are good.
+func (u *update) run(ctx context.Context) (*Zone, error) {
+	if err := u.updateRoot(ctx); err != nil {
+		return nil, err
+	}
+	r, err := newReading(u.roots[len(u.roots)-1].Text, cached{u.held, u.from})
+	if err != nil {
+		return nil, err
+	}
+	if root := r.root(); !root.Expires.After(u.start) { // 5.3.10
+		return nil, refused("%s", root.Warning(u.start))
+	}
+	if err := r.updateTimestamp(ctx); err != nil {
+		return nil, err
+	}
+	if u.held != nil && u.held.Roles[0].Version == r.root().Version && bytes.Equal(r.files[0].Text, u.held.timestampText()) {
+		return u.held, u.held.CheckTime(u.start) // 5.4.3.1: nothing is new
+	}
+	z, err := r.finish(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(u.checkRollback(z), z.CheckTime(u.start)); err != nil {
+		return nil, err
+	}
+	// 5.4.3.1: another timestamp of the trusted version is discarded. Its files were read only to see a split.
+	if u.trustsOnlineFiles() && z.Timestamp().Version == u.held.Timestamp().Version {
+		return u.held, u.held.CheckTime(u.start)
+	}
+	return z, nil
+}
+
+// updateRoot is step 5.3, up to 5.3.9.
+func (u *update) updateRoot(ctx context.Context) error {
+	newest := len(u.roots) - 1
+	later, err := Roots(ctx, u.roots[newest].Text, u.from)
+	if len(later) > 0 {
+		u.roots = slices.Concat(u.roots[:newest], later)
+	}
+	return err
+}
+
+// trustsOnlineFiles reports whether the held timestamp and snapshot still count. Neither does if any root since has
+// changed the keys of one of them (5.3.11): a thief may have signed high versions. Nor do they if they were taken
+// while the clock was ahead.
+func (u *update) trustsOnlineFiles() bool {
+	if u.held == nil || max(u.held.Roles[2].Version, u.held.Timestamp().Version) > u.start.Add(clockSlack).Unix() {
+		return false
+	}
+	for _, f := range u.roots {
+		root, err := metadata.Root().FromBytes(f.Text)
+		if err != nil || root.Signed.Version <= u.held.Root.Signed.Version {
+			continue
+		}
+		for _, role := range []string{metadata.TIMESTAMP, metadata.SNAPSHOT} {
+			if !slices.Equal(keysOf(root, role), keysOf(u.held.Root, role)) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func keysOf(root *metadata.Metadata[metadata.RootType], role string) []string {
+	if r := root.Signed.Roles[role]; r != nil {
+		return slices.Sorted(slices.Values(r.KeyIDs))
+	}
+	return nil
+}
+
+// checkRollback has the steps 5.4.3 and 5.5.5. The board's files never go back, whatever keys have changed.
+func (u *update) checkRollback(z *Zone) error {
+	if err := z.CheckBoardFollows(u.held); err != nil || u.held == nil {
+		return err
+	}
+	for i := 2; i < len(z.Roles); i++ { // snapshot and timestamp
+		if r, was := z.Roles[i], u.held.Roles[i].Version; r.Version < was && u.trustsOnlineFiles() {
+			return refused("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
+		}
+	}
+	for i, f := range u.held.files { // a crash while one is replaced would leave no zone
+		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
+			return refused("%s has changed: expected a new version", f.Name)
+		}
+	}
+	return nil
+}
+
+// Open reads the zone under one trusted root, whatever the time is: see CheckTime. The error's kind is
+// Unavailable or Unverifiable.
+func Open(ctx context.Context, root []byte, from Source) (*Zone, error) {
+	r, err := newReading(root, from)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.updateTimestamp(ctx); err != nil {
+		return nil, err
+	}
+	return r.finish(ctx)
+}
+
+// reading fetches the files under one root. go-tuf checks their signatures, hashes and versions.
+type reading struct {
+	trusted *trustedmetadata.TrustedMetadata
+	from    Source
+	files   []File // the last one fetched is first
+}
+
+func newReading(root []byte, from Source) (_ *reading, err error) {
+	defer malformed(&err)
+	t, err := trustedmetadata.New(root)
+	if err != nil {
+		return nil, refused("root: %v", err)
+	}
+	t.RefTime = time.Time{}
+	return &reading{trusted: t, from: from}, nil
+}
+
+func (r *reading) root() Role {
+	return Role{metadata.ROOT, r.trusted.Root.Signed.Version, r.trusted.Root.Signed.Expires, BoardValidity}
+}
+
+// take fetches a file of at most length bytes, and keeps it if verify accepts it.
+func (r *reading) take(ctx context.Context, name string, length int64, verify func([]byte) error) error {
+	text, err := readAtMost(ctx, r.from, name, length)
+	if err != nil {
+		return err
+	}
+	if err := verify(text); err != nil {
+		return refused("%s: %v", name, err)
+	}
+	r.files = slices.Insert(r.files, 0, File{name, text})
+	return nil
+}
+
+// updateTimestamp is step 5.4.
+func (r *reading) updateTimestamp(ctx context.Context) (err error) {
+	defer malformed(&err)
+	return r.take(ctx, TimestampFile, 0, func(b []byte) error { _, err := r.trusted.UpdateTimestamp(b); return err })
+}
+
+// updateSnapshot is step 5.5.
+func (r *reading) updateSnapshot(ctx context.Context) error {
+	stated := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
+	return r.take(ctx, RoleFile(metadata.SNAPSHOT, stated.Version), stated.Length,
+		func(b []byte) error { _, err := r.trusted.UpdateSnapshot(b, false); return err })
+}
+
+// updateTargets is step 5.6.
+func (r *reading) updateTargets(ctx context.Context) error {
+	stated := r.trusted.Snapshot.Signed.Meta["targets.json"]
+	name := RoleFile(metadata.TARGETS, stated.Version)
+	if err := r.take(ctx, name, stated.Length, func(b []byte) error { _, err := r.trusted.UpdateTargets(b); return err }); err != nil {
+		return err
+	}
+	if r.trusted.Targets[metadata.TARGETS].Signed.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
+		return refused("%s was not signed for root %d: a root is missing, or a new one is being published", name, r.root().Version)
+	}
+	return nil
+}
+
+// fetchTarget is step 5.7.
+func (r *reading) fetchTarget(ctx context.Context) (c Countries, err error) {
+	stated := r.trusted.Targets[metadata.TARGETS].Signed.Targets[Target]
+	err = r.take(ctx, TargetFile(stated.Hashes["sha256"]), stated.Length, func(b []byte) (err error) {
+		if err = stated.VerifyLengthHashes(b); err == nil {
+			c, err = ParseCountries(b)
+		}
+		return err
+	})
+	return c, err
+}
+
+// finish takes the steps after the timestamp.
+func (r *reading) finish(ctx context.Context) (_ *Zone, err error) {
+	defer malformed(&err)
+	if err := r.updateSnapshot(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.updateTargets(ctx); err != nil {
+		return nil, err
+	}
+	countries, err := r.fetchTarget(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t, targets := r.trusted, r.trusted.Targets[metadata.TARGETS].Signed
+	z := &Zone{Countries: countries, Root: t.Root, files: r.files, signers: new(sync.Map)}
+	z.Version.Root = registry.RoleVersion{Version: t.Root.Signed.Version, SHA256: Digest(t.Root.Signed)}
+	z.Version.Targets = registry.RoleVersion{Version: targets.Version, SHA256: Digest(targets)}
+	z.Roles = [...]Role{
+		r.root(),
+		{metadata.TARGETS, targets.Version, targets.Expires, BoardValidity},
+		{metadata.SNAPSHOT, t.Snapshot.Signed.Version, t.Snapshot.Signed.Expires, SnapshotValidity},
+		{metadata.TIMESTAMP, t.Timestamp.Signed.Version, t.Timestamp.Signed.Expires, TimestampValidity},
+	}
+	return z, nil
+}

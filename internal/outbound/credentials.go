@@ -1,0 +1,37 @@
+package outbound
+
+import (
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// hidden stands for the user as well as the password: many hosts take a token as the user.
+const hidden = "xxxxx@"
+
+// Shown returns a URL for a message, without its credentials. The URL may be malformed.
+func Shown(address string) string {
+	at := strings.LastIndex(address, "@")
+	if u, err := url.Parse(address); at < 0 || err == nil && u.User == nil && u.Opaque == "" {
+		return address
+	}
+	if scheme, _, ok := strings.Cut(address[:at], "://"); ok {
+		return scheme + "://" + hidden + address[at+1:]
+	}
+	return hidden + address[at+1:]
+}
+
+var credentials = regexp.MustCompile(`(https?://)[^/\s",]*@`)
+
+// Redact removes the credentials from all http and https URLs in a text.
+func Redact(text string) string { return credentials.ReplaceAllString(text, "${1}"+hidden) }
+
+// Authorize sends the credentials of a request's URL as Basic authentication. http.Client does that by itself, but
+// a transport does not.
+func Authorize(r *http.Request) {
+	if user := r.URL.User; user != nil {
+		password, _ := user.Password()
+		r.SetBasicAuth(user.Username(), password)
+	}
+}

@@ -1,0 +1,83 @@
+package outbound
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// forgotten is a connection behind a firewall that drops what is sent, once it has lost its state.
+type forgotten struct {
+	net.Conn
+	lost *atomic.Bool
+}
+
+func (c forgotten) Write(p []byte) (int, error) {
+	if c.lost.Load() {
+		return len(p), nil
+	}
+	return c.Conn.Write(p)
+}
+
+func TestASilentConnectionIsReplaced(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	defer server.Close()
+	transport := New(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs})
+	defer transport.CloseIdleConnections()
+	var lost atomic.Bool
+	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := NewDialer().DialContext(ctx, network, address)
+		if err != nil || lost.Load() {
+			return c, err
+		}
+		return forgotten{c, &lost}, nil
+	}
+	get := func() error {
+		res, err := (&http.Client{Transport: transport, Timeout: 2 * time.Second}).Get(server.URL)
+		if err != nil {
+			return err
+		}
+		if res.ProtoMajor != 2 {
+			t.Errorf("%s: expected HTTP/2", res.Proto)
+		}
+		return res.Body.Close()
+	}
+	await := func() {
+		for end := time.Now().Add(3 * (pingAfter + pingTimeout)); get() != nil; {
+			if time.Now().After(end) {
+				t.Fatalf("no answer; the firewall has lost its state: %t", lost.Load())
+			}
+		}
+	}
+	await()
+	lost.Store(true)
+	await()
+}
+
+func TestCredentialsAreNotShown(t *testing.T) {
+	t.Parallel()
+	for address, want := range map[string]string{
+		"https://anna:s3cr3t@zone.example/z": "https://xxxxx@zone.example/z",
+		"https://s3cr3t@zone.example":        "https://xxxxx@zone.example",
+		"https://anna:s3/cr@3t@zone.example": "https://xxxxx@zone.example",
+		"anna:s3cr3t@zone.example":           "xxxxx@zone.example",
+		"https://zone.example/@anna":         "https://zone.example/@anna",
+		"/srv/anna@zone":                     "/srv/anna@zone",
+	} {
+		if got := Shown(address); got != want {
+			t.Errorf("%s is shown as %s: expected %s", address, got, want)
+		}
+	}
+	const want = `http://a:1,https://xxxxx@b/@c of "ops@d"`
+	if got := Redact(`http://a:1,https://anna:s3@cr3t@b/@c of "ops@d"`); got != want {
+		t.Errorf("%s: expected %s", got, want)
+	}
+}

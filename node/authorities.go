@@ -1,0 +1,26 @@
+package node
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+)
+
+// clientTLS returns the settings for connections to the zone's hosts and to witnesses. The error's kind is Invalid.
+func (c Config) clientTLS() (*tls.Config, error) {
+	if c.CA == "" {
+		return new(tls.Config), nil
+	}
+	text, err := os.ReadFile(c.CA)
+	if err != nil {
+		return nil, invalid("ca: %v", err)
+	}
+	pool, err := x509.SystemCertPool()
+	if err != nil {
+		pool = x509.NewCertPool() // a system may have none
+	}
+	if !pool.AppendCertsFromPEM(text) {
+		return nil, invalid("ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----", c.CA)
+	}
+	return &tls.Config{RootCAs: pool}, nil
+}
