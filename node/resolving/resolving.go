@@ -205,7 +205,7 @@ func (s *Server) ready() (string, error) {
 		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) { // no zone, or an expired one
 			return "", err
 		}
-		warnings = s.zone.Zone().Warnings(s.config.Zone.Now())
+		warnings = append(s.zone.Zone().Warnings(s.config.Zone.Now()), zonewatch.CopyWarnings(s.zone)...)
 	}
 	if n := s.evidence(); n > 0 {
 		warnings = append(warnings, fmt.Sprintf("there is evidence of lies (%d): see dcann evidence", n))

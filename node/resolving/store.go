@@ -6,14 +6,17 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver"
@@ -24,22 +27,34 @@ import (
 // bytes. Checkpoints and evidence are few, and stay files that people can read.
 type store struct {
 	resolver.Dir
-	db      *pebble.DB
-	now     func() time.Time
-	reserve uint64
-	locks   [256]sync.Mutex // by the first byte of a key
-	damage  atomic.Pointer[error]
+	db         *pebble.DB
+	now        func() time.Time
+	reserve    uint64
+	locks      [256]sync.Mutex // by the first byte of a key
+	damage     atomic.Pointer[error]
+	background *background
 }
 
 func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
-	o := &pebble.Options{CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log}}
+	return openStoreOn(vfs.Default, dir, reserve, now, log)
+}
+
+func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
+	o := &pebble.Options{FS: disk, CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log}}
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	path := filepath.Join(dir, "records")
-	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve}
+	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &background{log: log, first: make(chan error, 1)}}
 	o.EventListener = &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
 		s.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver, and move records/ away", filepath.Base(i.Path))))
-	}}
-	db, err := pebble.Open(path, o)
+	}, BackgroundError: s.background.fail}
+	if err := checkRoomToOpen(dir, path); err != nil {
+		return nil, err
+	}
+	db, err := s.background.open(path, o)
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS) ||
+		errors.Is(err, fs.ErrPermission) {
+		return nil, fmt.Errorf("the cache %s cannot be written: %w", path, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, move it away; "+
 			"the resolver then forgets what it has proved", path, err)
@@ -92,7 +107,7 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	case value == nil: // a dropped answer must not come back
 		return s.db.Delete(key, pebble.Sync)
 	}
-	if err := s.checkSpace(); err != nil {
+	if err := s.checkWritable(); err != nil {
 		return err
 	}
 	row := append(binary.BigEndian.AppendUint64(nil, uint64(s.now().Unix())), value...)
@@ -104,7 +119,18 @@ func (s *store) check() error {
 	if damage := s.damage.Load(); damage != nil {
 		return *damage
 	}
-	return s.checkSpace()
+	return s.checkWritable()
+}
+
+// checkWritable keeps writes from waiting for a flush that fails.
+func (s *store) checkWritable() error {
+	if err := s.checkSpace(); err != nil {
+		return err
+	}
+	if s.background.failing() {
+		return errors.New("the cache cannot be written: the resolver's log says why")
+	}
+	return nil
 }
 
 func (s *store) checkSpace() error {
@@ -122,8 +148,14 @@ func (s *store) sync() error {
 	return s.db.LogData(nil, pebble.Sync)
 }
 
+// sweepRoom is the free space that a sweep needs: a deletion is a write too.
+const sweepRoom = 64 << 20
+
 // sweep deletes the answers that are older than age. If one is renewed meanwhile, it is only fetched again.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
+	if free, err := files.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
+		return nil
+	}
 	space, limit := resolver.Answers[0], s.now().Add(-age).Unix()
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{space}, UpperBound: []byte{space + 1}})
 	if err != nil {

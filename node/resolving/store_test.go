@@ -7,8 +7,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/scripts/lies/rogue"
@@ -53,4 +57,44 @@ func TestDamageIsAnErrorAndIsRemembered(t *testing.T) {
 	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.check() == nil {
 		t.Errorf("%v; %v", err, s.check())
 	}
+}
+
+// noTables is a disk that has room for everything but tables, while full is set.
+type noTables struct {
+	vfs.FS
+	full *atomic.Bool
+}
+
+func (d noTables) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if d.full.Load() && filepath.Ext(name) == ".sst" {
+		return nil, syscall.ENOSPC
+	}
+	return d.FS.Create(name, category)
+}
+
+func TestAFlushThatFailsIsToldAndHoldsUpNoStart(t *testing.T) {
+	t.Parallel()
+	disk, dir := noTables{vfs.NewMem(), new(atomic.Bool)}, t.TempDir()
+	defer disk.full.Store(false)
+	open := func() (*store, error) { return openStoreOn(disk, dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
+	s, one := rogue.Must(open()), func([]byte) []byte { return []byte{1} }
+	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, one))
+	rogue.Must(0, s.db.Close())
+	disk.full.Store(true)
+	if _, err := open(); !errors.Is(err, syscall.ENOSPC) || strings.Contains(err.Error(), "damaged") {
+		t.Errorf("a start: %v", err)
+	}
+
+	running := noTables{vfs.NewMem(), new(atomic.Bool)}
+	s = rogue.Must(openStoreOn(running, dir, 1, time.Now, slog.New(slog.DiscardHandler)))
+	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, one))
+	running.full.Store(true)
+	flushed := rogue.Must(s.db.AsyncFlush())
+	<-s.background.first
+	if s.check() == nil || s.Update(resolver.Counts, resolver.Key{2}, one) == nil {
+		t.Error("the store is ready, or takes a write")
+	}
+	running.full.Store(false)
+	<-flushed
+	rogue.Must(0, s.db.Close())
 }

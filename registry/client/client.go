@@ -235,6 +235,10 @@ func (c *Client) do(ctx context.Context, r call, limit int64, v any) (*http.Resp
 		}
 		res = answered
 		noteFreshness(ctx, res.Header)
+		if bytes.HasPrefix(bytes.TrimSpace(body), []byte("<")) && wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
+			return noRegistryf("registry %s answered with a page: this is a proxy or another web server, not a registry",
+				outbound.Shown(r.base))
+		}
 		return misread(r, res, wire.Decode(body, v))
 	})
 	return res, err

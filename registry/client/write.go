@@ -39,7 +39,8 @@ func (c *Client) submit(ctx context.Context, r call) (Result, error) {
 	r.tries = &done.Tries
 	res, err := c.do(ctx, r, maxAnswer, &done.Submitted)
 	if err == nil && (done.ID == "" || done.Op == "") { // any JSON object decodes as a result
-		err = noRegistryf("the answer to %s names neither record nor object: expected a registry's", r.path)
+		err = noRegistryf("the answer to %s names neither record nor object: this is a proxy or another web server, not a registry",
+			r.path)
 	}
 	if err != nil {
 		return Result{Tries: done.Tries}, err

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"text/template"
 	"time"
@@ -17,16 +16,10 @@ import (
 )
 
 var unitFile = template.Must(template.New("unit").Parse(`# dcann-gate.service: a gate, made by dcann gate systemd-unit.
-#   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
-#   install -d -o {{.User}} -m 0700{{range .Writes}} {{.}}{{end}}
-#   systemctl daemon-reload && systemctl enable --now dcann-gate
+` + process.UnitSetup + `#   systemctl daemon-reload && systemctl enable --now dcann-gate
 [Unit]
 Description=DCANN gate
-After=network-online.target time-sync.target
-Wants=network-online.target
-# A gate whose database is away, or whose disk is full, must come back by itself.
-StartLimitIntervalSec=0
-
+` + process.UnitOrder + `
 [Service]
 Type=notify
 User={{.User}}
@@ -67,9 +60,10 @@ that is gate.env. It has lines such as PGPASSWORD=….`,
 		if err = cmp.Or(err, s.flags.Set("config", file), s.read(a), s.check()); err != nil {
 			return err
 		}
-		values := process.LimitsOf(s.writes(), s.service.HTTP, s.monitor)
+		values := process.Needs{User: *user, Data: s.service.Data, Writes: s.writes(), Reads: []string{program, file},
+			Addresses: []string{s.service.HTTP, s.monitor}}.Values()
 		maps.Copy(values, map[string]any{
-			"User": *user, "Command": process.CommandQuote(program), "Config": process.CommandQuote(file),
+			"Command": process.CommandQuote(program), "Config": process.CommandQuote(file),
 			"Secrets":   strings.ReplaceAll(strings.TrimSuffix(file, filepath.Ext(file))+".env", "%", "%%"),
 			"Temporary": process.UnitQuote("TMPDIR=" + s.service.Data), // for backups, if /tmp is read-only
 			"Stop":      int((s.service.Grace + 30*time.Second) / time.Second),
@@ -80,12 +74,11 @@ that is gate.env. It has lines such as PGPASSWORD=….`,
 	return c
 }
 
-// writes returns the directories that the gate writes to.
-func (s *settings) writes() []string {
-	dirs := []string{filepath.Clean(s.service.Data)}
+// writes returns the directories of the files that may be outside the data directory.
+func (s *settings) writes() (dirs []string) {
 	for _, path := range []string{s.socket(), s.revocationsPath(), s.readyFile} {
-		if dir := filepath.Dir(path); path != "" && !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
+		if path != "" {
+			dirs = append(dirs, filepath.Dir(path))
 		}
 	}
 	return dirs

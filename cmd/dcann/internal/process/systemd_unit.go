@@ -8,55 +8,57 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
-
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
 // serviceUnit is the template of a unit for another server than a node.
-var serviceUnit = template.Must(template.New("unit").Parse(`[Unit]
+var serviceUnit = template.Must(template.New("unit").Parse(`# A DCANN {{.What}}. Before its first start:
+` + UnitSetup + `[Unit]
 Description=DCANN, {{.What}}
-After=network-online.target time-sync.target
-Wants=network-online.target time-sync.target
-StartLimitIntervalSec=0
-
+` + UnitOrder + `
 [Service]
-User=dcann
+Type=exec
+User={{.User}}
 ExecStart={{.Command}}
 Restart=always
 RestartSec=10
 RestartPreventExitStatus={{.Usage}}
 ` + UnitLimits))
 
-// WriteServiceUnit writes a unit that runs this program with args. It may listen on address, and write to
-// dirs.
-func WriteServiceUnit(w io.Writer, what, address string, dirs []string, args ...string) error {
+// WriteServiceUnit writes a unit that runs this program with args, as the user dcann.
+func WriteServiceUnit(w io.Writer, what string, n Needs, args ...string) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	values, command := LimitsOf(dirs, address), CommandQuote(program)
+	command := CommandQuote(program)
 	for _, arg := range args {
 		command += " " + CommandQuote(arg)
 	}
+	n.User, n.Reads = "dcann", append(n.Reads, program)
+	return writeServiceUnit(w, what, command, n)
+}
+
+func writeServiceUnit(w io.Writer, what, command string, n Needs) error {
+	values := n.Values()
 	values["What"], values["Command"] = what, command
 	return serviceUnit.Execute(w, values)
 }
 
-// LimitsOf returns the values for UnitLimits, for a server that writes to dirs and listens on addresses.
-func LimitsOf(dirs []string, addresses ...string) map[string]any {
-	values := map[string]any{"Usage": cli.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
-	if privileged(addresses) {
-		values["Capability"] = "CAP_NET_BIND_SERVICE"
-	}
-	var quoted []string
-	for _, path := range dirs {
-		if quoted = append(quoted, UnitQuote(path)); strings.HasPrefix(path, "/tmp/") || strings.HasPrefix(path, "/var/tmp/") {
-			values["PrivateTmp"] = "no" // a private /tmp would hide the files
-		}
-	}
-	values["Writes"] = quoted
-	return values
-}
+// UnitSetup has the instructions at the top of all units. time-sync.target waits for nothing unless a service that
+// waits for the clock is enabled (systemd.special(7)). The unit does not want one itself: it would keep the server
+// from starting on a machine that has another client for the time.
+const UnitSetup = `#   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
+{{range .Setup}}#   {{.}}
+{{end}}#   systemctl enable systemd-time-wait-sync   # with chrony: chrony-wait. Without one, the start does not wait for the clock
+`
+
+// UnitOrder ends the section [Unit] of all units.
+const UnitOrder = `After=network-online.target time-sync.target
+Wants=network-online.target
+RequiresMountsFor={{.Writes}}
+# A server that is restarted for long, because its disk is full or its database is away, must come back by itself.
+StartLimitIntervalSec=0
+`
 
 // UnitLimits is how all units end.
 const UnitLimits = `# Go ends with status 2 after a panic or the watchdog's SIGABRT, which would forbid a restart.
@@ -67,8 +69,11 @@ LimitNOFILE=65536
 UMask=0077
 
 ProtectSystem=strict
-ReadWritePaths={{range $i, $p := .Writes}}{{if $i}} {{end}}{{$p}}{{end}}
-ProtectHome=read-only
+ReadWritePaths={{.Writes}}
+{{if .Runtime}}RuntimeDirectory={{.Runtime}}
+# Other services may use it too.
+RuntimeDirectoryPreserve=yes
+{{end}}ProtectHome=read-only
 PrivateTmp={{.PrivateTmp}}
 PrivateDevices=yes
 NoNewPrivileges=yes

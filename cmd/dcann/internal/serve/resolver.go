@@ -192,8 +192,8 @@ func newResolverUnitCommand(a *cli.Session) *cobra.Command {
 		if err = cmp.Or(err, f.Set("config", path), s.read(a, f)); err != nil {
 			return err
 		}
-		return process.WriteServiceUnit(a.Stdout, "validating resolver", s.service.HTTP, []string{s.service.Data}, "resolver",
-			"--config", path)
+		needs := process.Needs{Data: s.service.Data, Reads: []string{path}, Addresses: []string{s.service.HTTP}}
+		return process.WriteServiceUnit(a.Stdout, "validating resolver", needs, "resolver", "--config", path)
 	}
 	cli.Required(c, "config")
 	return c

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"text/template"
 	"time"
@@ -20,18 +19,12 @@ import (
 // own directories and a private /tmp, and use only IP and Unix sockets. Programs that the node starts have
 // the same limits.
 var unitFile = template.Must(template.New("unit").Parse(`# {{.Unit}}: node {{.Name}} of a DCANN registry, made by dcann systemd-unit.
-#   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
-#   install -d -o {{.User}} -m 0700{{range .Writes}} {{.}}{{end}}
-#   (and what {{.File}} names must be {{.User}}'s to read)
+` + process.UnitSetup + `#   (and what {{.File}} names must be {{.User}}'s to read)
 #   systemctl daemon-reload && systemctl enable --now --no-block {{.Unit}}
 [Unit]
 Description=DCANN registry, node {{.Name}}
 # A clock that is set after the start is doubted: hence time-sync.target.
-After=network-online.target time-sync.target
-Wants=network-online.target time-sync.target
-# A node that is restarted for long, because its disk is full, must come back when there is room.
-StartLimitIntervalSec=0
-
+` + process.UnitOrder + `
 [Service]
 # Started when it answers. The first nodes of a registry wait for each other: hence no time-out.
 Type=notify
@@ -77,9 +70,10 @@ change.`,
 		if err != nil {
 			return err
 		}
-		values := process.LimitsOf(s.writes(), s.config.HTTP, s.config.NodeListen)
+		values := process.Needs{User: user, Data: s.config.Data, Writes: s.writes(), Reads: []string{program, file},
+			Addresses: []string{s.config.HTTP, s.config.NodeListen}}.Values()
 		maps.Copy(values, map[string]any{
-			"Unit": "dcann.service", "Name": s.config.Name, "User": user, "File": file, "Command": process.CommandQuote(program),
+			"Unit": "dcann.service", "Name": s.config.Name, "File": file, "Command": process.CommandQuote(program),
 			"Config": process.CommandQuote(file), "Stop": int((s.config.ShutdownGrace + 30*time.Second) / time.Second),
 		})
 		return unitFile.Execute(a.Stdout, values)
@@ -88,20 +82,14 @@ change.`,
 	return c
 }
 
-// writes returns the directories that the node writes to. They are absolute if the configuration file was
-// named by an absolute path.
-func (s serveFlags) writes() []string {
-	dirs := []string{filepath.Clean(s.config.Data)}
-	add := func(path string) {
-		if dir := filepath.Dir(path); !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
-		}
-	}
+// writes returns the directories of the node's socket and ready file. They are absolute if the configuration file
+// was named by an absolute path.
+func (s serveFlags) writes() (dirs []string) {
 	if socket, ok := strings.CutPrefix(s.config.Admin, "unix:"); ok {
-		add(socket)
+		dirs = append(dirs, filepath.Dir(socket))
 	}
 	if s.readyFile != "" {
-		add(s.readyFile)
+		dirs = append(dirs, filepath.Dir(s.readyFile))
 	}
 	return dirs
 }

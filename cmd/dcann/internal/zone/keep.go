@@ -83,7 +83,9 @@ func (k *keeper) run(ctx context.Context) error {
 	case err != nil:
 		return err
 	case k.unit:
-		return process.WriteServiceUnit(k.Stdout, "keeper of the root zone", k.service.HTTP, []string{k.dir, k.service.Data},
+		needs := process.Needs{Data: k.service.Data, Writes: []string{k.dir}, Reads: []string{key.File},
+			Addresses: []string{k.service.HTTP}}
+		return process.WriteServiceUnit(k.Stdout, "keeper of the root zone", needs,
 			"zone", "keep", "--dir", k.dir, "--data", k.service.Data, "--key", key.File, "--http="+k.service.HTTP)
 	}
 	if err := k.remember(ctx); err != nil {
