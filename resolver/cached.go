@@ -183,6 +183,11 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 		}
 	case failure.Kind == Unverifiable || failure.Kind == CacheFailed:
 		_ = s.dropAnswer(id) // the failure says more
+	case a != nil && c.options.Refresh > 0 && a.Version == nil && c.standIn(s, id, home) == nil:
+		// The outage began between the record and its provider, and the record has outdated the stored answer. With
+		// counts that never fit, this one only stands in, and its strands are withheld.
+		a.counts = 0
+		began.keep(func() { s.keepAnswer(a, home.Signers) })
 	}
 	return a, failure
 }

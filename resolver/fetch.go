@@ -29,17 +29,17 @@ type fetcher struct {
 	consulted sync.Map // by country: see mayConsult
 }
 
-// fetch asks the nodes of a country for a record.
+// fetch asks the nodes of a country for a record. A failure may come with an answer whose providers are not proved.
 func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (a *answer, _ *Error) {
-	refused, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
-		a, err = l.resolve(ctx, id, q)
+	refused, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
+		found, err := l.resolve(ctx, id, q)
+		a = cmp.Or(found, a)
 		return err
 	})
-	if failure != nil {
-		return nil, failure
+	if a != nil {
+		a.Refused, a.Keys = refused, keysOf(home.Signers, a.Proof.Origin)
 	}
-	a.Refused, a.Keys = refused, keysOf(home.Signers, a.Proof.Origin)
-	return a, nil
+	return a, failure
 }
 
 // askGuarded is ask behind the bulkhead and the breaker of the country. q is about the record id.

@@ -39,7 +39,8 @@ var errBehind = fmt.Errorf("it shows less than was proved before: %w", proof.Err
 // errArrived says that a passport is in the log of a country. A node that has denied that is behind.
 var errArrived = fmt.Errorf("it has the passport after all: %w", errBehind)
 
-// resolve proves a record, and the providers of its strands.
+// resolve proves a record, and the providers of its strands. If only a provider fails, the error comes with the
+// answer as far as it is proved.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	if err := l.checkZone(ctx); err != nil {
 		return nil, err
@@ -66,7 +67,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	if providers := l.unproved(a); len(providers) > 0 {
 		for _, provider := range providers {
 			if _, _, err := l.prove(ctx, provider, ""); err != nil {
-				return nil, fmt.Errorf("its provider %s: %w", provider, err)
+				return l.answerOf(id, a, version), fmt.Errorf("its provider %s: %w", provider, err)
 			}
 		}
 		if a, err = l.verify(ctx, b); err != nil {

@@ -162,3 +162,26 @@ func TestAChangeOfItsProviderTakesNoPassportAwayInAnOutage(t *testing.T) {
 		t.Error("the answer is not marked")
 	}
 }
+
+func TestAnOutageThatBeginsBetweenAPassportAndItsProvider(t *testing.T) {
+	t.Parallel()
+	w, cosigned := audited(t)
+	w.Update()
+	v := cosigned()
+	w.restart() // so that the provider is fetched again
+	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, string(w.Vault)) {
+			rogue.Refuse(out, registry.Unavailable)
+			return
+		}
+		v.ServeHTTP(out, r)
+	})
+	w.failsAfresh(w.Alice, Unreachable, "")
+	w.node.Fail(registry.Unavailable)
+	w.leadsTo(string(registry.CountryUnreachable))
+	if r := w.resolves(w.Alice); !r.Proof.Stale || r.Seq != 1 {
+		t.Errorf("expected the newer passport, marked as stale: %+v", r)
+	}
+	w.node.Show(v)
+	w.leadsTo(endpoint)
+}
