@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,15 +21,19 @@ type answer struct {
 	record wire.Record
 }
 
+func (a answer) proof() *wire.Proof { return cmp.Or(a.record.Proof, new(wire.Proof)) }
+
+func (a answer) asOf() time.Time { return a.proof().AsOf.Millis().Time() }
+
 func (a answer) country() registry.Country {
-	country, _ := proof.SplitOrigin(a.record.Proof.Origin)
+	country, _ := proof.SplitOrigin(a.proof().Origin)
 	return country
 }
 
 // judge holds an answer against what its person has signed. seen is the highest seq of the answers before.
 // cutOff is the time since which the resolver could not reach the country, or zero.
 func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff time.Time) error {
-	r, asOf := a.record, a.record.Proof.AsOf.Millis().Time()
+	r, asOf := a.record, a.asOf()
 	if r.Seq >= uint64(len(history)) {
 		return errors.New("nobody has signed this")
 	}

@@ -6,8 +6,11 @@
 //
 // In the chaos run, three countries of three nodes each witness each other. People change their passports and
 // move them, while cables are cut, processes are killed, and one country lies. Each answer of the resolver is
-// held against what the people have signed. The exit code is 1 after a wrong answer, a stale one without its
-// mark, or a lie that was not caught. The directory with all logs then stays.
+// held against what the people have signed. Routine things happen too: cosigners stop, keys rotate, policies
+// change, a country is restored, and a fourth one leaves. A company reads at a gate under grants that come and go.
+//
+// The exit code is 1 after a wrong answer, a stale one without its mark, a lie that was not caught, a read after a
+// revocation, or a refusal without an excuse (see excuses.go). The directory with all logs then stays.
 package main
 
 import (
@@ -21,8 +24,8 @@ import (
 )
 
 func main() {
-	length := flag.Duration("d", 2*time.Minute, "how long the faults last")
-	seed := flag.Uint64("seed", uint64(time.Now().UnixNano()), "decides the order of the faults")
+	length := flag.Duration("d", 2*time.Minute, "how long the events go on; each kind happens at least once")
+	seed := flag.Uint64("seed", uint64(time.Now().UnixNano()), "decides the order of the events")
 	measure := flag.Bool("bench", false, "measure instead")
 	passports := flag.Int("n", 10_000, "with -bench: passports in all ten countries")
 	round := flag.Duration("round", 2*time.Second, "with -bench: how long each of five rounds of a comparison lasts")

@@ -35,6 +35,8 @@ type network struct {
 	processes []*process
 	countries []*country
 	resolver  *process
+	env       []string // of all processes
+	decisions int      // of the board, after the first
 }
 
 type country struct {
@@ -42,11 +44,12 @@ type country struct {
 	nodes  []*process
 	client *client.Client
 	vault  vault
+	epoch  uint64 // of its log, after a restore
 }
 
 type process struct {
 	name          string
-	place         int
+	place         int // or onHost
 	peer, address string
 	args          []string
 	cmd           *exec.Cmd // nil while it is down
@@ -54,8 +57,10 @@ type process struct {
 
 func (p *process) url() string { return "http://" + p.address }
 
-// places is enough for nine nodes, four cosigners and the resolver.
-const places = 14
+const (
+	places = 15 // enough for ten nodes, four cosigners and the resolver
+	onHost = -1 // the place of a process that shares the network of this program
+)
 
 // withNetwork runs play, and ends all that it has started. The error is the first that was given to must.
 func withNetwork(ctx context.Context, netns bool, play func(*network)) (err error) {
@@ -134,14 +139,21 @@ func (n *network) path(name string) string { return filepath.Join(n.dir, name) }
 
 // dcann runs a command, whose words have no spaces, and returns its output.
 func (n *network) dcann(format string, args ...any) string {
+	out, err := n.try(format, args...)
+	n.must(err)
+	return out
+}
+
+// try is dcann for a command that may fail.
+func (n *network) try(format string, args ...any) (string, error) {
 	var said strings.Builder
 	cmd := exec.CommandContext(n.ctx, n.path("dcann"), strings.Fields(fmt.Sprintf(format, args...))...)
 	cmd.Dir, cmd.Env, cmd.Stderr = n.dir, []string{"DCANN_WALLET=wallet"}, &said
 	out, err := cmd.Output()
 	if err != nil {
-		n.must(fmt.Errorf("%v: %w: %s", cmd.Args, err, &said))
+		return "", fmt.Errorf("%v: %w: %s", cmd.Args, err, &said)
 	}
-	return strings.TrimSpace(string(out))
+	return strings.TrimSpace(string(out)), nil
 }
 
 const follow = " --zone zone --zone-root zone/1.root.json"
@@ -160,9 +172,12 @@ func (n *network) start(p *process) {
 	log, err := os.OpenFile(n.path(p.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	n.must(err)
 	defer log.Close()
-	argv := n.wires.Command(p.place, append([]string{n.path("dcann")}, p.args...))
+	argv := append([]string{n.path("dcann")}, p.args...)
+	if p.place != onHost {
+		argv = n.wires.Command(p.place, argv)
+	}
 	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stderr = n.dir, []string{}, log
+	cmd.Dir, cmd.Env, cmd.Stderr = n.dir, append([]string{}, n.env...), log
 	if err = cmd.Start(); err == nil {
 		p.cmd = cmd
 	}
@@ -227,6 +242,17 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 		n.start(p)
 	}
 	n.atOnce(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
+}
+
+// decide has the board change the zone. The arguments are flags of dcann zone propose.
+func (n *network) decide(format string, args ...any) {
+	n.decisions++
+	file := fmt.Sprintf("decision-%d.json", n.decisions)
+	n.dcann("zone propose --dir zone --reason routine --decision %s --out %[1]s %s", file, fmt.Sprintf(format, args...))
+	for _, member := range []string{"anna", "ben"} {
+		n.dcann("zone sign --dir zone --zone-root zone/1.root.json --key %s.pem %s", member, file)
+	}
+	n.dcann("zone publish --dir zone --key online.pem %s", file)
 }
 
 // direct uses no proxy.

@@ -25,14 +25,23 @@ type vault struct {
 }
 
 func (n *network) newVault(c *country) vault {
-	at := " --retry 3m --proof-wait 0 --registry " + c.nodes[0].url()
 	v := vault{sign: rogue.NewKey(), url: fmt.Sprintf("https://vault.%s.example/", c.code)}
-	n.dcann("key new --out %s-vault.pem", c.code)
-	v.id = registry.ID(n.dcann("org create --rotation %s-vault.pem --sign-key sign=%s --name Vault "+
-		"--role provider --endpoint %s%s",
-		c.code, v.sign.Public().Multikey(), v.url, at))
-	n.dcann("org status --accreditation-key %s/accreditation.pem --status active %s%s", c.code, v.id, at)
+	v.id = n.register(c, string(c.code)+"-vault", "--sign-key sign=%s --name Vault --role provider --endpoint %s",
+		v.sign.Public().Multikey(), v.url)
 	return v
+}
+
+// register makes and accredits an organisation. Its rotation key is in the file name.pem.
+func (n *network) register(c *country, name, format string, args ...any) registry.ID {
+	n.dcann("key new --out %s.pem", name)
+	id := n.dcann("org create --rotation %s.pem %s%s", name, fmt.Sprintf(format, args...), c.writing())
+	n.dcann("org status --accreditation-key %s/accreditation.pem --status active %s%s", c.code, id, c.writing())
+	return registry.ID(id)
+}
+
+// writing returns the flags of a command that writes to the country.
+func (c *country) writing() string {
+	return " --retry 3m --proof-wait 0 --registry " + c.nodes[0].url()
 }
 
 // person has a passport with one strand.
@@ -90,11 +99,15 @@ func (n *network) accept(p *person, of *country) {
 	n.must(err)
 }
 
-// operate sends the next operation until it is acknowledged. to is for a transfer.
-func (n *network) operate(p *person, act registry.Act, to registry.Country) {
+// operate sends the next operation until it is acknowledged. to is for a transfer. The edits change the record.
+func (n *network) operate(p *person, act registry.Act, to registry.Country, edits ...func(*registry.Record)) {
 	head := p.signed[len(p.signed)-1]
+	record := *head.Record
+	for _, edit := range edits {
+		edit(&record)
+	}
 	op := rogue.Must(registry.Content{Act: act, ID: p.id, Prev: head.Name, Seq: head.Seq + 1, Iat: time.Now().Unix(),
-		To: to, Record: head.Record}.Sign(p.key))
+		To: to, Record: &record}.Sign(p.key))
 	p.mu.Lock()
 	p.signed = append(p.signed, signed{Operation: op, in: p.home.code})
 	p.mu.Unlock()
@@ -105,6 +118,13 @@ func (n *network) operate(p *person, act registry.Act, to registry.Country) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.signed[op.Seq].acknowledged = time.Now()
+}
+
+// rotate replaces the rotation key of a passport.
+func (n *network) rotate(p *person) {
+	next := rogue.NewKey()
+	n.operate(p, registry.Update, "", func(r *registry.Record) { r.Rotation = []jws.Multikey{next.Public().Multikey()} })
+	p.key = next
 }
 
 // move takes all steps of a move, whatever crashes meanwhile.
