@@ -179,4 +179,7 @@ func expectUnavailable(t *testing.T, node *process) {
 	if ready.StatusCode != http.StatusOK {
 		t.Errorf("/readyz is answered %s: expected 200, since reads are answered", ready.Status)
 	}
+	if said, _ := io.ReadAll(ready.Body); !strings.Contains(string(said), "disk is nearly full") {
+		t.Errorf("/readyz says %q: expected a warning of the disk", said)
+	}
 }

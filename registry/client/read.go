@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -82,7 +83,8 @@ func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
 	var r wire.Registry
 	_, err := c.do(ctx, get(wire.PathRegistry), maxAnswer, &r)
 	if err == nil && r.Country == "" {
-		return r, registry.Errorf(registry.Unverifiable, "%s%s names no country: expected a registry's answer", c.Base(), wire.PathRegistry)
+		return r, registry.Errorf(registry.Unverifiable, "%s%s names no country: expected a registry's answer",
+			outbound.Shown(c.Base()), wire.PathRegistry)
 	}
 	return r, err
 }
