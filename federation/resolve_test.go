@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/scripts/lies/rogue"
@@ -88,6 +89,29 @@ func TestKeysThatTheZoneLacks(t *testing.T) {
 		w.must(cmp.Or(w.publish(p, "anna", "ben"), w.follower.Refresh(t.Context())))
 		w.refuses(failure(resolve(0)), resolver.Unverifiable, want)
 	}
+}
+
+// A country uses a key as soon as the board has admitted it. A resolver may learn of that a minute later.
+func TestAKeyOfALaterZoneIsNoLie(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	admit := func(keys []jws.Multikey) {
+		p := w.propose()
+		c := *p.Countries.Find(rogue.Country)
+		c.Accreditation = keys
+		p.SetCountry(c, w.period(""))
+		w.must(w.publish(p, "anna", "ben"))
+	}
+	own := w.published().Find(rogue.Country).Accreditation
+	admit(country(rogue.Country).Accreditation)
+	w.must(w.follower.Refresh(t.Context()))
+	resolve := w.resolving(w.follower)
+	w.refuses(failure(resolve(0)), resolver.Unverifiable, "accredits with the key")
+	admit(own)
+	w.registry.Follow(w.published().Version)
+	w.refuses(failure(resolve(0)), resolver.Stale, "this resolver has only")
+	w.must(w.follower.Refresh(t.Context()))
+	w.must(failure(resolve(0)))
 }
 
 func TestACompanyDemandsMoreThanTheZone(t *testing.T) {

@@ -141,6 +141,9 @@ func (l *lookup) askNode(ctx context.Context, url string, q question) (err error
 			break
 		}
 	}
+	if l.zone != nil && errors.Is(err, proof.ErrNotAdmitted) {
+		return l.explainKeys(ctx, err)
+	}
 	return err
 }
 

@@ -43,12 +43,26 @@ func (l *lookup) askZone(ctx context.Context) (*proof.Answer, error) {
 	if _, err := l.proveSubject(ctx, merkle.PolicyKey(string(l.country))); err != nil {
 		return nil, err
 	}
+	return l.proveZone(ctx)
+}
+
+// proveZone is askZone without the policy.
+func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 	a, err := l.proveSubject(ctx, merkle.ZoneKey())
 	if err != nil {
 		return nil, err
 	}
 	l.zones.Store(l.country, followed{a.Zone, l.options.Now()})
 	return a, l.compareZones(l.country, l.zone)
+}
+
+// explainKeys looks for the cause of a policy with keys that our zone lacks. If the registry proves that it follows
+// a later zone, that may have them: the answer is Stale, and no lie. Otherwise the refusal stands.
+func (l *lookup) explainKeys(ctx context.Context, refusal error) error {
+	if a, err := l.proveZone(ctx); a != nil && err != nil {
+		return err
+	}
+	return refusal
 }
 
 // checkZone calls askZone at most once in DefaultRefresh, unless the zones differ.

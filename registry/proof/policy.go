@@ -36,7 +36,10 @@ func (v *verifier) policy(h *History) error {
 		return wrong("the policy names other keys for checkpoints than the trust file has for %s", v.answer.Origin)
 	}
 	v.policies = s.policies
-	return v.trust.checkAdmitted(s.Policy())
+	if err := v.trust.checkAdmitted(s.Policy()); err != nil {
+		return because{err, ErrNotAdmitted}
+	}
+	return nil
 }
 
 // applyPolicy judges one entry. The log begins with the policy that was then in force, whatever its version

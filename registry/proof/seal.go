@@ -198,6 +198,9 @@ var (
 
 	// ErrNoQuorum says that the checkpoint lacks cosignatures, and that nothing else is wrong with the bundle.
 	ErrNoQuorum = errors.New("the checkpoint lacks cosignatures")
+
+	// ErrNotAdmitted says that the policy in force has a key which the verifier's root zone lacks.
+	ErrNotAdmitted = errors.New("the policy has a key that the root zone lacks")
 )
 
 // because adds a reason to an error, and leaves its text as it is.
