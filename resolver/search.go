@@ -109,10 +109,11 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	}}, s.within)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e, ok := errors.AsType[*Error](err); ok && e.Kind != CacheFailed { // this country may have nothing to do with it
-		failure := errorf(Unreachable, "country %s has left, and %s may have moved to country %s: %v", s.left, s.id, country, e)
-		failure.RetryAfter = e.RetryAfter
-		err = failure
+	if e, ok := errors.AsType[*Error](err); ok && e.Kind != CacheFailed {
+		err = s.failureOf(country, e)
+	}
+	if errors.Is(err, Unverifiable) { // it comes before the outages of other countries
+		s.failure = err
 	}
 	if s.failure = cmp.Or(s.failure, err); err != nil || a.purged() || a.Openings[s.left].Count < max(s.proved, 1) {
 		return
@@ -120,6 +121,23 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	if s.best == nil || a.Seq > s.best.Seq || a.Seq == s.best.Seq && a.Status != registry.Moved {
 		s.best = a
 	}
+}
+
+// failureOf returns what the failure of one country means for the search. A wrong answer counts as one only if
+// the country has proved that it has the passport's hash. Any other may have nothing to do with the passport.
+func (s *search) failureOf(country registry.Country, e *Error) error {
+	failure := errorf(Unreachable, "country %s has left, and %s may have moved to country %s: %v", s.left, s.id, country, e)
+	failure.RetryAfter = e.RetryAfter
+	if e.Kind == Unverifiable {
+		entries, err := s.store.shelves(country, nil).entries(merkle.RecordKey(string(s.id)))
+		if err != nil {
+			return err
+		}
+		if entries > 0 {
+			failure.Kind, failure.Lie = Unverifiable, e.Lie
+		}
+	}
+	return failure
 }
 
 // budget counts the questions of searches in the present minute.
