@@ -14,7 +14,8 @@ import (
 //
 // The bundle is fetched at each call, from the country in which the record lives, and is verified like any answer.
 // So there is none during an outage. With q.Fresh it waits for the seal of all that the node has acknowledged.
-// The errors are those of Find.
+// The errors are those of Find. It is Unverifiable, too, while a restore has lost a proved change of one of the
+// strands or of their providers.
 func (r *Resolver) Bundle(ctx context.Context, did string, q Query) ([]byte, error) {
 	q.RecordOnly = true
 	q.Stamp.spoil()

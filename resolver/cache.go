@@ -37,7 +37,7 @@ const (
 	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after LongestStale
 	Counts   Shelf = "counts"   // 45 bytes for each record and strand that was ever proved to exist
 	Homes    Shelf = "homes"    // the country of each passport that was proved to have moved
-	Logs     Shelf = "logs"     // the largest checkpoint of each log, and the present log of each country
+	Logs     Shelf = "logs"     // the largest checkpoint of each log; of each country, the present log and removed keys
 	Evidence Shelf = "evidence" // files for audit.Check: see EvidenceKey
 	Unproved Shelf = "unproved" // of each log, the last two checkpoints that a node did not connect
 )

@@ -204,10 +204,16 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 			return nil, err
 		}
 	}
+	var lost bool
 	_, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
 		pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
+		lost = len(l.lost) > 0
 		return err
 	})
+	if failure == nil && lost { // no failure of the record: its answer stays, with the strand withheld
+		return nil, errorf(Unverifiable, "the bundle of %s would show a strand or its provider without a change that was proved: "+
+			"a restore has lost it; that ends when its author signs it again", id)
+	}
 	if failure == nil {
 		return pages, nil
 	}

@@ -52,7 +52,8 @@ func (s shelves) entries(k merkle.Key) (uint64, error) {
 }
 
 // countrywide reports whether all answers of the country rest on a subject. If a restore has lost a change of
-// such a subject, the count begins again: whoever trusts the new log has accepted its policy and its zone.
+// such a subject, the count begins again: whoever trusts the new log has accepted its policy and its zone. Only
+// the keys that a lost policy has removed stay refused: see removals.
 func (s shelves) countrywide(k merkle.Key) bool {
 	return k == merkle.ZoneKey() || k == merkle.PolicyKey(string(s.country))
 }

@@ -66,7 +66,9 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	}
 	if providers := l.unproved(a); len(providers) > 0 {
 		for _, provider := range providers {
-			if _, _, err := l.prove(ctx, provider, ""); err != nil {
+			if _, _, err := l.prove(ctx, provider, ""); errors.Is(err, errRemovedKey) {
+				l.lost[a.Record(provider).Key] = a.Record(provider).Opening.Count
+			} else if err != nil {
 				return l.answerOf(id, a, version), fmt.Errorf("its provider %s: %w", provider, err)
 			}
 		}
@@ -225,6 +227,9 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, l.cache.keepEvidence(err, l.signers)
 	}
 	if err := l.cache.keepCounts(id, a, l.lost); err != nil {
+		return nil, err
+	}
+	if err := l.checkStatuses(b, a); err != nil {
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {

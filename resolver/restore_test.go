@@ -1,11 +1,16 @@
 package resolver
 
 import (
+	"errors"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
@@ -79,4 +84,87 @@ func TestARestoreThatLostAPolicyRefusesNobody(t *testing.T) {
 			w.Errorf("the count of the policy does not begin again: %+v", c)
 		}
 	})
+}
+
+func TestNoBundleShowsWhatARestoreHasUndone(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		w.options.Backoff = true
+		backup := w.Fork()
+		w.Accept(false)
+		w.publish()
+		w.resolves(w.Alice)
+		w.restore(backup)
+		if _, err := w.resolver.Bundle(w.Context(), string(w.Alice), Query{}); !errors.Is(err, Unverifiable) {
+			w.Errorf("a bundle with the withdrawn acceptance: %v", err)
+		}
+		asked := w.node.Requests.Load()
+		if w.leadsTo(string(registry.CountryUnverifiable)); w.node.Requests.Load() != asked {
+			w.Error("the refusal has dropped the passport's answer")
+		}
+		w.Accept(false)
+		w.publish()
+		if _, err := w.resolver.Bundle(w.Context(), string(w.Alice), Query{Fresh: true}); err != nil {
+			w.Errorf("after the withdrawal was signed again: %v", err)
+		}
+	})
+}
+
+// proveRemoval lets the resolver remember a second policy, which has replaced the registry's key now.
+func (w *world) proveRemoval() {
+	history, key := new(proof.History), rogue.NewKey()
+	for i, keys := range [][]jws.Multikey{w.Accreditation(), {key.Public().Multikey()}} {
+		p := registry.DefaultPolicy(rogue.Country)
+		p.Version, p.Accreditation, p.Iat = uint64(i+1), keys, time.Now().Unix()
+		history.Entries = append(history.Entries,
+			proof.Entry{Time: registry.MillisOf(w.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
+	}
+	rogue.Must(w.resolver.store.shelves(rogue.Country, nil).keepRemovals(history, nil))
+}
+
+func TestARestoreBringsNoRemovedKeyBack(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		backup := w.Fork()
+		w.proveRemoval()
+		w.pass(time.Minute)
+		w.restore(backup)
+		w.leadsTo(endpoint) // the key has accredited the vault before its removal
+
+		w.pass(DefaultRefresh)
+		w.SetStatus(merkle.TypeActive, registry.OrgActive)
+		w.publish()
+		for range 2 { // with the history that is held, and without
+			w.leadsTo(string(registry.CountryUnverifiable))
+			w.fails(w.Vault, Unverifiable, "had removed")
+			w.pass(DefaultRefresh)
+			w.restart()
+		}
+	})
+}
+
+func TestRemovedKeysCountUntilThePolicyHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	s, signer := newStore(NewMemory(0)).shelves(rogue.Country, nil), rogue.NewKey()
+	key := func() jws.Multikey { return rogue.NewKey().Public().Multikey() }
+	first, stolen, next, successor := key(), key(), key(), key()
+	for i, step := range []struct {
+		held     []jws.Multikey // one key for each policy
+		policies []jws.Multikey
+		refused  []jws.Multikey
+	}{
+		{nil, []jws.Multikey{first, stolen}, nil},
+		{[]jws.Multikey{first, stolen}, []jws.Multikey{next}, nil},
+		{nil, []jws.Multikey{first, stolen}, []jws.Multikey{first, stolen}},
+		{nil, []jws.Multikey{first, successor}, []jws.Multikey{first, stolen}},
+		{[]jws.Multikey{first, successor}, []jws.Multikey{successor}, nil},
+	} {
+		h, p := &proof.History{From: uint64(len(step.held))}, registry.DefaultPolicy(rogue.Country)
+		for _, k := range step.policies {
+			p.Accreditation, p.Iat = []jws.Multikey{k}, time.Now().Unix()
+			h.Entries = append(h.Entries, proof.Entry{Time: 1, JWS: rogue.Must(p.Sign(signer)).Compact()})
+		}
+		got := slices.Sorted(maps.Keys(rogue.Must(s.keepRemovals(h, step.held[max(len(step.held)-1, 0):]))))
+		if slices.Sort(step.refused); !slices.Equal(got, step.refused) {
+			t.Errorf("step %d: %v are refused: expected %v", i, got, step.refused)
+		}
+	}
 }
