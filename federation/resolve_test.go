@@ -2,12 +2,16 @@ package federation_test
 
 import (
 	"cmp"
+	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/scripts/lies/rogue"
@@ -107,6 +111,16 @@ func TestAKeyOfALaterZoneIsNoLie(t *testing.T) {
 	w.must(w.follower.Refresh(t.Context()))
 	resolve := w.resolving(w.follower)
 	w.refuses(failure(resolve(0)), resolver.Unverifiable, "accredits with the key")
+	v, silent := w.registry.Seal(), resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
+	defer silent.Close()
+	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, fmt.Sprintf("%x", merkle.ZoneKey())) {
+			rogue.Refuse(out, registry.Unavailable)
+			return
+		}
+		v.ServeHTTP(out, r)
+	})
+	w.refuses(failure(silent.Resolve(t.Context(), string(w.registry.Alice))), resolver.Unreachable, "")
 	admit(own)
 	w.registry.Follow(w.published().Version)
 	w.refuses(failure(resolve(0)), resolver.Stale, "this resolver has only")

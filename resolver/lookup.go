@@ -72,12 +72,14 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 				return l.answerOf(id, a, version), fmt.Errorf("its provider %s: %w", provider, err)
 			}
 		}
-		if a, err = l.verify(ctx, b); err != nil {
-			return nil, err
+		whole, err := l.verify(ctx, b)
+		if err != nil { // it may need tiles, since the provider's checkpoint can be a later one
+			return l.answerOf(id, a, version), err
 		}
+		a = whole
 	}
 	if len(l.unproved(a)) > 0 { // a provider has changed in between
-		return nil, errBehind
+		return l.answerOf(id, a, version), errBehind
 	}
 	found := l.answerOf(id, a, version)
 	if found.Status == registry.Moved {

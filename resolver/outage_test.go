@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -184,4 +185,33 @@ func TestAnOutageThatBeginsBetweenAPassportAndItsProvider(t *testing.T) {
 	}
 	w.node.Show(v)
 	w.leadsTo(endpoint)
+}
+
+// The provider comes under a later checkpoint. The passport's bundle is then compared with that, which takes tiles.
+func TestAnOutageThatBeginsAfterTheProviderWasProved(t *testing.T) {
+	t.Parallel()
+	w, cosigned := audited(t)
+	w.Update()
+	v, later := cosigned(), cosigned()
+	w.restart()
+	var asked atomic.Bool // for the provider
+	var tiles atomic.Int64
+	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		switch {
+		case strings.Contains(r.URL.Path, string(w.Vault)):
+			asked.Store(true)
+			later.ServeHTTP(out, r)
+		case !asked.Load():
+			v.ServeHTTP(out, r)
+		case tiles.Add(1) == 1:
+			later.ServeHTTP(out, r)
+		default:
+			rogue.Refuse(out, registry.Unavailable)
+		}
+	})
+	w.failsAfresh(w.Alice, Unreachable, "does not prove that its own")
+	w.node.Fail(registry.Unavailable)
+	if r := w.resolves(w.Alice); !r.Proof.Stale || r.Seq != 1 {
+		t.Errorf("expected the newer passport, marked as stale: %+v", r)
+	}
 }

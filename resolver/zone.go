@@ -57,9 +57,11 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 }
 
 // explainKeys looks for the cause of a policy with keys that our zone lacks. If the registry proves that it follows
-// a later zone, that may have them: the answer is Stale, and no lie. Otherwise the refusal stands.
+// a later zone, that may have them: the answer is Stale, and no lie. A node that does not say is an outage.
+// Otherwise the refusal stands.
 func (l *lookup) explainKeys(ctx context.Context, refusal error) error {
-	if a, err := l.proveZone(ctx); a != nil && err != nil {
+	l.zone.Behind()
+	if a, err := l.proveZone(ctx); err != nil && (a != nil || classify(err).Kind.outage()) {
 		return err
 	}
 	return refusal
