@@ -123,7 +123,7 @@ func TestMistakesOfAShop(t *testing.T) {
 		"not both":                   {"--pay", "1/EUR/once", "--discount", "5"},
 		"--terms and --terms-file":   {"--terms", "https://shop.example/terms"},
 		"expected read or append":    {"--action", "write"},
-		"of the bundled vocabulary":  {"--purpose", "Fun"},
+		"lists under Terms":          {"--purpose", "Fun"},
 		"expected 1s to 720h":        {"--valid", "721h"},
 		`--wallet-url "wallet.test"`: {"--wallet-url", "wallet.test"},
 	} {
