@@ -26,6 +26,7 @@ type cosigning struct {
 	witnesses *notary.Witnesses   // nil if none is configured
 	asking    *leadership         // under which witnesses was made; nil before its first question
 	question  notary.Consultation // has what is the same at each try
+	exact     bool                // question.Inherited is from mostSigned, and no longer the first seal
 	consulted bool                // a quorum of them has said what it saw
 
 	since       time.Time // from when on the log has waited for a quorum; zero if it does not
@@ -84,7 +85,13 @@ func (g *cosigning) consult(ctx context.Context, t *leadership, c proof.Checkpoi
 		if err := g.prepare(c, key); err != nil {
 			return err
 		}
-		g.asking = t
+		g.asking, g.exact = t, false
+	}
+	if !g.exact {
+		var most int64
+		if most, g.exact = g.mostSigned(ctx, c.Epoch); g.exact {
+			g.question.Inherited = min(g.question.Inherited, most)
+		}
 	}
 	g.question.Next = c
 	waiting, cancel := g.patience(ctx, t, c, consultWait)
@@ -109,9 +116,6 @@ func (g *cosigning) prepare(c proof.Checkpoint, key string) (err error) {
 	}
 	if last.Origin == c.Origin {
 		q.Published, q.Keys = last.Note, append(q.Keys, last.Key)
-	}
-	if g.others.Alone() { // no other node can have signed
-		q.Inherited = max(last.Size, g.cfg.Notary.Signed(c.Epoch))
 	}
 	if last.Key != key {
 		q.Empty, err = g.cfg.Notary.SignEmpty(c.Origin)
@@ -156,6 +160,7 @@ func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoin
 	if !quorum && !errors.Is(waiting.Err(), context.DeadlineExceeded) {
 		return "", registry.Errorf(registry.Unavailable, "the checkpoint was given up before a quorum had cosigned it")
 	}
+	_ = g.witnesses.EndOverrulings(g.objections.kept, c.Origin) // the next check reports the error
 	if g.since = (time.Time{}); !quorum {
 		g.unwitnessed.Add(1)
 		g.cfg.OnChange(fmt.Sprintf("no quorum of witnesses has cosigned within %s, and within %s of the seal's time: "+

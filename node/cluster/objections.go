@@ -25,7 +25,7 @@ func newObjections(r *reads) *objections {
 
 // check keeps what witnesses have objected under t, and returns an error while an objection stands.
 func (o *objections) check(ctx context.Context, t *leadership, origin string, heard []notary.Objection) error {
-	if len(o.kept.Standing(origin, heard...)) > len(o.kept.Standing(origin)) {
+	if heard = o.kept.Standing(origin, heard...); len(heard) > len(o.kept.Standing(origin)) {
 		// If another node leads by now, the witness is right to have more, and nothing was lost.
 		if _, err := o.reads.readIndex(ctx); err != nil || o.reads.office.leading() != t {
 			return calls.ErrNoLeader

@@ -2,11 +2,15 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
+	"sync/atomic"
 	"testing"
 
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -144,5 +148,147 @@ func TestAnObjectionBindsEveryLeaderUntilItIsOverruled(t *testing.T) {
 	}
 	if !ws.publishes(t, second) {
 		t.Error("no quorum")
+	}
+}
+
+func TestAnOverrulingEndsWhenTheWitnessCosignsAgain(t *testing.T) {
+	t.Parallel()
+	ws := newNeighbours(t, 2, 1)
+	lies := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
+	f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+	origin := f.mustPublish().Origin
+	allKnow := func(what string, is func(notary.Objection) bool) {
+		t.Helper()
+		eventually(t, what, func() bool {
+			f.fill("n1", 1)
+			return !slices.ContainsFunc(f.servers, func(s *server) bool {
+				return !slices.ContainsFunc(s.node().sealer.publisher.cosigning.objections.kept.Of(origin), is)
+			})
+		})
+	}
+	for _, leader := range []string{"n1", "n2"} {
+		f.makeLeader(leader)
+		ws.servers[0].Answer(lies)
+		allKnow("the objection stands", func(o notary.Objection) bool { return !o.Overruled })
+		if err := f.server("n3").node().Overrule("w0"); err != nil {
+			t.Fatal(err)
+		}
+		f.mustPublish()
+		ws.servers[0].Show(ws.honest[0])
+		allKnow("the overruling has ended", func(o notary.Objection) bool { return o.Ended })
+		f.mustPublish()
+	}
+}
+
+func TestARolledBackClusterSignsNoFork(t *testing.T) {
+	t.Parallel()
+	ws := newNeighbours(t, 1, 1)
+	f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { ws.plug(c) })
+	whileHalted := func(do func(*server)) {
+		for _, s := range f.servers {
+			s.halt()
+		}
+		for _, s := range f.servers {
+			do(s)
+			s.start()
+		}
+	}
+	f.server("n3").halt() // the configuration is no longer that of the founders
+	f.server("n3").wipe()
+	f.server("n3").start()
+	f.votesAgain("n3")
+	f.fill("n1", 1)
+	f.mustPublish()
+	copies := map[*server]string{}
+	whileHalted(func(s *server) {
+		copies[s] = t.TempDir()
+		if err := os.CopyFS(copies[s], os.DirFS(s.dir)); err != nil {
+			t.Fatal(err)
+		}
+	})
+	f.fill(f.leader().cfg.Name, 3)
+	lost := f.mustPublish().Size
+
+	signed := 0
+	whileHalted(func(s *server) {
+		if s.dir = copies[s]; signed == 0 {
+			ws.servers[0].Fail(registry.Unavailable)
+			signed = ws.signatures()
+		}
+	})
+	// The witness now tells a size at which this history has a seal too, as the lost one may.
+	var size int64
+	for size <= lost {
+		f.fill(f.leader().cfg.Name, 1)
+		f.mustSeal()
+		size, _ = f.settled().st.Log().Head()
+	}
+	next := f.followers(f.leader())[0]
+	f.makeLeader(next)
+	for range 3 {
+		f.fill(next, 1)
+		f.mustSeal()
+	}
+	ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, fmt.Sprint(size), http.StatusConflict)
+	})))
+	eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
+	if ws.signatures() > signed {
+		t.Error("a fork was signed")
+	}
+}
+
+// votesAgain waits until a node that was wiped has the state and its vote.
+func (f *fleet) votesAgain(name string) {
+	f.t.Helper()
+	eventually(f.t, name+" votes again", func() bool {
+		n := f.server(name).node()
+		if n == nil {
+			return false
+		}
+		_, index := n.data.CommittedMembers()
+		return index > foundingIndex && len(n.voters()) == 3 && !n.data.IsNonvoter(name)
+	})
+}
+
+// The witness has cosigned a checkpoint that was never published. Only the node that signed it knew that.
+func TestAnUnpublishedCheckpointIsNoObjection(t *testing.T) {
+	t.Parallel()
+	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {
+		t.Run("its signer "+fate, func(t *testing.T) {
+			t.Parallel()
+			ws := newNeighbours(t, 1, 1)
+			f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+			f.makeLeader("n1")
+			f.mustPublish()
+			var cosigned atomic.Bool
+			ws.servers[0].Answer(func(w http.ResponseWriter, r *http.Request) {
+				lost := httptest.NewRecorder()
+				if ws.honest[0].ServeHTTP(lost, r); r.Method == http.MethodPost && lost.Code == http.StatusOK {
+					cosigned.Store(true)
+				}
+				w.WriteHeader(http.StatusServiceUnavailable)
+			})
+			f.fill("n1", 1)
+			eventually(t, "the witness has cosigned", cosigned.Load)
+			n1 := f.server("n1")
+			n1.halt()
+			switch leader := f.leader("n1"); fate {
+			case "follows":
+				n1.start()
+				f.settled()
+			case "is wiped":
+				n1.wipe()
+				n1.start()
+				f.votesAgain("n1")
+			case "is removed":
+				leader.mustRemove(t, "n1")
+			}
+			f.makeLeader("n2")
+			f.makeLeader("n3")
+			ws.servers[0].Answer(withoutPage(ws.honest[0]))
+			f.fill("n3", 1)
+			f.mustPublish()
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/node/begin"
@@ -25,6 +26,7 @@ type publisher struct {
 	office    *office
 	reads     *reads
 	cosigning *cosigning
+	signing   atomic.Bool // sign is running
 
 	reported time.Time // when the operator was last told that nothing is published; zero if that has ended
 	warned   bool      // warnOfKey has told the operator
@@ -65,10 +67,7 @@ func (p *publisher) signAndPropose(ctx context.Context, t *leadership, c proof.C
 	if err := p.cosigning.consult(ctx, t, c, key); err != nil {
 		return err
 	}
-	if p.office.leading() != t {
-		return calls.ErrNoLeader
-	}
-	if c.Note, err = p.cfg.Notary.Sign(c, p.data.State.Log()); err != nil {
+	if c.Note, err = p.sign(t, c); err != nil {
 		return err
 	}
 	signed, err := p.cosigning.gather(ctx, t, c)
@@ -82,6 +81,17 @@ func (p *publisher) signAndPropose(ctx context.Context, t *leadership, c proof.C
 		_, err = p.office.appendOwn(ctx, proposal)
 	}
 	return err
+}
+
+// sign signs c if this node still leads.
+func (p *publisher) sign(t *leadership, c proof.Checkpoint) (string, error) {
+	p.signing.Store(true)
+	defer p.signing.Store(false)
+	_, members := p.data.CommittedMembers()
+	if p.office.leading() != t {
+		return "", calls.ErrNoLeader
+	}
+	return p.cfg.Notary.SignAmong(c, p.data.State.Log(), members)
 }
 
 // checkKey refuses a key that clients would not accept. Only a policy can change the key or the host of a
@@ -138,15 +148,17 @@ func (p *publisher) report(err error) {
 type rootRequest struct {
 	Index      uint64             `cbor:"1,keyasint"`
 	Objections []notary.Objection `cbor:"2,keyasint,omitempty"`
+	WantSigned bool               `cbor:"3,keyasint,omitempty"`
 }
 
 type rootReply struct {
 	Size       int64              `cbor:"1,keyasint"`
 	Root       [32]byte           `cbor:"2,keyasint"`
 	Objections []notary.Objection `cbor:"3,keyasint,omitempty"`
+	Signed     *notary.Last       `cbor:"4,keyasint,omitempty"` // nil if the node cannot tell, as one of an earlier release
 }
 
-// onRoot answers the leader's agree.
+// onRoot answers the leader's agree and mostSigned.
 func (p *publisher) onRoot(ctx context.Context, q rootRequest) (rootReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, hashWait)
 	defer cancel()
@@ -154,7 +166,12 @@ func (p *publisher) onRoot(ctx context.Context, q rootRequest) (rootReply, error
 		return rootReply{}, err
 	}
 	size, root := p.data.State.Log().Head()
-	return rootReply{size, root, p.cosigning.objections.exchange(q.Objections)}, nil
+	r := rootReply{Size: size, Root: root, Objections: p.cosigning.objections.exchange(q.Objections)}
+	// In this order: a leader that was deposed a moment ago may still sign once.
+	if q.WantSigned && p.cfg.Notary != nil && p.office.leading() == nil && !p.signing.Load() {
+		r.Signed = p.cfg.Notary.Last()
+	}
+	return r, nil
 }
 
 // lateRoots is how long the remaining voters may take to answer after agree has returned. To give up a call
@@ -167,7 +184,7 @@ func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
 	ctx, giveUp := context.WithTimeout(ctx, p.cfg.ProposeTimeout)
 	defer giveUp()
 	index, _ := p.data.State.Applied()
-	request := rootRequest{index, p.cosigning.objections.exchange(nil)}
+	request := rootRequest{Index: index, Objections: p.cosigning.objections.exchange(nil)}
 	voters := begin.VotersAmong(p.members())
 	replies := make(chan rootReply, len(voters))
 	asking, cancel := p.untilQuit()

@@ -18,7 +18,7 @@ import (
 // Consultation is the question that a new leader puts to the witnesses.
 type Consultation struct {
 	Next      proof.Checkpoint // is to be signed
-	Inherited int64            // size of this leader's first seal; no earlier leader has signed more
+	Inherited int64            // no earlier leader has signed more
 	Published string           // the last signed checkpoint of the same origin; empty if there is none
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
@@ -64,9 +64,13 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		}
 	}
 	// Check again each time: a deposed leader may receive these entries later.
-	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin && !q.holds(*c) {
-		return fmt.Errorf("%w, of size %d: were the nodes' files put back from a copy? "+
-			"Go on with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
+	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
+		if lacks, err := q.lacks(*c); err != nil {
+			return err
+		} else if lacks {
+			return fmt.Errorf("%w, of size %d: were the nodes' files put back from a copy? "+
+				"Go on with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
+		}
 	}
 	if !ws.trust.IsQuorum(agree) {
 		return fmt.Errorf("too few witnesses have confirmed that they saw no more than %d entries%s", q.Next.Size, failures)
@@ -91,8 +95,16 @@ func (ws *Witnesses) Remember(before *Witnesses) {
 // lateObjections is how long the other witnesses may take to answer Consult once a quorum has.
 const lateObjections = time.Second
 
-func (q Consultation) holds(c proof.Checkpoint) bool {
-	return c.Size <= q.Next.Size && q.Log.Holds(c.Size, c.Root) == nil
+// lacks reports whether c is no part of the log. After an error, that is not known.
+func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
+	if c.Size > q.Next.Size {
+		return true, nil
+	}
+	err := q.Log.Holds(c.Size, c.Root)
+	if err == nil || errors.Is(err, proof.ErrOtherRoot) {
+		return err != nil, nil
+	}
+	return false, fmt.Errorf("compare the checkpoint of a witness with this node's log: %w", err)
 }
 
 // consult asks one witness for its size. Its monitoring page is optional and may lag, so the page can only
@@ -109,21 +121,27 @@ func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultatio
 	}
 }
 
-// checkPage returns an error if the monitoring page of a witness shows a checkpoint that the log lacks.
+// checkPage returns an error if the monitoring page of a witness shows a checkpoint that the log lacks, or
+// if the log cannot be read to tell.
 func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultation) error {
 	c, ok := ws.shown(ctx, w, q.Next.Origin)
-	if !ok || q.holds(c) {
+	if !ok {
+		return nil
+	}
+	lacks, unread := q.lacks(c)
+	if !lacks && unread == nil {
 		return nil
 	}
 	for _, key := range q.Keys {
 		if v, err := note.NewVerifier(key); err == nil && c.Origin == q.Next.Origin {
 			if _, err := note.Open([]byte(c.Note), note.VerifierList(v)); err == nil {
-				ws.ahead.Store(&c)
-				ws.object(w, c.Origin, c.Size, true)
+				if ws.ahead.Store(&c); lacks {
+					ws.object(w, c.Origin, c.Size, true)
+				}
 			}
 		}
 	}
-	return fmt.Errorf("it shows another log, of size %d", c.Size)
+	return cmp.Or(unread, fmt.Errorf("it shows another log, of size %d", c.Size))
 }
 
 // shown returns the checkpoint on the monitoring page of a witness, if there is one. It checks no signature.
@@ -167,6 +185,7 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 func (ws *Witnesses) object(w proof.Witness, origin string, size int64, proved bool) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
+	delete(ws.cosigned, w.Key)
 	ws.objections = merge(ws.objections, Objection{Origin: origin, Witness: w.Name, Key: w.Key, Size: size, Proved: proved})
 }
 
@@ -176,4 +195,20 @@ func (ws *Witnesses) Objections() []Objection {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	return slices.Clone(ws.objections)
+}
+
+// EndOverrulings ends the overruling of each witness that has cosigned the log since its last objection. The
+// error is that of Objections.Add.
+func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	var ended []Objection
+	for _, o := range kept.Of(origin) {
+		if o.Overruled && ws.cosigned[o.Key] == origin {
+			ws.objections = slices.DeleteFunc(ws.objections, o.same) // or it would count as a new one
+			o.Ended = true
+			ended = append(ended, o)
+		}
+	}
+	return kept.Add(ended...)
 }

@@ -14,10 +14,12 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
+	"strings"
 
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dcann/dcann/internal/newer"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -34,7 +36,8 @@ type Notary struct {
 
 // Log is the stored log that a checkpoint is about.
 type Log interface {
-	// Holds returns nil if the first size leaves have this root.
+	// Holds returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have another.
+	// Any other error says nothing about the root.
 	Holds(size int64, root merkle.Hash) error
 	// Growth returns the proof that the log of c begins with its first size leaves.
 	Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
@@ -62,7 +65,10 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 
 // Sign returns origin, size and root of c as a signed note. It refuses a checkpoint that log does not hold,
 // one of an earlier epoch than the last, and one of the same epoch that does not extend the last.
-func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) {
+func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) { return n.SignAmong(c, log, 0) }
+
+// SignAmong is Sign, and also notes Last.Members.
+func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
 	signer, err := n.signer(c.Origin)
 	if err != nil {
 		return "", err
@@ -70,11 +76,17 @@ func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) {
 	if err := log.Holds(c.Size, c.Root); err != nil {
 		return "", err
 	}
-	if err := n.checkGuard(c, log); err != nil {
+	if err := n.checkGuard(c, log); errors.As(err, new(newerGuard)) {
+		return "", err
+	} else if err != nil {
 		return "", fmt.Errorf("%s forbids signing: %w: empty this node's data directory, and let it get the state of the others; "+
 			"if it is alone, go on with dcann backup and dcann restore, which begin a new log", n.Guard, err)
 	}
-	if err := files.Replace(n.Guard, fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root), 0o600); err != nil {
+	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
+	if members > 0 {
+		guard = fmt.Appendf(guard, membersFormat, 1, members)
+	}
+	if err := files.Replace(n.Guard, guard, 0o600); err != nil {
 		return "", fmt.Errorf("note the checkpoint before signing: %w", err)
 	}
 	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer)
@@ -93,10 +105,26 @@ func (n *Notary) SignEmpty(origin string) (string, error) {
 
 // Signed returns the size of the last checkpoint of an epoch that this node has signed, or 0.
 func (n *Notary) Signed(epoch uint64) int64 {
-	if last, err := n.readGuard(); err == nil && last.Epoch == epoch {
+	if last := n.Last(); last != nil && last.Epoch == epoch {
 		return last.Size
 	}
-	return 0 // Sign reports a guard that cannot be read
+	return 0
+}
+
+// Last describes the last checkpoint that a node has signed. It is zero if there is none.
+type Last struct {
+	Epoch   uint64 `cbor:"1,keyasint"`
+	Size    int64  `cbor:"2,keyasint"`
+	Members uint64 `cbor:"3,keyasint"` // Raft index of the cluster's configuration at that time; 0 if unknown
+}
+
+// Last returns nil if the guard cannot be read, which Sign reports. It may be called from any goroutine.
+func (n *Notary) Last() *Last {
+	c, members, err := n.readGuard()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return &Last{c.Epoch, c.Size, members}
 }
 
 func (n *Notary) signer(origin string) (note.Signer, error) {
@@ -114,9 +142,15 @@ type noteSigner struct {
 	jws.Signer
 }
 
-const guardFormat = "epoch %d size %d root %s\n"
+const (
+	guardFormat   = "epoch %d size %d root %s\n"
+	membersFormat = "version %d members %d\n" // an optional second line, which earlier releases pass over
+)
 
-func (n *Notary) readGuard() (last proof.Checkpoint, err error) {
+// newerGuard is the error for a guard of a newer release, which is not damaged.
+type newerGuard struct{ error }
+
+func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) {
 	text, err := os.ReadFile(n.Guard)
 	var root string
 	if err == nil {
@@ -125,11 +159,17 @@ func (n *Notary) readGuard() (last proof.Checkpoint, err error) {
 	if err == nil {
 		last.Root, err = tlog.ParseHash(root)
 	}
-	return last, err
+	_, second, _ := strings.Cut(string(text), "\n")
+	var version int
+	_, _ = fmt.Sscanf(second, membersFormat, &version, &members)
+	if err := newer.Check(n.Guard, version, 1); err != nil {
+		return last, 0, newerGuard{err}
+	}
+	return last, members, err
 }
 
 func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
-	last, err := n.readGuard()
+	last, _, err := n.readGuard()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil

@@ -20,7 +20,7 @@ type roots map[int64]merkle.Hash
 
 func (r roots) Holds(size int64, root merkle.Hash) error {
 	if r[size] != root {
-		return errors.New("another root")
+		return proof.ErrOtherRoot
 	}
 	return nil
 }

@@ -27,6 +27,10 @@ type Objection struct {
 	Proved bool `json:"proved,omitzero"`
 	// Overruled says that the operator takes the witness for wrong. It is never set together with Proved.
 	Overruled bool `json:"overruled,omitzero"`
+	// Ended says that the witness has cosigned the log since it was overruled. Its next objection counts again.
+	Ended bool `json:"ended,omitzero"`
+	// Earlier is how many overrulings of this witness had ended before it objected.
+	Earlier uint64 `json:"earlier,omitzero"`
 }
 
 func (o Objection) Error() string {
@@ -45,15 +49,18 @@ func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge adds objections to a copy of known. The first of each witness stays, and an overruling is final. So
-// nodes that exchange their lists, in any order, agree on which objections stand.
+// merge adds objections to a copy of known. Each witness has one of a kind, which only moves forward: it is
+// overruled, ends, and gives way to the next. So nodes that exchange their lists, in any order, agree on which
+// objections stand.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {
 		if i := slices.IndexFunc(known, o.same); i < 0 {
 			known = append(known, o)
-		} else if o.Overruled {
-			known[i].Overruled = true
+		} else if k := &known[i]; o.Earlier > k.Earlier {
+			*k = o
+		} else if o.Earlier == k.Earlier {
+			k.Overruled, k.Ended = k.Overruled || o.Overruled, k.Ended || o.Ended
 		}
 	}
 	return known
@@ -104,12 +111,20 @@ func (s *Objections) Of(origin string) []Objection {
 	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
 }
 
-// Standing returns the objections that forbid signing a log, among the kept ones and more. It keeps nothing.
-func (s *Objections) Standing(origin string, more ...Objection) []Objection {
-	return slices.DeleteFunc(merge(s.Of(origin), more...), func(o Objection) bool { return o.Overruled || o.Origin != origin })
+// Standing returns the objections that forbid signing a log, among the kept ones and those just heard from
+// witnesses. It keeps nothing.
+func (s *Objections) Standing(origin string, heard ...Objection) []Objection {
+	all := s.Of(origin)
+	for _, o := range heard {
+		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
+			o.Earlier = all[i].Earlier + 1
+		}
+		all = merge(all, o)
+	}
+	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
 }
 
-// Add keeps objections. If it returns nil, all that were ever added are on disk.
+// Add keeps objections, as Standing or another node gives them. If it returns nil, all that were ever added are on disk.
 func (s *Objections) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,10 +145,10 @@ func (s *Objections) Add(more ...Objection) error {
 	return nil
 }
 
-// Overrule sets aside what a witness claims against a log without proof, now and later. The error's kind is
-// NotFound if it has no objection, and Conflict if it has proved one.
+// Overrule sets aside what a witness claims against a log without proof, until it cosigns that log again. The
+// error's kind is NotFound if it has no objection, and Conflict if it has proved one.
 func (s *Objections) Overrule(origin, witness string) error {
-	all := slices.DeleteFunc(s.Of(origin), func(o Objection) bool { return o.Witness != witness })
+	all := slices.DeleteFunc(s.Of(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
 	if len(all) == 0 {
 		return registry.Errorf(registry.NotFound, "this node knows no objection by a witness %.80q: "+
 			"give the command to a voter, with a name that dcann cluster status shows", witness)

@@ -2,12 +2,17 @@ package notary
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
@@ -48,6 +53,37 @@ func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 		err := n.OpenObjections().Add(Objection{Origin: "log"})
 		if after, _ := os.ReadFile(path); err == nil || !strings.Contains(err.Error(), want) || string(after) != text {
 			t.Errorf("%s: %v; the file is now %s", text, err, after)
+		}
+	}
+}
+
+func TestTheLaterStepOfAnObjectionWinsInAnyOrder(t *testing.T) {
+	t.Parallel()
+	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Earlier: 1}, {Earlier: 1, Overruled: true}}
+	for i, a := range steps {
+		for j, b := range steps {
+			if got := merge(nil, a, b); len(got) != 1 || got[0] != steps[max(i, j)] {
+				t.Errorf("steps %d and %d make %#v", i, j, got)
+			}
+		}
+	}
+}
+
+func TestTheGuardTellsWhatWasSigned(t *testing.T) {
+	t.Parallel()
+	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
+	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
+	for second, want := range map[string]*Last{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
+		n := &Notary{Key: rogue.NewKey(), Guard: filepath.Join(t.TempDir(), "guard")}
+		if err := os.WriteFile(n.Guard, []byte(first+second), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := n.Last(); !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: %v: expected %v", second, got, want)
+		}
+		_, err := n.Sign(c, roots{5: c.Root})
+		if said := fmt.Sprint(err); strings.Contains(said, "newer release") != (want == nil) || strings.Contains(said, "empty") {
+			t.Errorf("%q: signing: %v", second, err)
 		}
 	}
 }

@@ -40,10 +40,11 @@ type Witnesses struct {
 	work      sync.WaitGroup
 	endRound  func()
 
-	ahead atomic.Pointer[proof.Checkpoint] // a witness has shown it, and the log did not hold it
+	ahead atomic.Pointer[proof.Checkpoint] // a witness has shown it, and the log was not found to hold it
 
 	mu         sync.Mutex
 	objections []Objection
+	cosigned   map[string]string // by key of a witness: the origin that it has cosigned since its last objection
 }
 
 // asked is what the node knows of one witness.
@@ -81,7 +82,8 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, tell func(str
 		own := client.NewTransport()
 		own.MaxResponseHeaderBytes, transport = wire.MaxHeaderBytes, own
 	}
-	ws := &Witnesses{trust: trust, transport: transport, tell: tell, asked: map[string]*asked{}, endRound: func() {}}
+	ws := &Witnesses{trust: trust, transport: transport, tell: tell, asked: map[string]*asked{}, endRound: func() {},
+		cosigned: map[string]string{}}
 	for _, w := range trust.Witnesses("") {
 		ws.asked[w.Name] = &asked{turn: make(chan struct{}, 1)}
 		ws.asked[w.Name].prompt.Store(true)
@@ -210,6 +212,9 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		return s, errors.New("its answer has no cosignature of this checkpoint by its key in the trust file")
 	}
 	a.size, a.ours = c.Size, true
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.cosigned[w.Key] = c.Origin
 	return s, nil
 }
 
@@ -225,7 +230,7 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 		return false
 	}
 	last, ok := ws.shown(ctx, w, c.Origin)
-	return ctx.Err() == nil && (!ok || last.Size != old || log.Holds(last.Size, last.Root) != nil)
+	return ctx.Err() == nil && (!ok || last.Size != old || errors.Is(log.Holds(last.Size, last.Root), proof.ErrOtherRoot))
 }
 
 // report tells the operator when a witness begins to fail, and when that ends.

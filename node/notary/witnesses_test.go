@@ -2,6 +2,7 @@ package notary
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/scripts/lies/rogue"
@@ -202,5 +204,45 @@ func TestAWitnessGetsThePauseThatItAsksFor(t *testing.T) {
 				t.Errorf("Retry-After: %s: asked again after %s: expected %s", header, second.Sub(first), want)
 			}
 		})
+	}
+}
+
+// unreadable is a log on a disk that fails.
+type unreadable struct{ anyGrowth }
+
+func (unreadable) Holds(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
+
+func TestAFailedReadIsNoObjection(t *testing.T) {
+	t.Parallel()
+	r := rogue.New()
+	old := r.Seal()
+	r.Grow(20)
+	next := r.Seal()
+	ws, _, server := oneWitness(t, r)
+	server.Answer(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			fmt.Fprint(w, old.Note)
+			return
+		}
+		http.Error(w, fmt.Sprint(old.Size), http.StatusConflict)
+	})
+	w := ws.trust.Witnesses("")[0]
+	q := Consultation{Next: next.Checkpoint, Inherited: old.Size, Published: old.Note, Keys: []string{r.Key()}, Log: unreadable{}}
+	if err := ws.checkPage(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
+		t.Errorf("its page: %v, with the objections %v", err, ws.Objections())
+	}
+	if err := ws.Consult(t.Context(), q); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("consulted: %v", err)
+	}
+	if ws.contradicts(t.Context(), w, next.Checkpoint, unreadable{}, old.Size, registry.Unverifiable) {
+		t.Error("an auditor's refusal is taken for an objection")
+	}
+	q.Log = roots{old.Size: old.Root}
+	if err := ws.Consult(t.Context(), q); err != nil || len(ws.Objections()) > 0 {
+		t.Errorf("the disk works again: %v, with the objections %v", err, ws.Objections())
+	}
+	q.Log = roots{}
+	if err := ws.checkPage(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
+		t.Errorf("another root: %v, with the objections %v", err, ws.Objections())
 	}
 }

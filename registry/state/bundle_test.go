@@ -206,9 +206,12 @@ func TestAFlippedHashIsFoundBeforeSigning(t *testing.T) {
 	w.seal()
 	c := w.unpublished()
 	must(t, w.s.Log().Holds(c.Size, c.Root))
+	if err := w.s.Log().Holds(c.Size, merkle.Hash{1}); !errors.Is(err, proof.ErrOtherRoot) {
+		t.Errorf("another root: %v", err)
+	}
 	w.flip("lL", 0)
-	if w.s.Log().Holds(c.Size, c.Root) == nil {
-		t.Error("a flipped bit in a tile is not found")
+	if err := w.s.Log().Holds(c.Size, c.Root); err == nil || errors.Is(err, proof.ErrOtherRoot) {
+		t.Errorf("a flipped bit in a tile: %v", err)
 	}
 	w.create()
 	must(t, w.s.TrySeal())

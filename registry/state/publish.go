@@ -202,8 +202,19 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 }
 
 // Holds returns nil if the stored tiles make this root at this size, and the last of these leaves is a seal.
+// The error is proof.ErrOtherRoot only if the head of the log proves another root, so never for a failed read or
+// a damaged tile.
 func (l Log) Holds(size int64, root merkle.Hash) error {
 	_, _, err := l.proveSeal(size, root)
+	if err == nil {
+		return nil
+	}
+	var head proof.Checkpoint
+	if head.Size, head.Root = l.Head(); size > 0 && size <= head.Size {
+		if p, unproved := head.Prefix(size, trees.Tiles{Reader: l.s.db}); unproved == nil && p.Root != root {
+			return fmt.Errorf("%w: %w", proof.ErrOtherRoot, err)
+		}
+	}
 	return err
 }
 

@@ -20,8 +20,9 @@ would prove a fork, and clients would refuse the log for ever. Then go on with d
 dcann restore, which begin a new log.
 
 Give this command to a voter only if you are sure that no files were put back. What the witness
-claims without proof then never stops this log again. dcann cluster status shows its name. An
-objection that comes with the log's own signature cannot be overruled.`,
+claims without proof then does not stop this log, until it has cosigned the log again. dcann
+cluster status shows its name. An objection that comes with the log's own signature cannot be
+overruled.`,
 		Example: `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:    cli.Exactly("WITNESS"),
 		RunE: func(c *cobra.Command, args []string) error {
