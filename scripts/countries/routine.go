@@ -178,6 +178,7 @@ func (a *attack) leave(c *country) {
 	a.decide("--status %s=leaving", c.code)
 	a.shows(stays.id, stays.endpoint())
 	end()
+	a.nodesFollow() // or they refuse the moves
 	a.atOnce(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
 	a.excuses.begin(excuse{cause: suspended, country: c.code})
 	a.decide("--status %s=left", c.code)
@@ -189,4 +190,20 @@ func (a *attack) leave(c *country) {
 			return err
 		})
 	})
+}
+
+// nodesFollow waits until all nodes have the last decision of the board.
+func (a *attack) nodesFollow() {
+	want := fmt.Sprintf("dcann_zone_version{role=\"targets\"} %d\n", a.decisions+1)
+	for _, c := range a.countries {
+		for _, p := range c.nodes {
+			a.until("the zone at "+p.name, func() error {
+				_, body, err := get(p.url() + "/metrics")
+				if err == nil && !strings.Contains(string(body), want) {
+					return fmt.Errorf("its metrics lack %q", want)
+				}
+				return err
+			})
+		}
+	}
 }
