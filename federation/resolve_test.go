@@ -128,6 +128,32 @@ func TestAKeyOfALaterZoneIsNoLie(t *testing.T) {
 	w.must(failure(resolve(0)))
 }
 
+func TestAKeyThatIsAdmittedDuringALookUp(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	list := func(logs []federation.Log) {
+		p := w.propose()
+		c := *p.Countries.Find(rogue.Country)
+		c.Logs = logs
+		p.SetCountry(c, w.period(""))
+		w.must(w.publish(p, "anna", "ben"))
+	}
+	own := w.published().Find(rogue.Country).Logs
+	list(country(rogue.Country).Logs)
+	w.must(w.follower.Refresh(t.Context()))
+	list(own)
+	v := w.registry.Seal()
+	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		if err := w.follower.Refresh(r.Context()); err != nil {
+			t.Error(err)
+		}
+		v.ServeHTTP(out, r)
+	})
+	r := resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
+	defer r.Close()
+	w.must(failure(r.Resolve(t.Context(), string(w.registry.Alice))))
+}
+
 func TestACompanyDemandsMoreThanTheZone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

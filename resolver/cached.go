@@ -71,6 +71,7 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 		return a.under(home), nil
 	}
 	if cacheable && failure.Kind.outage() {
+		home, _ = c.present(ctx, country, home) // the stored answer may rest on the keys of a later zone by now
 		if a := c.standIn(c.store.shelves(country, nil), id, home); a != nil {
 			return a.under(home), nil
 		}
@@ -176,6 +177,12 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
 	s, began := c.store.shelves(country, nil), c.store.forgettings.turn(id)
 	a, failure := c.fetcher.fetch(ctx, country, id, home, q)
+	if failure != nil && failure.Kind == Unverifiable && failure.Lie == nil {
+		if now, changed := c.present(ctx, country, home); changed { // the country may use a key that was admitted meanwhile
+			home = now
+			a, failure = c.fetcher.fetch(ctx, country, id, home, q)
+		}
+	}
 	switch {
 	case failure == nil:
 		if c.options.Refresh > 0 && a.Version == nil {
@@ -221,6 +228,15 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		_ = c.store.shelves(country, nil).dropAnswer(id) // the failure says more
 	}
 	return nil, failure
+}
+
+// present returns what the Trust says of a country now, if its signers have changed since before.
+func (c *answerCache) present(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
+	now, err := c.trust.Registry(ctx, country)
+	if err != nil || now.Signers.Sum() == before.Signers.Sum() {
+		return before, false
+	}
+	return now, true
 }
 
 // doubt drops an answer that rests on the word of a node. The next fetch asks another node.

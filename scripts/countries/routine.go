@@ -62,8 +62,12 @@ const listed = 15
 
 func newest[T any](list []T, next T) []T { return append(list[max(0, len(list)-listed+1):], next) }
 
-// nextPolicy signs the next policy with these flags, and submits it until a node follows the zone that allows it.
+// nextPolicy signs the next policy with these flags, and submits it. As the runbook says, it first waits until all
+// have the zone that admits its keys.
 func (a *attack) nextPolicy(c *country, format string, args ...any) {
+	a.nodesFollow()
+	a.follows(a.resolver)
+	a.sleep(zoneRefresh) // for the gate and the company
 	file := fmt.Sprintf("policy-%d.jwt", a.decisions)
 	a.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out %s %s", c.nodes[0].url(), c.code, file,
 		fmt.Sprintf(format, args...))
@@ -194,16 +198,20 @@ func (a *attack) leave(c *country) {
 
 // nodesFollow waits until all nodes have the last decision of the board.
 func (a *attack) nodesFollow() {
-	want := fmt.Sprintf("dcann_zone_version{role=\"targets\"} %d\n", a.decisions+1)
 	for _, c := range a.countries {
 		for _, p := range c.nodes {
-			a.until("the zone at "+p.name, func() error {
-				_, body, err := get(p.url() + "/metrics")
-				if err == nil && !strings.Contains(string(body), want) {
-					return fmt.Errorf("its metrics lack %q", want)
-				}
-				return err
-			})
+			a.follows(p)
 		}
 	}
+}
+
+func (a *attack) follows(p *process) {
+	want := fmt.Sprintf("dcann_zone_version{role=\"targets\"} %d\n", a.decisions+1)
+	a.until("the zone at "+p.name, func() error {
+		_, body, err := get(p.url() + "/metrics")
+		if err == nil && !strings.Contains(string(body), want) {
+			return fmt.Errorf("its metrics lack %q", want)
+		}
+		return err
+	})
 }
