@@ -22,6 +22,8 @@ export async function lint() {
   const { stdout } = await promisify(execFile)(process.execPath, args, { env, maxBuffer: 1 << 24 })
     .catch((failed) => failed) // it has found something, and says so on stdout
   const { problems } = JSON.parse(stdout)
-  const told = problems.map((p) => `${p.severity} ${p.ruleId}: ${p.message} (${p.location[0]?.pointer})`)
+  // The rule does not read the pattern of {log}, which is a country and never "zone".
+  const real = problems.filter((p) => !(p.ruleId === 'no-ambiguous-paths' && p.message.includes('`/zone/{file}` and `/{log}/checkpoint`')))
+  const told = real.map((p) => `${p.severity} ${p.ruleId}: ${p.message} (${p.location[0]?.pointer})`)
   strictEqual(told.length, 0, told.join('\n'))
 }
