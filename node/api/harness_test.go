@@ -60,7 +60,7 @@ func newServer(t testing.TB, with setting) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1}
+	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, ProposeTimeout: patience}
 	if with.signer != nil {
 		member.Notary = &notary.Notary{Host: "registry.example", Key: with.signer, Guard: filepath.Join(dir, "signed")}
 	}
