@@ -29,7 +29,7 @@ func TestJavaScriptClientInABrowser(t *testing.T) {
 	}
 	outcomes := make(chan outcome, 1)
 	pages := http.NewServeMux()
-	pages.Handle("GET /", http.FileServerFS(os.DirFS("interop/client")))
+	pages.Handle("GET /", http.FileServerFS(os.DirFS("../registry/client/js")))
 	pages.HandleFunc("GET /test/setting.json", func(w http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(w).Encode(map[string]string{"address": url, "accreditation": string(key)})
 	})

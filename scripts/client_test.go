@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestJavaScriptClient uses the package in interop/client for every kind of operation and statement on a real
+// TestJavaScriptClient uses the package in registry/client/js for every kind of operation and statement on a real
 // node. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
 func TestJavaScriptClient(t *testing.T) {
 	t.Parallel()
@@ -18,7 +18,7 @@ func TestJavaScriptClient(t *testing.T) {
 	var made struct {
 		Policy struct{ Text string }
 	}
-	out := script(t, "interop/client/test", nil, "node", "story.mjs", url, filepath.Join(data, "accreditation.pem"))
+	out := script(t, "../registry/client/js/test", nil, "node", "story.mjs", url, filepath.Join(data, "accreditation.pem"))
 	if err := json.Unmarshal([]byte(out), &made); err != nil {
 		t.Fatalf("story.mjs printed %q: %v", out, err)
 	}
@@ -28,7 +28,7 @@ func TestJavaScriptClient(t *testing.T) {
 	}
 	script(t, "", nil, binary(t), "policy", "show", file)
 
-	readme, err := os.ReadFile("interop/client/README.md")
+	readme, err := os.ReadFile("../registry/client/js/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestJavaScriptClient(t *testing.T) {
 		t.Fatalf("the package's README has the example %q: expected one with the address of a registry", example)
 	}
 	example = strings.ReplaceAll(example, "http://127.0.0.1:7400", url)
-	script(t, "interop/client", nil, "node", "--input-type=module", "--eval", example)
+	script(t, "../registry/client/js", nil, "node", "--input-type=module", "--eval", example)
 }
 
 // TestJavaScriptClientReadsHistories checks the package against the examples in FORMAT.md and the histories
@@ -46,7 +46,7 @@ func TestJavaScriptClient(t *testing.T) {
 func TestJavaScriptClientReadsHistories(t *testing.T) {
 	t.Parallel()
 	needNode(t)
-	script(t, "interop/client/test", nil, "node", "histories.mjs", "../../../../registry")
+	script(t, "../registry/client/js/test", nil, "node", "histories.mjs", "../../..")
 }
 
 // TestJavaScriptClientWaits checks the time-outs of the JavaScript client. If the registry is silent, a call
@@ -55,7 +55,7 @@ func TestJavaScriptClientReadsHistories(t *testing.T) {
 func TestJavaScriptClientWaits(t *testing.T) {
 	t.Parallel()
 	needNode(t)
-	script(t, "interop/client/test", nil, "node", "time.mjs")
+	script(t, "../registry/client/js/test", nil, "node", "time.mjs")
 }
 
 // TestJavaScriptClientRunsInBrowsers fails if the package uses other packages or features that only Node.js
@@ -63,7 +63,7 @@ func TestJavaScriptClientWaits(t *testing.T) {
 func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 	t.Parallel()
 	foreign := regexp.MustCompile(`\b(Buffer|process|require|global|setImmediate)\b[.([]|(from|import\()\s*['"][^.'"]`)
-	files, err := filepath.Glob("interop/client/*.js")
+	files, err := filepath.Glob("../registry/client/js/*.js")
 	if err != nil || len(files) < 5 {
 		t.Fatalf("the package has the files %v, %v", files, err)
 	}

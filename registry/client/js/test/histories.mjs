@@ -1,7 +1,7 @@
 // Plays the texts that other implementations are tested with: the examples of FORMAT.md, and
 // testdata/histories.
 //
-//   node histories.mjs ../../../../registry
+//   node histories.mjs ../../..
 import { ok, rejects, strictEqual as is, deepStrictEqual as same } from 'node:assert'
 import { readFileSync, readdirSync } from 'node:fs'
 import * as client from '../index.js'
