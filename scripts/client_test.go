@@ -77,3 +77,16 @@ func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 		}
 	}
 }
+
+// TestJavaScriptClientAtItsOldPlace checks that each module can still be imported from scripts/interop/client.
+func TestJavaScriptClientAtItsOldPlace(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	script(t, "interop/client", nil, "node", "--input-type=module", "--eval", `
+		import { deepStrictEqual } from 'node:assert'
+		import '@dcann/client'
+		for (const name of ['bytes', 'history', 'index', 'jws', 'keys', 'registry', 'sign', 'strands']) {
+			const [old, moved] = await Promise.all(['./', '../../../registry/client/js/'].map((dir) => import(dir + name + '.js')))
+			deepStrictEqual({ ...old }, { ...moved })
+		}`)
+}

@@ -4,9 +4,13 @@ import globals from 'globals';
 export default [
   js.configs.recommended,
   {
-    // Where a file runs is not told apart here. Most of the code runs in browsers and in Node.js.
-    languageOptions: { globals: { ...globals.browser, ...globals.nodeBuiltin } },
+    languageOptions: { globals: globals.browser },
     linterOptions: { reportUnusedDisableDirectives: 'error' },
     rules: { eqeqeq: 'error', 'no-eval': 'error', 'no-implied-eval': 'error', 'no-var': 'error', 'prefer-const': 'error' },
+  },
+  {
+    // The client and the wallet's page have only what browsers have.
+    ignores: ['registry/client/js/*.js', 'internal/webwallet/page/**'],
+    languageOptions: { globals: globals.nodeBuiltin },
   },
 ];
