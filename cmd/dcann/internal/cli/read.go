@@ -4,9 +4,20 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/dcann/dcann/internal/input"
 )
 
-// ReadAtMost reads a file that the command line names. Its errors are usage errors.
+// ReadText reads a text file that a person may have saved, as input.ReadFile does. Its errors are usage errors.
+func ReadText(path string, limit int) ([]byte, error) {
+	text, err := input.ReadFile(path, limit)
+	if err != nil {
+		return nil, Usage(err)
+	}
+	return text, nil
+}
+
+// ReadAtMost reads a file whose exact bytes count. Its errors are usage errors.
 func ReadAtMost(path string, limit int) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {

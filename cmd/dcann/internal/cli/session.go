@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -96,7 +97,7 @@ func (s *Session) Describe(ctx context.Context) (wire.Registry, error) {
 
 // ParseID parses an identifier from the command line. Its errors are usage errors.
 func ParseID(arg string) (registry.ID, error) {
-	id, err := registry.ParseID(arg)
+	id, err := input.ID(arg)
 	if err != nil {
 		return "", Usage(err)
 	}

@@ -1,0 +1,94 @@
+package input
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// fold removes what does not tell two names apart: case, blanks, hyphens and underscores.
+func fold(name string) string {
+	return strings.Map(func(r rune) rune {
+		if isBlank(r) || r == '-' || r == '_' {
+			return -1
+		}
+		return r
+	}, lower(Trim(name)))
+}
+
+// OneOf returns the valid value that typed is, apart from case, quotes, blanks, hyphens and underscores. The error
+// lists the valid values and names the nearest. It does not quote typed.
+func OneOf(typed string, valid ...string) (string, error) {
+	if i := slices.IndexFunc(valid, func(v string) bool { return fold(v) == fold(typed) }); i >= 0 {
+		return valid[i], nil
+	}
+	return "", fmt.Errorf("expected %s%s", list(valid), DidYouMean(typed, valid))
+}
+
+func list(values []string) string {
+	if last := len(values) - 1; last > 0 {
+		return strings.Join(values[:last], ", ") + " or " + values[last]
+	}
+	return strings.Join(values, "")
+}
+
+// DidYouMean returns the end of a message, such as ": did you mean resolve?", or "" if Nearest finds nothing.
+func DidYouMean(typed string, valid []string) string {
+	if near := Nearest(typed, valid); len(near) > 0 {
+		return ": did you mean " + list(near) + "?"
+	}
+	return ""
+}
+
+// Nearest returns up to three valid values that typed may be a slip for, or a part of. They are equally near.
+func Nearest(typed string, valid []string) (near []string) {
+	word := fold(typed)
+	if word == "" || len(word) > 100 {
+		return nil
+	}
+	const begins, contains = 3, 5 // ranks between those of one, two and three slips, which count twice
+	best := 7
+	for _, v := range valid {
+		name, rank := fold(v), best+1
+		if slips := distance(word, name); slips <= max(1, len(word)/3) && slips < len(word) {
+			rank = 2 * slips
+		}
+		if len(word) >= 2 && strings.HasPrefix(name, word) || len(name) >= 3 && strings.HasPrefix(word, name) {
+			rank = min(rank, begins)
+		} else if len(word) >= 4 && strings.Contains(name, word) {
+			rank = min(rank, contains)
+		}
+		if rank < best {
+			best, near = rank, nil
+		}
+		if rank == best {
+			near = append(near, v)
+		}
+	}
+	slices.SortFunc(near, func(a, b string) int { return 2*(len(a)-len(b)) + strings.Compare(a, b) })
+	near = slices.Compact(near)
+	return near[:min(len(near), 3)]
+}
+
+// distance returns how many bytes must be inserted, removed, replaced or swapped with a neighbour to turn a into b.
+func distance(a, b string) int {
+	before, above, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		before, above, row = above, row, before
+		row[0] = i + 1
+		for j := range len(b) {
+			replaced := above[j]
+			if a[i] != b[j] {
+				replaced++
+			}
+			row[j+1] = min(replaced, above[j+1]+1, row[j]+1)
+			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
+				row[j+1] = min(row[j+1], before[j-1]+1)
+			}
+		}
+	}
+	return row[len(b)]
+}

@@ -1,0 +1,102 @@
+package input
+
+import (
+	"errors"
+	"fmt"
+	"math/big"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// quantity is a number and its unit. thousands finds a number such as 1.500, which is fifteen hundred in much of
+// the world, and one and a half in the rest.
+var (
+	quantity  = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,9})?)\s*([\pL]*)\s*`)
+	thousands = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2}[.,]\d{3}($|\D)`)
+)
+
+// spaced trims a value, and turns each blank in it into a space.
+func spaced(typed string) string { return strings.Join(strings.FieldsFunc(Trim(typed), isBlank), " ") }
+
+const day = 24 * time.Hour
+
+var timeUnits = map[string]time.Duration{
+	"ns": 1, "us": time.Microsecond, "µs": time.Microsecond, "ms": time.Millisecond,
+	"s": time.Second, "sec": time.Second, "secs": time.Second, "second": time.Second, "seconds": time.Second,
+	"m": time.Minute, "min": time.Minute, "mins": time.Minute, "minute": time.Minute, "minutes": time.Minute,
+	"h": time.Hour, "hr": time.Hour, "hrs": time.Hour, "hour": time.Hour, "hours": time.Hour,
+	"d": day, "day": day, "days": day, "w": 7 * day, "week": 7 * day, "weeks": 7 * day,
+}
+
+var errDuration = errors.New("expected a duration such as 90s or 1h30m, or in days such as 3d")
+
+// Duration parses what time.ParseDuration does, and also days of 24 hours, weeks, words and capitals: 3d, 1d12h,
+// "5 min". Months and years have no one length, and a number alone has no unit. The error does not quote typed.
+func Duration(typed string) (time.Duration, error) {
+	rest := spaced(typed)
+	if d, err := time.ParseDuration(rest); err == nil {
+		return d, nil
+	}
+	if rest == "" || thousands.MatchString(rest) {
+		return 0, errDuration
+	}
+	sum := new(big.Rat)
+	for rest != "" {
+		m := quantity.FindStringSubmatch(rest)
+		switch {
+		case m == nil:
+			return 0, errDuration
+		case m[2] == "M":
+			return 0, fmt.Errorf("M may be minutes or months: %w", errDuration)
+		case m[2] == "":
+			return 0, fmt.Errorf("%s has no unit: %w", m[1], errDuration)
+		case timeUnits[lower(m[2])] == 0:
+			return 0, errDuration
+		}
+		sum.Add(sum, times(m[1], int64(timeUnits[lower(m[2])])))
+		rest = rest[len(m[0]):]
+	}
+	n, fits := whole(sum)
+	if !fits {
+		return 0, errors.New("expected a duration of at most 290 years")
+	}
+	return time.Duration(n), nil
+}
+
+var sizeUnits = map[string]int64{
+	"": 1, "b": 1, "byte": 1, "bytes": 1, "kb": 1e3, "mb": 1e6, "gb": 1e9, "tb": 1e12,
+	"kib": 1 << 10, "mib": 1 << 20, "gib": 1 << 30, "tib": 1 << 40, "ki": 1 << 10, "mi": 1 << 20, "gi": 1 << 30, "ti": 1 << 40,
+}
+
+var errSize = errors.New("expected a number of bytes, or one with kB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 512MiB")
+
+// Size parses a number of bytes. 1GB is 1000³ bytes, and 1GiB is 1024³. The error does not quote typed.
+func Size(typed string) (int64, error) {
+	text := spaced(typed)
+	m := quantity.FindStringSubmatch(text)
+	if m == nil || m[0] != text || thousands.MatchString(text) {
+		return 0, errSize
+	}
+	unit := sizeUnits[lower(m[2])]
+	if unit == 0 && sizeUnits[lower(m[2])+"ib"] != 0 {
+		return 0, fmt.Errorf("programs differ on what %s is: expected %s%[3]sB or %[2]s%[3]siB", m[2], m[1], strings.ToUpper(m[2]))
+	}
+	n, fits := whole(times(m[1], unit))
+	if !fits || unit == 0 || unit == 1 && strings.Contains(m[1], ".") {
+		return 0, errSize
+	}
+	return n, nil
+}
+
+// times multiplies a number that quantity has matched.
+func times(number string, unit int64) *big.Rat {
+	n, _ := new(big.Rat).SetString(number)
+	return n.Mul(n, big.NewRat(unit, 1))
+}
+
+// whole rounds down.
+func whole(r *big.Rat) (n int64, fits bool) {
+	rounded := new(big.Int).Quo(r.Num(), r.Denom())
+	return rounded.Int64(), rounded.IsInt64()
+}

@@ -1,0 +1,43 @@
+package input
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+)
+
+// ReadFile is ReadAll for a file. The error is fs.ErrNotExist if there is none.
+func ReadFile(path string, limit int) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return NewReader(f).ReadAll(path, limit)
+}
+
+// Text is ReadAll for the bytes of a file.
+func Text(saved []byte, name string) ([]byte, error) {
+	return NewReader(bytes.NewReader(saved)).ReadAll(name, 3*len(saved)) // a byte of Windows-1252 becomes up to three
+}
+
+// ReadAll returns the whole text, without blanks at the ends of its lines. A clean file comes back byte for byte. The
+// limit is in bytes of UTF-8. Errors begin with name.
+func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
+	text, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	if len(text) > limit {
+		return nil, fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
+	}
+	trimmed := text[:0]
+	for line := range bytes.Lines(text) {
+		content, ended := bytes.CutSuffix(line, []byte("\n"))
+		if trimmed = append(trimmed, bytes.TrimRightFunc(content, isBlank)...); ended {
+			trimmed = append(trimmed, '\n')
+		}
+	}
+	return trimmed, nil
+}
