@@ -25,7 +25,7 @@ info:
     may read and write by browser: no cookie or other ambient credential is ever used. Every answer may have the
     headers `Access-Control-Allow-Origin`, `Access-Control-Expose-Headers` and `X-Content-Type-Options`. A client may
     name its request in `X-Request-Id`, with 1 to 64 characters of `A-Za-z0-9._-`: the answer says it back, and the
-    node's log has it beside a failure.
+    node's log has it beside a failure. A page may read `Date`, and so sign by the node's clock.
 
     Two kinds of requests are refused before they reach an operation. The answer is then text or HTML, without
     `Cache-Control` and the headers for browsers:

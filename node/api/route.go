@@ -123,7 +123,7 @@ func (s *Server) preflight(path string) echo.HandlerFunc {
 // Header values that answers share. They are assigned as they are, so nothing may append to them.
 var (
 	valueAnyOrigin = []string{"*"}
-	valueExposed   = []string{"Dcann-Index, Dcann-Sealed, Dcann-Staleness, Etag, Retry-After, X-Request-Id"}
+	valueExposed   = []string{"Date, Dcann-Index, Dcann-Sealed, Dcann-Staleness, Etag, Retry-After, X-Request-Id"}
 	valueNoSniff   = []string{"nosniff"}
 	valueNoStore   = []string{"no-store"}
 	// Every record may change, and a revocation must be visible everywhere within a second. So caches must
