@@ -56,6 +56,16 @@ export function toBase32(bytes) {
   return held > 0 ? text + alphabet32[(bits << (5 - held)) & 31] : text
 }
 
+/** The bytes of such a text. Bits that are left over are dropped. */
+export function fromBase32(text) {
+  let n = 0n
+  for (const c of text) {
+    if (!alphabet32.includes(c)) throw new Error(`not base32: ${text.slice(0, 60)}`)
+    n = n * 32n + BigInt(alphabet32.indexOf(c))
+  }
+  return toBytes(n >> BigInt((text.length * 5) % 8), (text.length * 5) >> 3)
+}
+
 const alphabet58 = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz'
 
 /** base58btc of bytes that do not begin with zero, as no Multikey does. */

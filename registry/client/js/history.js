@@ -2,21 +2,25 @@
 import { readText } from './jws.js'
 import { readDisclosure } from './strands.js'
 
-const acts = ['create', 'update', 'recover', 'deactivate', 'erase']
+const acts = ['create', 'update', 'recover', 'transfer', 'deactivate', 'erase']
 
 /**
  * Computes a record from its operations, as Registry.history gives them, and throws if one of them should not
  * be there. Times are the registry's word.
  */
 export async function verifyHistory(id, operations, { recoveryWindowSeconds = 72 * 3600 } = {}) {
-  const chain = new Chain(id, recoveryWindowSeconds * 1000)
+  const chain = new Chain(id)
+  const moves = operations.filter((entry) => entry.arrival)
   for (const entry of operations) {
+    // The window of a country that the passport has left was over when that country closed it.
+    chain.window = moves[0] ? Date.parse(moves[0].closed) - Date.parse(moves[0].time) : recoveryWindowSeconds * 1000
     const [jws, ...disclosures] = entry.operation.split('~').slice(0, -1)
     const op = await readText(jws, 'dcann-op+sd-jwt')
     try {
       chain.add(op, Date.parse(entry.time))
       if (!(await op.check(op.kid))) throw new Error('the signature does not fit')
       for (const text of disclosures) await chain.disclose(text, op.payload.record)
+      if (entry.arrival) await chain.arrive(moves.shift().arrival)
     } catch (error) {
       throw new Error(`${id}, operation ${op.payload.seq} (${op.name}): ${error.message}`, { cause: error })
     }
@@ -31,10 +35,10 @@ class Chain {
   stack = [] // operations that stand: {name, seq, signer, time, base}; base is the record in force before
   undone = []
   disclosures = new Map()
+  changes = []
 
-  constructor(id, window) {
+  constructor(id) {
     this.id = id
-    this.window = window
   }
 
   add({ name, kid, payload }, time) {
@@ -49,7 +53,10 @@ class Chain {
     if (act === 'recover') base = this.takeOff(payload.undo, kid, time)
     else if (!base.rotation.includes(kid)) throw new Error(`signed by ${kid}, which is not in the rotation`)
     if (act === 'erase') this.checkErase(time)
-    this.stack.push({ name, seq: payload.seq, signer: kid, time, base })
+    this.to = act === 'transfer' ? payload.to : undefined
+    const change = { name, seq: payload.seq, act, signer: kid, time, base, record: record ?? base, to: this.to }
+    this.stack.push(change)
+    this.changes.push(change)
     this.status = { deactivate: 'deactivated', erase: 'erased' }[act] ?? 'active'
     this.record = record ?? this.record
     this.head = name
@@ -59,6 +66,7 @@ class Chain {
   create(name, { country, record }) {
     if (this.id !== `did:dcann:${country}:${name}`) throw new Error('the identifier is of another create')
     this.kind = record.kind
+    this.country = country
   }
 
   follow({ act, id, prev, record }) {
@@ -67,6 +75,20 @@ class Chain {
     if (record && record.kind !== this.kind) throw new Error('the kind of a record never changes')
     if (this.status !== 'active' && act !== 'recover' && act !== 'erase')
       throw new Error(`the record is ${this.status}`)
+    if (this.to && act !== 'recover') throw new Error(`the passport is moving to ${this.to}`)
+    if (act === 'transfer' && this.kind !== 'passport') throw new Error('only passports move')
+  }
+
+  /** After an arrival, nothing before it can be undone. */
+  async arrive(jws) {
+    const { kid, payload, check } = await readText(jws, 'dcann-arrival+jwt')
+    if (!this.to || payload.sub !== this.id || payload.from !== this.country)
+      throw new Error('an arrival that does not follow this transfer')
+    if (!this.record.rotation.includes(kid) || !(await check(kid)))
+      throw new Error('an arrival that no key of the rotation has signed')
+    this.country = this.to
+    this.to = undefined
+    this.stack = this.stack.slice(-1)
   }
 
   /** Takes undo and all above it off the stack, and returns the record below. */
@@ -100,6 +122,10 @@ class Chain {
   result() {
     const { id, kind, status, head, seq, record, undone } = this
     const disclosures = (record.strands ?? []).flatMap((s) => this.disclosures.get(s['...']) ?? [])
-    return { id, kind, status, head, seq, record, undone: undone.sort((a, b) => a - b), disclosures }
+    undone.sort((a, b) => a - b)
+    const open = new Set(this.stack.slice(1))
+    const changes = this.changes.map((c) => ({ ...c, undone: undone.includes(c.seq), open: open.has(c) }))
+    const moving = this.to && { to: this.to }
+    return { id, kind, status, head, seq, record, undone, disclosures, country: this.country, ...moving, changes }
   }
 }

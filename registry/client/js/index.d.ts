@@ -1,3 +1,10 @@
+// These modules have their types in JSDoc.
+export * from './device.js'
+export * from './draft.js'
+export * from './move.js'
+export * from './qr.js'
+export * from './sheet.js'
+
 export type Algorithm = 'Ed25519' | 'ES256'
 
 /** A key that signs. Its Multikey is public. */
@@ -90,17 +97,23 @@ export interface Statement extends Signed {
   name: string
 }
 
+/** The time of an operation in seconds since 1970, if not that of this machine. */
+export interface When {
+  iat?: number
+}
 export function create(
   key: Key,
   country: string,
   record: RecordContent,
   disclosures?: Disclosure[],
+  when?: When,
 ): Promise<Operation>
 export function update(
   key: Key,
   head: Head,
   record: RecordContent,
   disclosures?: Disclosure[],
+  when?: When,
 ): Promise<Operation>
 export function recover(
   key: Key,
@@ -108,9 +121,11 @@ export function recover(
   undo: string,
   record: RecordContent,
   disclosures?: Disclosure[],
+  when?: When,
 ): Promise<Operation>
-export function deactivate(key: Key, head: Head): Promise<Operation>
-export function erase(key: Key, head: Head): Promise<Operation>
+export function transfer(key: Key, head: Head, to: string, record: Passport, when?: When): Promise<Operation>
+export function deactivate(key: Key, head: Head, when?: When): Promise<Operation>
+export function erase(key: Key, head: Head, when?: When): Promise<Operation>
 export function acceptance(
   key: Key,
   keyId: string,
@@ -130,6 +145,27 @@ export interface Proved extends Head {
   record: RecordContent
   undone: number[]
   disclosures: Disclosure[]
+  /** Where the record lives. */
+  country: string
+  /** Where a passport is moving. */
+  to?: string
+  changes: Change[]
+}
+/** An operation of a verified history. */
+export interface Change {
+  name: string
+  seq: number
+  act: 'create' | 'update' | 'recover' | 'transfer' | 'deactivate' | 'erase'
+  signer: string
+  /** The registry's time, in ms. */
+  time: number
+  /** The record that it changed, and the record after it. */
+  base: RecordContent
+  record: RecordContent
+  to?: string
+  undone: boolean
+  /** A recover may name it, if its signer is strong enough and the recovery window is not over. */
+  open: boolean
 }
 export interface HistoryEntry {
   op: string
@@ -138,10 +174,14 @@ export interface HistoryEntry {
   time: string
   undone: boolean
   operation: string
+  /** Only a transfer after which the passport has arrived has these. */
+  closed?: string
+  arrived?: string
+  arrival?: string
 }
 export function verifyHistory(
   id: string,
-  operations: Pick<HistoryEntry, 'time' | 'operation'>[],
+  operations: Pick<HistoryEntry, 'time' | 'operation' | 'closed' | 'arrival'>[],
   policy?: { recoveryWindowSeconds?: number },
 ): Promise<Proved>
 
@@ -155,6 +195,9 @@ export interface ShownStrand extends Strand {
 export interface ShownRecord extends Head {
   kind: 'passport' | 'organisation'
   status: string
+  to?: string
+  /** Only a resolver's answer has it. */
+  proof?: { origin: string; asOf: string; stale?: boolean }
   created: string
   updated: string
   finalAt?: string
@@ -217,7 +260,8 @@ export interface OrganisationQuery {
 }
 
 export class Registry {
-  constructor(address: string | URL)
+  constructor(address: string | URL, options?: { ahead?: number })
+  now(): number
   info(options?: RequestOptions): Promise<{
     country: string
     accreditationKeys: string[]
@@ -231,6 +275,9 @@ export class Registry {
     options?: RequestOptions,
   ): Promise<(Partial<Submitted> & { status: number; problem?: Problem })[]>
   record(id: string, options?: ReadOptions): Promise<ShownRecord>
+  privateStrands(id: string, country: string, key: Key, options?: ReadOptions): Promise<Disclosure[]>
+  bundle(id: string, options?: ReadOptions & { disclosures?: Disclosure[] }): Promise<string[]>
+  published(id: string, options?: ReadOptions): Promise<string>
   records(
     ids: string[],
     options?: ReadOptions,
@@ -246,6 +293,7 @@ export class Registry {
 }
 
 export class RegistryError extends Error implements Problem {
+  constructor(status: number, problem: Problem, options?: ErrorOptions)
   status: number
   kind?: string
   type?: string

@@ -1,5 +1,7 @@
 // The HTTP interface of a registry (openapi.yaml).
 import { verifyHistory } from './history.js'
+import { signText } from './jws.js'
+import { readDisclosure, subjectOf } from './strands.js'
 
 const problems = 'https://dcann.org/problems/'
 
@@ -7,6 +9,8 @@ const problems = 'https://dcann.org/problems/'
 const silence = 60_000 // for the next line of a stream, which has a heartbeat every 15 s
 const short = 60_000 // for a whole answer
 const long = 600_000 // for the answer to a batch: a node takes up to 5 min to receive one
+
+const maxPages = 1024 // of a bundle
 
 /**
  * A refusal. It has status, the members of the problem document, and kind: conflict, not-found, quota,
@@ -30,9 +34,17 @@ export class RegistryError extends Error {
 export class Registry {
   #base
   #written // the Dcann-Index of the last write
+  #ahead // how far the registry's clock is ahead of this one, in ms
 
-  constructor(address) {
+  /** ahead stands in until the registry has told its time. */
+  constructor(address, { ahead = 0 } = {}) {
     this.#base = String(address).replace(/\/+$/, '')
+    this.#ahead = ahead
+  }
+
+  /** The registry's time in seconds since 1970. info sets this clock. */
+  now() {
+    return Math.floor((Date.now() + this.#ahead) / 1000)
   }
 
   async #fetch(
@@ -79,7 +91,10 @@ export class Registry {
 
   /** Country, policy, keys and limits. */
   async info({ signal } = {}) {
-    return (await this.#fetch('/.well-known/dcann-registry', { signal })).json()
+    const response = await this.#fetch('/.well-known/dcann-registry', { signal, cache: 'no-store' })
+    const date = Date.parse(response.headers.get('date'))
+    if (date) this.#ahead = date - Date.now()
+    return response.json()
   }
 
   /** Sends an operation, an acceptance or a status. To send it again is safe, and gets the first answer. */
@@ -106,6 +121,45 @@ export class Registry {
   /** The record as the registry shows it. All reads have the options consistency, minIndex and signal. */
   async record(id, options) {
     return (await this.#read(`/v1/records/${id}`, options)).json()
+  }
+
+  /**
+   * The disclosures of all strands that the registry stores of a passport, for a rotation key in force. Take
+   * country from a verified history: a registry that claimed another could show the request there. Nothing
+   * proves that the list is complete or current, so compare the digests with a verified record.
+   */
+  async privateStrands(id, country, key, options) {
+    const info = await this.info(options)
+    if (info.country !== country) throw new Error(`this is the registry of ${info.country}: expected that of ${country}`)
+    const { jws } = await signText(key, 'dcann-ask+jwt', { v: 1, iss: id, aud: country, iat: this.now() })
+    const ask = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: jws }
+    const { strands = [] } = await (await this.#read(`/v1/records/${id}/private`, { ...options, ...ask })).json()
+    return Promise.all(strands.map((s) => readDisclosure(s.disclosure)))
+  }
+
+  /**
+   * The pages of the proof of a record, as texts, with the granted strands of the option disclosures. The
+   * registry first publishes all that it has taken. This package does not verify proofs.
+   */
+  async bundle(id, { disclosures = [], ...options } = {}) {
+    const body = JSON.stringify({ disclosures: disclosures.map((d) => d.text) })
+    const post = disclosures.length > 0 && { method: 'POST', headers: { 'content-type': 'application/json' }, body }
+    const pages = []
+    for (let query = { sealed: true }; pages.length < maxPages; ) {
+      pages.push(await (await this.#read(`/v1/records/${id}/bundle`, { ...options, ...post, query })).text())
+      const { from = 0, entries = [], more } = JSON.parse(pages.at(-1)).record
+      if (!more) return pages
+      query = { from: from + entries.length + entries.filter((e) => e.standing).length }
+    }
+    throw new Error(`${id}: a proof of more than ${maxPages} pages`)
+  }
+
+  /**
+   * Waits until the registry has published all that it has taken, so that resolvers and gates can see it. The
+   * result is the proof of what its map says of the record, as text.
+   */
+  async published(id, options) {
+    return (await this.#read(`/v1/subjects/${await subjectOf(id)}/bundle`, { ...options, query: { sealed: true } })).text()
   }
 
   /** Many records: for each identifier {id, status, record}, or problem instead of record. */

@@ -1,6 +1,6 @@
 // Operations and statements (FORMAT.md, "Operations" and "Statements"). Each function signs one, and returns
 // what Registry.submit takes. head is the record as it is now: what Registry.record, Registry.verified or a
-// function here returned.
+// function here returned. The last argument of an operation can give its time, { iat: registry.now() }.
 import { signText } from './jws.js'
 
 const now = () => Math.floor(Date.now() / 1000)
@@ -18,25 +18,28 @@ async function operation(key, payload, disclosures = []) {
   }
 }
 
-const next = (act, head) => ({ v: 1, act, id: head.id, prev: head.head, seq: head.seq + 1, iat: now() })
+const next = (act, head, { iat = now() } = {}) => ({ v: 1, act, id: head.id, prev: head.head, seq: head.seq + 1, iat })
 
 /** Makes a passport or an organisation. key stands in the record's rotation. */
-export const create = (key, country, record, disclosures) =>
-  operation(key, { v: 1, act: 'create', country, seq: 0, iat: now(), record }, disclosures)
+export const create = (key, country, record, disclosures, { iat = now() } = {}) =>
+  operation(key, { v: 1, act: 'create', country, seq: 0, iat, record }, disclosures)
 
 /** Replaces the record. Disclosures that the registry holds need not be given again. */
-export const update = (key, head, record, disclosures) =>
-  operation(key, { ...next('update', head), record }, disclosures)
+export const update = (key, head, record, disclosures, when) =>
+  operation(key, { ...next('update', head, when), record }, disclosures)
 
 /** Undoes the operation named undo and all after it, by a stronger key than signed them. */
-export const recover = (key, head, undo, record, disclosures) =>
-  operation(key, { ...next('recover', head), undo, record }, disclosures)
+export const recover = (key, head, undo, record, disclosures, when) =>
+  operation(key, { ...next('recover', head, when), undo, record }, disclosures)
+
+/** Begins the move of a passport to the country to. finishMove ends it, once no key can undo this. */
+export const transfer = (key, head, to, record, when) => operation(key, { ...next('transfer', head, when), to, record })
 
 /** Ends a record. For 72 hours a stronger key can recover it. */
-export const deactivate = (key, head) => operation(key, next('deactivate', head))
+export const deactivate = (key, head, when) => operation(key, next('deactivate', head, when))
 
 /** Removes what is kept of a passport that was deactivated more than 72 hours ago. */
-export const erase = (key, head) => operation(key, next('erase', head))
+export const erase = (key, head, when) => operation(key, next('erase', head, when))
 
 async function statement(key, typ, path, payload, kid) {
   const { jws, name } = await signText(key, typ, { v: 1, ...payload, iat: payload.iat ?? now() }, kid)

@@ -97,7 +97,9 @@ async function playHistory(file) {
 }
 
 const types = readFileSync(new URL('../index.d.ts', import.meta.url), 'utf8')
-for (const name in client) ok(types.match(`export (class|function) ${name}\\b`), `index.d.ts lacks ${name}`)
+const typed = await Promise.all([...types.matchAll(/^export \* from '\.(.+)'$/gm)].map((m) => import('..' + m[1])))
+for (const name in client)
+  ok(typed.some((module) => name in module) || types.match(`export (class|function) ${name}\\b`), `index.d.ts lacks ${name}`)
 await playExamples()
 await changeLists()
 let histories = 0,

@@ -1,0 +1,130 @@
+// A passport that moves between countries (FORMAT.md, "Arrival").
+import { fromBase64 } from './bytes.js'
+import { verifyHistory } from './history.js'
+import { signText } from './jws.js'
+import { RegistryError } from './registry.js'
+
+/** @import { Key, Proved, ReadOptions, Registry } from './index.js' */
+
+/** @typedef {(country: string) => Registry} Registries gives the registry of a country, from a source that you trust */
+
+/** @type {ReadOptions} */
+const newest = { consistency: 'linearizable' }
+
+const maxMoves = 4
+
+/**
+ * @param {unknown} error
+ * @param {string[]} kinds
+ */
+const refused = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
+
+/**
+ * Finds the country in which a passport lives, or the one that has closed it if it has not arrived yet.
+ * @param {string} id
+ * @param {Registries} registries
+ * @param {string} country the first to ask
+ * @param {ReadOptions} options
+ */
+async function locate(id, registries, country, options) {
+  let donor
+  for (let hops = 0; hops <= maxMoves + 1; hops++) {
+    try {
+      const { status, seq, to } = await registries(country).record(id, options)
+      if (status !== 'moved' || !to) return { country, status }
+      if (donor && seq <= donor.seq) return donor // it is coming back to a country that it had left
+      donor = { country, status, seq }
+      country = to
+    } catch (error) {
+      if (donor && refused(error, 'misdirected', 'not-found')) return donor
+      const elsewhere = refused(error, 'misdirected') && /** @type {{ country?: string }} */ (error).country
+      if (!elsewhere) throw error
+      country = elsewhere
+    }
+  }
+  throw new Error(`${id}: the registries send it on more than ${maxMoves} times`)
+}
+
+/**
+ * The history in a proof. A registry shows it in no other way once it has closed a passport.
+ * @param {string[]} pages
+ */
+function historyIn(pages) {
+  /** @type {{ time: string, operation: string, closed?: string, arrival?: string }[]} */
+  const history = []
+  for (const { jws, time } of pages.flatMap((page) => JSON.parse(page).record.entries ?? [])) {
+    const typ = jws && JSON.parse(new TextDecoder().decode(fromBase64(jws.split('.')[0]))).typ
+    const at = new Date(time).toISOString()
+    if (typ === 'dcann-op+sd-jwt') history.push({ time: at, operation: jws + '~' })
+    if (typ === 'dcann-arrival+jwt') Object.assign(history[history.length - 1], { closed: at, arrival: jws })
+  }
+  return history
+}
+
+/**
+ * Follows a passport to its country, and verifies its history. With closed, that country has let it go, and
+ * finishMove is next. The error is a RegistryError of kind gone if the passport was erased.
+ * @param {string} id
+ * @param {Registries} registries
+ * @param {{ country?: string, signal?: AbortSignal }} [options] country is where it was last seen
+ * @returns {Promise<Proved & { closed: boolean, recoveryWindowSeconds: number }>}
+ */
+export async function findPassport(id, registries, { country: first = id.split(':')[2], signal } = {}) {
+  const options = { ...newest, signal }
+  const { country, status } = await locate(id, registries, first, options)
+  if (status === 'erased') throw new RegistryError(410, { type: 'https://dcann.org/problems/gone', detail: `${id} was erased` })
+  const registry = registries(country)
+  const closed = status === 'moved'
+  const [{ policy }, history] = await Promise.all([
+    registry.info(options),
+    closed ? registry.bundle(id, options).then(historyIn) : registry.history(id, options),
+  ])
+  const proved = await verifyHistory(id, history, policy)
+  if (proved.country !== country || (closed && !proved.to))
+    throw new Error(`${id}: country ${country} says that it is ${status} there, which its holder has not signed`)
+  return { ...proved, closed, recoveryWindowSeconds: policy.recoveryWindowSeconds }
+}
+
+/**
+ * Brings a passport that its country has closed to the next one, with all its strands, and shows the old country
+ * that it has arrived. To call it again is safe: it goes on where it was interrupted.
+ * @param {Key} key in the rotation of the transfer
+ * @param {{ id: string, from: string, to: string, disclosures?: import('./index.js').Disclosure[] }} move
+ *   disclosures are those of strands in the transfer's record, in case the old country withholds one
+ * @param {Registries} registries
+ */
+export async function finishMove(key, { id, from, to, disclosures = [] }, registries) {
+  const [donor, recipient] = [registries(from), registries(to)]
+  await Promise.all([donor.info(), recipient.info()]) // sets their clocks
+  const arrived = async () => (await locate(id, registries, from, newest)).country !== from
+  let closing = await donor.bundle(id, newest)
+
+  /**
+   * @param {Registry} registry
+   * @param {string} path
+   * @param {string[]} pages
+   */
+  async function show(registry, path, pages) {
+    const seal = JSON.parse(closing[closing.length - 1]).seal.root
+    const { jws } = await signText(key, 'dcann-arrival+jwt', { v: 1, sub: id, from, seal, iat: registry.now() })
+    await registry.submit({ id, path, type: 'application/json', text: `{"statement":"${jws}","bundle":[${pages.join()}]}` })
+  }
+
+  if (!(await arrived())) {
+    // What does not travel now never reaches the recipient, so a failure of this read ends the attempt.
+    const all = [...disclosures, ...(await donor.privateStrands(id, from, key, newest))]
+    const signed = /** @type {import('./index.js').Passport} */ (
+      (await verifyHistory(id, historyIn(closing), { recoveryWindowSeconds: Infinity })).record
+    )
+    const granted = signed.strands.flatMap(
+      (s) => all.find((d) => d.digest === s['...'] && d.strand.visibility === 'granted') ?? [],
+    )
+    closing = await donor.bundle(id, { ...newest, disclosures: granted })
+    try {
+      await show(recipient, '/v1/arrivals', closing)
+    } catch (error) {
+      if (!refused(error, 'conflict', 'gone') || !(await arrived())) throw error // another device may have been faster
+    }
+  }
+  await show(donor, '/v1/departures', [await recipient.published(id, newest)])
+}

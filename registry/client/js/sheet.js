@@ -1,0 +1,154 @@
+// The recovery sheet (FORMAT.md, "The recovery sheet"). The caller brings the English word list of BIP-39.
+import { sha256, toBytes, toNumber } from './bytes.js'
+import { isIdentifier } from './device.js'
+import { fromCryptoKeys } from './keys.js'
+import { qrCode } from './qr.js'
+import { pairOf } from './seed.js'
+
+/** @import { Key } from './index.js' */
+
+/** @typedef {{ id: string, words: string[] }} Sheet */
+
+const mark = 'dcann-recovery-'
+const length = 24
+
+/** The longest sheet that is read, in bytes. */
+export const maxSheet = 64 << 10
+
+const faults = {
+  'too-large': 'the sheet is larger than 64 KiB',
+  'not-text': 'the sheet is not plain text: type its identifier and its words',
+  version: 'the sheet is of a later release',
+  identifier: 'the identifier on the sheet is mistyped',
+  'no-identifier': 'the sheet has no identifier',
+  surplus: 'the sheet has a word too many',
+  unknown: 'a word is not one that a sheet can have',
+  missing: 'a word is missing',
+  swapped: 'a word and the next are swapped',
+  wrong: 'a word is wrong',
+  several: 'more than one word is wrong, or their order is',
+  other: 'the words are those of another passport',
+}
+
+/** What is wrong with a sheet. It names the place of a word, and never a word. */
+export class SheetError extends Error {
+  /**
+   * @param {keyof typeof faults} fault
+   * @param {number} [place] from 1 on
+   */
+  constructor(fault, place) {
+    super(faults[fault] + (place === undefined ? '' : `: number ${place}`))
+    this.name = 'SheetError'
+    this.fault = fault
+    this.place = place
+  }
+}
+
+/** @type {(seed: Uint8Array) => Promise<Key>} */
+const keyOf = async (seed) => /** @type {Key} */ (await fromCryptoKeys(await pairOf(seed)))
+
+/**
+ * A recovery key and its words.
+ * @param {string[]} list
+ * @param {Uint8Array} [seed]
+ */
+export async function newRecoveryKey(list, seed = crypto.getRandomValues(new Uint8Array(32))) {
+  const bits = (toNumber(seed) << 8n) | BigInt((await sha256(seed))[0])
+  const words = Array.from({ length }, (_, i) => list[Number((bits >> BigInt(11 * (length - 1 - i))) & 2047n)])
+  return { key: await keyOf(seed), words }
+}
+
+/**
+ * The sheet in one line, as its QR code has it.
+ * @param {Sheet} sheet
+ */
+export const sheetLine = ({ id, words }) => `${mark}1 ${id} ${words.join(' ')}`
+
+/**
+ * The sheet as a text file.
+ * @param {Sheet} sheet
+ */
+export function sheetText(sheet) {
+  let text = `${mark}1
+# The recovery sheet of your data passport. Keep it on paper, in a safe place.
+# Whoever has it can take your passport. Nobody can give it back to you.
+# If your device is lost or stolen, type at once:  dcann wallet recover
+
+${sheet.id}
+
+`
+  sheet.words.forEach((word, i) => (text += `${String(i + 1).padStart(2)} ${i % 4 === 3 ? word + '\n' : word.padEnd(12)}`))
+  const code = qrCode(sheetLine(sheet))
+  for (let y = -4; y < code.length + 4; y += 2) {
+    const row = code.map((_, x) => ' ▀▄█'[(code[y]?.[x] ? 1 : 0) + (code[y + 1]?.[x] ? 2 : 0)])
+    text += ('    ' + row.join('')).trimEnd() + '\n'
+  }
+  return text
+}
+
+/**
+ * Reads a sheet as it was saved, typed or scanned. sheetKey checks that the words belong together.
+ * @param {string | Uint8Array} source
+ * @param {string[]} list
+ * @returns {Sheet}
+ */
+export function parseSheet(source, list) {
+  if (source.length > maxSheet) throw new SheetError('too-large')
+  const text = typeof source === 'string' ? source : Array.from(source, (byte) => String.fromCharCode(byte)).join('')
+  if (['%PDF', 'PK\x03\x04', '{\\rtf', '\x89PNG', '\xff\xd8\xff'].some((start) => text.startsWith(start)))
+    throw new SheetError('not-text')
+  const plain = text.replaceAll('\0', '').replace(/[\x80-\uffff]/g, ' ').replace(/#[^\r\n]*/g, '').toLowerCase()
+  const words = Array(length).fill('')
+  let id = ''
+  let next = 1
+  for (const [token] of plain.matchAll(/dcann-recovery-\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+/g)) {
+    if (token.startsWith(mark)) {
+      if (token !== mark + '1') throw new SheetError('version')
+    } else if (token.startsWith('did:')) {
+      if (!isIdentifier(token)) throw new SheetError('identifier')
+      id = token
+    } else if (/^\d/.test(token)) next = Number(token)
+    else if (!token.endsWith(':')) {
+      if (words[next - 1] !== '') throw new SheetError('surplus', next)
+      words[next - 1] = listedWord(token, list)
+      if (!words[next - 1]) throw new SheetError('unknown', next)
+      next++
+    }
+  }
+  if (!id) throw new SheetError('no-identifier')
+  if (words.includes('')) throw new SheetError('missing', words.indexOf('') + 1)
+  return { id, words }
+}
+
+/**
+ * The word of the list that was typed, or undefined. Its first four letters are enough.
+ * @param {string} typed in lower case
+ * @param {string[]} list
+ */
+export const listedWord = (typed, list) => list.find((word) => word === typed || (typed.length >= 4 && word.startsWith(typed)))
+
+/**
+ * The key of a sheet, which must be among the passport's. If it is not, all other words are tried in each place, to
+ * name the wrong one.
+ * @param {Sheet} sheet
+ * @param {string[]} among the rotation keys of the passport's verified history
+ * @param {string[]} list
+ */
+export async function sheetKey({ words }, among, list) {
+  /** The key of these words, if their checksum fits. @param {number[]} numbers */
+  async function read(numbers) {
+    const bytes = toBytes(numbers.reduce((bits, n) => (bits << 11n) | BigInt(n), 0n), 33)
+    const seed = bytes.slice(0, 32)
+    return (await sha256(seed))[0] === bytes[32] ? keyOf(seed) : undefined
+  }
+  const fits = async (/** @type {number[]} */ numbers) => among.includes((await read(numbers))?.multikey ?? '')
+
+  const typed = words.map((word) => list.indexOf(word))
+  const key = await read(typed)
+  if (key && among.includes(key.multikey)) return key
+  for (let i = 1; i < length; i++)
+    if (await fits(typed.with(i - 1, typed[i]).with(i, typed[i - 1]))) throw new SheetError('swapped', i)
+  for (let i = 0; i < length; i++)
+    if ((await Promise.all(list.map((_, n) => fits(typed.with(i, n))))).includes(true)) throw new SheetError('wrong', i + 1)
+  throw new SheetError(key ? 'other' : 'several')
+}
