@@ -1,0 +1,30 @@
+// What the screens share that end with an open passport.
+import { Session } from '../model/session.js'
+import { confirm } from '../ui/dialog.js'
+import { h } from '../ui/dom.js'
+import { list, note, row } from '../ui/parts.js'
+import { t } from '../ui/text.js'
+
+/** @type {import('../model/session.js').AskComplete} */
+const askComplete = (strands) =>
+  confirm({
+    title: t('complete.title'),
+    body: [
+      h('p', null, t('complete.body')),
+      list(strands.length > 0 ? strands.map((d) => row({ title: d.strand.id })) : row({ title: t('complete.none') })),
+    ],
+    yes: t('complete.yes'),
+    no: t('complete.no'),
+  })
+
+/**
+ * @param {import('../model/host.js').Host} host
+ * @param {import('../model/passkey.js').Device} device
+ */
+export const openSession = (host, device) => Session.open(host, device, askComplete)
+
+/**
+ * Passkeys ignore ports, so every server on her machine can ask for one of a name below localhost.
+ * @param {import('../model/host.js').Host} host
+ */
+export const localWarning = (host) => host.local && note(t('welcome.local'))

@@ -1,0 +1,35 @@
+// The first screen: get a passport, or come back to one.
+import { usePasskey } from '../model/passkey.js'
+import { Store } from '../model/store.js'
+import { actions, button, link } from '../ui/actions.js'
+import { h } from '../ui/dom.js'
+import { icon } from '../ui/icons.js'
+import { card, list, notice, page, points, row } from '../ui/parts.js'
+import { enter, requestWaits } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { localWarning, openSession } from './sign-in.js'
+
+/** @param {import('../ui/router.js').Context} context */
+export default function welcome({ host }) {
+  const known = Boolean(new Store('settings').get('passport'))
+  const begin = link(t('welcome.begin'), '#/begin', { kind: known ? 'secondary' : 'primary' })
+  const open = button(t('welcome.open'), async (say) => {
+    const device = await usePasskey()
+    say(t('welcome.opening'))
+    await enter(await openSession(host, device))
+  }, { kind: known ? 'primary' : 'secondary' })
+
+  const [title, lead] = known ? [t('welcome.back'), t('welcome.back.lead')] : [t('welcome.title'), t('welcome.lead')]
+  const screen = page({ title, lead },
+    requestWaits() && notice('info', t('welcome.request')),
+    !known && !requestWaits() &&
+      card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),
+    actions(known ? [open, begin] : [begin, open]),
+    list(
+      row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
+      row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' })),
+    localWarning(host))
+  screen.classList.add('welcome')
+  screen.prepend(h('div', { class: 'cover' }, icon('globe')))
+  return screen
+}

@@ -1,0 +1,91 @@
+// Buttons and forms. While an action runs they show that it does, and its error becomes a sentence beside them.
+import { h } from './dom.js'
+import { explain } from './errors.js'
+import { icon } from './icons.js'
+import { notice } from './parts.js'
+
+/** @import { Children } from './dom.js' */
+/** @import { IconName } from './icons.js' */
+
+/** @typedef {(progress: string) => void} Say tells what a long action is doing */
+/**
+ * @typedef {object} Look
+ * @property {'primary' | 'secondary' | 'danger' | 'quiet'} [kind]
+ * @property {IconName} [icon]
+ * @property {string} [label] for screen readers, if the text alone is unclear
+ */
+
+/** @type {WeakMap<Element, Element>} the last error at a group of buttons */
+const errors = new WeakMap()
+let running = 0
+
+/** Whether an action is under way. */
+export const isBusy = () => running > 0
+
+/**
+ * Runs the action of a control, unless one of its group is running.
+ * @param {HTMLElement} control
+ * @param {(say: Say) => unknown} action
+ */
+export async function run(control, action) {
+  const group = control.closest('.actions, .row') ?? control
+  if (group.matches('[aria-busy]') || group.querySelector('[aria-busy]')) return
+  const progress = h('p', { class: 'progress', role: 'status' })
+  errors.get(group)?.remove()
+  group.after(progress)
+  control.setAttribute('aria-busy', 'true')
+  running++
+  try {
+    await action((text) => (progress.textContent = text))
+  } catch (error) {
+    const shown = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error)))
+    errors.set(group, shown)
+    if (group.isConnected) group.before(shown)
+    else document.querySelector('.page-head')?.after(shown) // she has gone on to another screen
+    shown.scrollIntoView({ block: 'nearest' })
+  } finally {
+    running--
+    control.removeAttribute('aria-busy')
+    progress.remove()
+  }
+}
+
+/**
+ * @param {string} text
+ * @param {(say: Say) => unknown} action
+ * @param {Look} [look]
+ */
+export function button(text, action, { kind = 'secondary', icon: name, label } = {}) {
+  const control = h('button', { type: 'button', class: `button ${kind}`, 'aria-label': label }, name && icon(name), text)
+  control.addEventListener('click', () => run(control, action))
+  return control
+}
+
+/**
+ * A link that looks like a button.
+ * @param {string} text
+ * @param {string} href
+ * @param {Look} [look]
+ */
+export const link = (text, href, { kind = 'secondary', icon: name, label } = {}) =>
+  h('a', { href, class: `button ${kind}`, 'aria-label': label }, name && icon(name), text)
+
+/** Buttons that belong together. Only one of them runs at a time. @type {(...buttons: Children) => HTMLElement} */
+export const actions = (...buttons) => h('div', { class: 'actions' }, buttons)
+
+/**
+ * Fields with a button below. The action checks them, so that every complaint is in the wallet's own words.
+ * @param {string | (Look & { text: string, beside?: Children })} submit
+ * @param {(data: FormData, say: Say) => unknown} action
+ * @param {Children} children
+ */
+export function form(submit, action, ...children) {
+  const { text, kind = 'primary', icon: name, beside } = typeof submit === 'string' ? { text: submit } : submit
+  const control = h('button', { type: 'submit', class: `button ${kind}` }, name && icon(name), text)
+  const element = h('form', { novalidate: true }, children, actions(control, beside))
+  element.addEventListener('submit', (event) => {
+    event.preventDefault()
+    run(control, (say) => action(new FormData(element), say))
+  })
+  return element
+}

@@ -1,0 +1,169 @@
+// Shows the screen that the address names. Routes are in the fragment, which reaches no server.
+import { actions, button } from './actions.js'
+import { h, replace } from './dom.js'
+import { explain } from './errors.js'
+import { notice, page } from './parts.js'
+import { t } from './text.js'
+
+/** @import { Host } from '../model/host.js' */
+/** @import { Session } from '../model/session.js' */
+
+/**
+ * @typedef {object} Context what a screen gets
+ * @property {Session} session a public screen may have none
+ * @property {Host} host
+ * @property {string[]} params the groups of the route's pattern, decoded
+ * @property {AbortSignal} signal ends when another screen is shown
+ */
+
+/**
+ * @typedef {object} Route
+ * @property {RegExp} hash
+ * @property {() => Promise<{ default: (context: Context) => HTMLElement | Promise<HTMLElement> }>} load
+ * @property {string} [tab] the one that is marked in the navigation
+ * @property {'public' | 'any-state'} [access] by default, a screen needs a passport that this device can use
+ */
+
+/**
+ * @typedef {object} App
+ * @property {Route[]} routes
+ * @property {Host} host
+ * @property {() => string} home
+ * @property {(route: Route | undefined, session: Session | undefined) => void} frame draws what is around the screen
+ */
+
+export const main = h('main')
+
+/** @type {App} */
+let app
+/** @type {Session | undefined} */
+let session
+let shown = new AbortController()
+
+/** @param {App} application */
+export function start(application) {
+  app = application
+  addEventListener('hashchange', redraw)
+  return redraw()
+}
+
+/**
+ * @param {string} hash
+ * @param {{ replace?: boolean }} [options] with replace, the button Back skips the present screen
+ */
+export function go(hash, { replace = false } = {}) {
+  history[replace || hash === location.hash ? 'replaceState' : 'pushState'](null, '', hash)
+  return redraw()
+}
+
+// Where she wanted to go before she signed in, such as a company's request. It outlasts a reload, in this tab only.
+const destination = {
+  inMemory: '',
+  get() {
+    try {
+      return sessionStorage.getItem('destination') ?? this.inMemory
+    } catch {
+      return this.inMemory
+    }
+  },
+  /** @param {string} hash */
+  set(hash) {
+    this.inMemory = hash
+    try {
+      sessionStorage.setItem('destination', hash)
+    } catch {
+      // The browser allows no storage.
+    }
+  },
+}
+
+/** Whether a company's request waits for her to sign in. */
+export const requestWaits = () => destination.get().startsWith('#request=')
+
+/** Goes where she wanted to go before she signed in, or else home. */
+export function proceed() {
+  const hash = destination.get() || app.home()
+  destination.set('')
+  return go(hash, { replace: true })
+}
+
+/**
+ * Makes a session that of the page.
+ * @param {Session} opened
+ * @param {string} [first] a screen to show before she proceeds
+ */
+export function enter(opened, first) {
+  session?.close()
+  session = opened
+  session.watch(() => app.frame(routeOf(location.hash), session))
+  return first ? go(first, { replace: true }) : proceed()
+}
+
+/** @param {string} hash */
+const routeOf = (hash) => app.routes.find((route) => route.hash.test(hash))
+
+/** The only screens that help in some states of a passport. @type {Record<string, string | undefined>} */
+const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#/move-country' }
+
+/** @param {Route | undefined} route */
+function detour(route) {
+  if (!route) return session ? app.home() : '#/welcome'
+  if (route.access === 'public') return undefined
+  const other = session ? route.access !== 'any-state' && screenOfState[session.state] : '#/welcome'
+  if (other && (!requestWaits() || location.hash.startsWith('#request='))) destination.set(location.hash)
+  return other
+}
+
+/** Builds the present screen anew. @returns {Promise<void>} */
+export async function redraw() {
+  const route = routeOf(location.hash)
+  const other = detour(route)
+  if (other || !route) return go(other || '#/welcome', { replace: true })
+  shown.abort()
+  const { signal } = (shown = new AbortController())
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close()
+  app.frame(route, session)
+  main.inert = true // the old screen stays for a moment, so that a quick one does not flicker
+  const slow = setTimeout(() => signal.aborted || show(h('p', { class: 'loading', role: 'status' }, t('loading'))), 250)
+  let screen
+  try {
+    const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
+    screen = await (await route.load()).default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
+  } catch (error) {
+    if (!signal.aborted) screen = failure(error, redraw)
+  }
+  clearTimeout(slow)
+  if (screen && !signal.aborted) show(screen)
+}
+
+/** @param {string} [part] */
+function decode(part = '') {
+  try {
+    return decodeURIComponent(part)
+  } catch {
+    return part
+  }
+}
+
+/**
+ * Puts a page in the place of the present one, under the same address: the next step of a screen.
+ * @param {HTMLElement} screen
+ */
+export function show(screen) {
+  main.inert = false
+  replace(main, screen)
+  const title = screen.querySelector('h1')
+  document.title = title ? `${title.textContent} · ${t('app')}` : t('app')
+  scrollTo(0, 0)
+  title?.focus({ preventScroll: true })
+}
+
+/**
+ * The page for a screen that could not be built.
+ * @param {unknown} error
+ * @param {() => unknown} again
+ */
+export const failure = (error, again) =>
+  page({ title: t('failed') },
+    h('div', { role: 'alert' }, notice('danger', explain(error))),
+    actions(button(t('again'), again, { kind: 'primary' })))
