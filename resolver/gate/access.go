@@ -23,23 +23,20 @@ func (g *Gate) allow(ctx context.Context, name grant.Name, key jws.Multikey, act
 	choose func(paths []string) string) (*allowed, error) {
 	a := &allowed{name: name, facts: grant.Facts{Now: g.now(), Action: action, TokenKey: key}}
 	f, content := &a.facts, &a.row.Content
-	var holder struct { // a part of account, which is quicker to decode
-		Seq     uint64
-		Blocked bool
-	}
+	var holder account
 	err := g.store.view(ctx, func(t *rows) error {
-		if !t.get(grants+string(name), &a.row) {
+		if !recall(t, grants+string(name), &a.row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
 		f.Deposit, f.Path = a.row.Deposit, choose(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
 		}
-		t.get(accounts+string(content.Iss), &holder)
-		if p, ok := t.placeOf(content.Iss, f.Path); ok && !holder.Blocked {
+		recall(t, accounts+string(content.Iss), &holder)
+		if p := (place{}); recall(t, places+f.Path, &p) && p.belongsTo(content.Iss) && !holder.Blocked {
 			f.Strands = p.strands()
 		}
-		t.get(a.accessesKey(), &f.Accesses)
+		recall(t, a.accessesKey(), &f.Accesses)
 		return nil
 	})
 	if err != nil {
@@ -76,7 +73,7 @@ func containing(route string) func([]string) string {
 // lock, so no revocation and no other access comes between this and the receipt.
 func (g *Gate) again(t *rows, a *allowed) error {
 	a.row, a.facts.Accesses = grantRow{}, grant.Accesses{}
-	t.get(grants+string(a.name), &a.row)
+	recall(t, grants+string(a.name), &a.row)
 	t.get(a.accessesKey(), &a.facts.Accesses)
 	a.facts.Now, a.facts.Deposit = g.now(), a.row.Deposit
 	return grant.Check(&a.row.Content, &a.facts)
@@ -93,8 +90,8 @@ func (g *Gate) addAccess(t *rows, a *allowed, c grant.ReceiptContent) (string, e
 func (g *Gate) watches(ctx context.Context, a *allowed) (ended, allowed func() error) {
 	content, path, key := a.row.Content, a.facts.Path, a.facts.TokenKey
 	ended = func() error {
-		var row struct{ Deposit grant.Deposit }
-		if _, err := g.store.read(ctx, grants+string(a.name), &row); err != nil {
+		var row grantRow
+		if err := g.store.view(ctx, func(t *rows) error { recall(t, grants+string(a.name), &row); return nil }); err != nil {
 			return err
 		}
 		return grant.CheckScope(&content, &grant.Facts{Now: g.now(), Deposit: row.Deposit, Path: path})
@@ -115,11 +112,17 @@ func (g *Gate) readGranted(c *call, name grant.Name, key jws.Multikey, route str
 		if a.facts.Accesses.Reading(g.now()) {
 			return nil
 		}
+		receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.facts.Path}
+		signed, err := g.nextReceipt(name, &a.row, receipt, g.now()).Sign(g.signer())
+		if err != nil {
+			return err
+		}
 		return g.store.update(ctx, a.row.Content.Iss, func(t *rows) error {
 			if err := g.again(t, a); err != nil || a.facts.Accesses.Reading(a.facts.Now) {
 				return err
 			}
-			_, err := g.addAccess(t, a, grant.ReceiptContent{Event: grant.EventRead})
+			t.signed = signed
+			_, err := g.addAccess(t, a, receipt)
 			return err
 		})
 	})

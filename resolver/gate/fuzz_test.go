@@ -47,7 +47,7 @@ func FuzzRestore(f *testing.F) {
 		f.Cleanup(func() { rows.Close() })
 		return rows
 	}
-	g, to := &Gate{store: store{open()}, now: func() time.Time { return time.Unix(1, 0) }}, open()
+	g, to := &Gate{store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}, open()
 	var backup bytes.Buffer
 	err := g.store.update(f.Context(), "", func(t *rows) error { t.put(grants+"a", grantRow{}); return nil })
 	if err != nil || g.Backup(f.Context(), &backup, false) != nil {

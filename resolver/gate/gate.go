@@ -44,7 +44,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	if err := c.complete(); err != nil {
 		return nil, err
 	}
-	g := &Gate{config: c, now: c.Resolver.Now, store: store{c.Rows},
+	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, 2), lookups: rates(c.Limits.LookupsPerSecond, 20)}
 	if g.contents = (stored{g}); c.Upstream != nil {

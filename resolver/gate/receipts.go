@@ -22,11 +22,12 @@ func (g *Gate) addReceipt(t *rows, name grant.Name, row *grantRow, c grant.Recei
 			}
 		}
 	}
-	now := g.now()
-	c.Grant, c.Seq, c.Prev, c.Iat = name, row.Seq, row.Prev, now.Unix()
-	receipt, err := c.Sign(g.signer())
-	if err != nil {
-		return "", err
+	now, receipt := g.now(), t.signed
+	if c = g.nextReceipt(name, row, c, now); receipt == nil || receipt.ReceiptContent != c {
+		var err error
+		if receipt, err = c.Sign(g.signer()); err != nil {
+			return "", err
+		}
 	}
 	text := receipt.Text()
 	row.Seq, row.Prev = row.Seq+1, receipt.Name
@@ -37,6 +38,12 @@ func (g *Gate) addReceipt(t *rows, name grant.Name, row *grantRow, c grant.Recei
 		t.listReceipt(row.Content.Grantee.ID, text, now)
 	}
 	return text, nil
+}
+
+// nextReceipt completes c as the next receipt of a grant.
+func (g *Gate) nextReceipt(name grant.Name, row *grantRow, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
+	c.V, c.Iss, c.Grant, c.Seq, c.Prev, c.Iat = 1, g.config.Provider, name, row.Seq, row.Prev, now.Unix()
+	return c
 }
 
 // listReceipt appends to a party's list, under that party's lock. So cursors rise in the order of commits, and

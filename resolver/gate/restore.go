@@ -38,7 +38,7 @@ type Restored struct {
 //
 // After a failure no gate starts on the rows, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, revocations ...io.Reader) (Restored, error) {
-	r := &restore{store: store{to}, blobs: blobs, in: bufio.NewReaderSize(backup, partBytes), sum: sha256.New()}
+	r := &restore{store: newStore(to), blobs: blobs, in: bufio.NewReaderSize(backup, partBytes), sum: sha256.New()}
 	var ids []string
 	var lines []io.Reader
 	for _, f := range revocations {

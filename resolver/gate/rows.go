@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
@@ -77,6 +78,8 @@ type place struct {
 	Deleted  string `cbor:",omitempty"` // the id under which it can be brought back
 }
 
+func (p place) belongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
+
 type disclosed struct {
 	grant.Strand
 	Missing int64 `cbor:",omitempty"` // since when the record is known to lack it
@@ -123,14 +126,21 @@ type identity struct {
 func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 
 // store gives typed access to the rows.
-type store struct{ storage.Rows }
+type store struct {
+	storage.Rows
+	decoded *decodedRows
+}
+
+func newStore(r storage.Rows) store { return store{r, &decodedRows{seed: maphash.MakeSeed()}} }
 
 // rows is one view or update. After a failure of the storage its methods do nothing, and that failure becomes
 // the result of the whole.
 type rows struct {
-	reader storage.Reader
-	tx     storage.Tx // nil in a view
-	err    error
+	reader  storage.Reader
+	tx      storage.Tx // nil in a view
+	decoded *decodedRows
+	signed  *grant.Receipt // signed before the update took its lock; used if it is still the next one
+	err     error
 }
 
 func (t *rows) run(fn func(*rows) error) error {
@@ -141,13 +151,13 @@ func (t *rows) run(fn func(*rows) error) error {
 }
 
 func (s store) view(ctx context.Context, fn func(*rows) error) error {
-	return s.View(ctx, func(r storage.Reader) error { return (&rows{reader: r}).run(fn) })
+	return s.View(ctx, func(r storage.Reader) error { return (&rows{reader: r, decoded: s.decoded}).run(fn) })
 }
 
 // update runs fn under a lock, which is usually named after a passport.
 func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) error) error {
 	return s.Update(ctx, func(tx storage.Tx) error {
-		t := &rows{reader: tx, tx: tx}
+		t := &rows{reader: tx, tx: tx, decoded: s.decoded}
 		t.lock(lock)
 		return t.run(fn)
 	})
@@ -167,17 +177,19 @@ func (t *rows) lock(name registry.ID) {
 
 // get decodes a row into v, and reports whether there is one.
 func (t *rows) get(key string, v any) bool {
+	value, ok := t.bytes(key)
+	return ok && t.decode(key, value, v)
+}
+
+func (t *rows) bytes(key string) ([]byte, bool) {
 	if t.err != nil || len(key) > storage.MaxKey {
-		return false
+		return nil, false
 	}
 	value, err := t.reader.Get(key)
-	if err != nil {
-		if !errors.Is(err, storage.ErrNotFound) {
-			t.err = err
-		}
-		return false
+	if err != nil && !errors.Is(err, storage.ErrNotFound) {
+		t.err = err
 	}
-	return t.decode(key, value, v)
+	return value, err == nil
 }
 
 func (t *rows) decode(key string, value []byte, v any) bool {
@@ -260,7 +272,7 @@ func (t *rows) putAccount(id registry.ID, a account) { t.put(accounts+string(id)
 
 // placeOf returns the place at a path, if it is this passport's and is not deleted.
 func (t *rows) placeOf(holder registry.ID, path string) (p place, ok bool) {
-	ok = t.get(places+path, &p) && p.Holder == holder && p.Deleted == ""
+	ok = t.get(places+path, &p) && p.belongsTo(holder)
 	return p, ok
 }
 

@@ -25,12 +25,14 @@ func (s stored) read(w http.ResponseWriter, c *call, at target) error {
 		return s.list(w, c, at)
 	}
 	var f file
-	found, err := s.store.read(c.r.Context(), files+at.route(), &f)
+	err := s.store.view(c.r.Context(), func(t *rows) error {
+		if !recall(t, files+at.route(), &f) {
+			return errNoFile
+		}
+		return nil
+	})
 	if err != nil {
 		return err
-	}
-	if !found {
-		return errNoFile
 	}
 	content, err := s.config.Blobs.Open(c.r.Context(), f.Blob)
 	if err != nil {

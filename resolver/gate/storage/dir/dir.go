@@ -8,6 +8,7 @@
 package dir
 
 import (
+	"bufio"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -29,7 +30,8 @@ const (
 	uploads  = "uploads"
 	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
-	step = 1 << 20
+	// After its first step, a file is written in large pieces. Linux then caches it in large pages, and sends it faster.
+	smallWrite, largeWrite = 64 << 10, 256 << 10
 	// Uploads leave this much of the disk free, or an eighth of a small one. The gate's rows are often on the same
 	// disk, and nobody's upload may keep a revocation from being written.
 	reserve = 256 << 20
@@ -180,6 +182,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 
 // fill copies r to f in steps, and looks at ctx and the free space before each.
 func fill(ctx context.Context, f *os.File, r io.Reader) error {
+	w := bufio.NewWriterSize(struct{ io.Writer }{f}, smallWrite) // hides ReadFrom, which would bypass the buffer
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -187,8 +190,16 @@ func fill(ctx context.Context, f *os.File, r io.Reader) error {
 		if free, total := space(f); free < min(reserve, total/8) {
 			return fmt.Errorf("%w: the last %d KiB of the disk are kept for revocations and receipts", storage.ErrFull, free>>10)
 		}
-		if n, err := io.Copy(f, io.LimitReader(r, step)); err != nil || n < step {
+		step := int64(4 * w.Size())
+		n, err := w.ReadFrom(io.LimitReader(r, step))
+		if err != nil {
 			return err
+		}
+		if err := w.Flush(); err != nil || n < step {
+			return err
+		}
+		if w.Size() < largeWrite {
+			w = bufio.NewWriterSize(struct{ io.Writer }{f}, largeWrite)
 		}
 	}
 }

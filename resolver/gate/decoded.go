@@ -1,0 +1,47 @@
+package gate
+
+import (
+	"hash/maphash"
+	"sync/atomic"
+)
+
+// Each request for data reads the same few rows, and decoding them costs more than reading them.
+const (
+	decodedSlots = 1 << 12
+	decodedBytes = 2 << 10 // a larger row is decoded each time
+)
+
+// decodedRows remembers what the bytes of recent rows decode to. It is looked up by those bytes and not by a key,
+// so it cannot be out of date. A row takes the place of whichever had its slot.
+type decodedRows struct {
+	seed  maphash.Seed
+	slots [decodedSlots]atomic.Pointer[decodedRow]
+}
+
+type decodedRow struct {
+	bytes string
+	value any
+}
+
+// recall is get for rows that are read often. The slices in v are shared, and must not be changed.
+func recall[V any](t *rows, key string, v *V) bool {
+	value, ok := t.bytes(key)
+	if !ok {
+		return false
+	}
+	slot := &t.decoded.slots[maphash.Bytes(t.decoded.seed, value)%decodedSlots]
+	if row := slot.Load(); row != nil && row.bytes == string(value) {
+		if known, ok := row.value.(*V); ok {
+			*v = *known
+			return true
+		}
+	}
+	decoded := new(V)
+	if !t.decode(key, value, decoded) {
+		return false
+	}
+	if *v = *decoded; len(value) <= decodedBytes {
+		slot.Store(&decodedRow{string(value), decoded})
+	}
+	return true
+}
