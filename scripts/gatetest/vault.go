@@ -74,6 +74,7 @@ func (v *Vault) Sibling() *gate.Gate {
 	g, err := gate.New(v.w.T.Context(), v.Config)
 	v.w.check(err)
 	v.w.T.Cleanup(func() { g.Close() })
+	_, _ = g.Ready(v.w.T.Context()) // ends its first look-up, which would fail if World.Pass came in between
 	return g
 }
 
