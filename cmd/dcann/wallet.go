@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
@@ -26,7 +27,8 @@ func newWalletCommand(a *app) *cobra.Command {
 	return cli.Group("wallet", "get a passport with its keys and recovery sheet, or get it back",
 		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about
 that passport then need neither its identifier, nor --key, nor --registry.`,
-		newWalletInitCommand(a), newWalletRecoverCommand(a))
+		newWalletInitCommand(a), newWalletRecoverCommand(a), serve.NewWalletCommand(a.Session),
+		serve.NewWalletFilesCommand(a.Session))
 }
 
 func newWalletInitCommand(a *app) *cobra.Command {

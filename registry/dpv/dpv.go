@@ -8,6 +8,8 @@ package dpv
 import (
 	_ "embed"
 	"encoding/csv"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -48,6 +50,11 @@ func PersonalData(iri string) (Term, bool) {
 func Purpose(iri string) (Term, bool) {
 	t, ok := purposes()[iri]
 	return t, ok
+}
+
+// All returns all classes of personal data and all purposes, each in no particular order.
+func All() (classes, allPurposes []Term) {
+	return slices.Collect(maps.Values(personalData())), slices.Collect(maps.Values(purposes()))
 }
 
 // load reads the columns iri, label, broader (separated by ";") and, for personal data, special. The files

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
 	"path/filepath"
 	"sync"
 	"time"
@@ -144,13 +145,15 @@ Settings come from flags, then from DCANN_* variables, then from the YAML file o
 		if err := s.read(a, own); err != nil {
 			return err
 		}
-		return s.run(c.Context(), a)
+		return s.run(c.Context(), a, func(server *resolving.Server, _ string) (http.Handler, error) { return server, nil })
 	}
 	c.AddCommand(newResolverUnitCommand(a))
 	return c
 }
 
-func (s *resolverSettings) run(ctx context.Context, a *cli.Session) error {
+// run serves until ctx is done. open returns the handler for the listener at url, which is bound by then.
+func (s *resolverSettings) run(ctx context.Context, a *cli.Session,
+	open func(server *resolving.Server, url string) (http.Handler, error)) error {
 	log, err := s.Logger(process.QueueLog(a))
 	if err != nil {
 		return err
@@ -165,11 +168,15 @@ func (s *resolverSettings) run(ctx context.Context, a *cli.Session) error {
 	if err != nil {
 		return cli.ConfigError(err)
 	}
+	handler, err := open(server, service.URL())
+	if err != nil {
+		return errors.Join(err, server.Close())
+	}
 	ctx, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() { server.Run(ctx) })
 	log.Info("ready", "http", service.URL())
-	err = service.Serve(ctx, server)
+	err = service.Serve(ctx, handler)
 	end()
 	work.Wait()
 	return errors.Join(err, server.Close())

@@ -1,0 +1,117 @@
+package resolving
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// API returns the HTTP server, to which a program may add routes of its own.
+func (s *Server) API() *api.Server { return s.api }
+
+// Country is a country that the resolver answers for.
+type Country struct {
+	Code     registry.Country
+	Operator string   // empty without a root zone
+	Nodes    []string // base URLs
+
+	transport http.RoundTripper // nil without a root zone
+}
+
+// Countries returns the countries that are resolved now, by code. Without a root zone, these are the countries of
+// Config.Trust. There are none until the first root zone has arrived.
+func (s *Server) Countries(ctx context.Context) (all []Country) {
+	trust, operators := s.config.Pinned, map[registry.Country]string{}
+	if s.zone == nil {
+		for _, log := range cmp.Or(s.config.Trust, new(proof.Trust)).Logs() {
+			operators[log.Country] = ""
+		}
+	} else if trust = s.zone; s.zone.Zone() != nil {
+		for _, c := range s.zone.Zone().Countries.Countries {
+			operators[c.Code] = c.Operator
+		}
+	}
+	for code, operator := range operators {
+		if r, err := trust.Registry(ctx, code); err == nil {
+			all = append(all, Country{Code: code, Operator: operator, Nodes: r.Nodes, transport: r.Transport})
+		}
+	}
+	slices.SortFunc(all, func(a, b Country) int { return cmp.Compare(a.Code, b.Code) })
+	return all
+}
+
+const (
+	maxProviders = 200 // of one country
+	proofsAtOnce = 8
+)
+
+// Providers returns the first 200 active providers of a country, each as it is proved. The list itself is a node's
+// word: it can leave a provider out, but not add one. With an error come those that could be proved.
+func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, error) {
+	listed, err := s.listProviders(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	found := make([]*resolver.Result, len(listed))
+	var work errgroup.Group
+	work.SetLimit(proofsAtOnce)
+	for i, said := range listed {
+		work.Go(func() error {
+			if said.ID.Country() != c.Code {
+				return nil
+			}
+			r, err := s.resolver.Find(ctx, string(said.ID), resolver.Query{RecordOnly: true})
+			party := resolver.Party(r, err)
+			if !party.ActiveProvider() || r.Head != said.Head { // the cache may be behind
+				r, err = s.resolver.Find(ctx, string(said.ID), resolver.Query{RecordOnly: true, Fresh: true})
+				party = resolver.Party(r, err)
+			}
+			if party.Unproved != nil {
+				return party.Unproved
+			}
+			if party.ActiveProvider() {
+				found[i] = r
+			}
+			return nil
+		})
+	}
+	err = work.Wait()
+	return slices.DeleteFunc(found, func(r *resolver.Result) bool { return r == nil }), err
+}
+
+// listProviders asks one node after the other.
+func (s *Server) listProviders(ctx context.Context, c Country) (_ []wire.Record, err error) {
+	if c.transport == nil {
+		own := client.NewTransport()
+		own.TLSClientConfig = s.config.Zone.TLS.Clone()
+		defer own.CloseIdleConnections()
+		c.transport = own
+	}
+	for _, url := range c.Nodes {
+		var page wire.OrganisationPage
+		if page, err = s.listAt(ctx, url, c.transport); err == nil {
+			return page.Organisations[:min(len(page.Organisations), maxProviders)], nil
+		}
+	}
+	return nil, err
+}
+
+func (s *Server) listAt(ctx context.Context, url string, transport http.RoundTripper) (wire.OrganisationPage, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout))
+	defer cancel()
+	node, err := client.New(url, client.Options{Transport: transport})
+	if err != nil {
+		return wire.OrganisationPage{}, err
+	}
+	return node.Organisations(ctx, wire.OrganisationQuery{Role: registry.RoleProvider, Status: registry.OrgActive, Limit: maxProviders})
+}
