@@ -1,0 +1,99 @@
+package shop
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"encoding/json"
+	"html/template"
+	"net/http"
+	"slices"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// Page is what a customer sees. The zero Page invites her to connect her passport.
+type Page struct {
+	Vault string // from which Files are; empty if the shop has read nothing
+	Files []File
+	Err   error // why it has read nothing
+}
+
+const unknownProduct grant.Reason = "unknown-product"
+
+// messages has words for the reasons that a customer meets most often.
+var messages = map[grant.Reason]string{
+	company.Denied:      "You said no, and that is fine. We have read nothing.",
+	company.WrongAnswer: "This browser is not connected to a passport.",
+	grant.Revoked:       "You have taken your permission back. We can no longer see your purchases.",
+	grant.Expired:       "Your permission has run out. We can no longer see your purchases.",
+	grant.EpochChanged:  "This shop has a new owner, and your permission does not pass to a buyer.",
+	unknownProduct:      "We do not sell that.",
+}
+
+// Status returns the page's HTTP status.
+func (p Page) Status() int {
+	switch {
+	case p.Err == nil:
+		return http.StatusOK
+	case grant.ReasonOf(p.Err) == "" || vault.Temporary(p.Err):
+		return http.StatusServiceUnavailable
+	}
+	return http.StatusForbidden
+}
+
+// view is a Page as the template takes it.
+type view struct {
+	Name, Vault, Message string
+	Retry                bool
+	Products             map[string]float64
+	Spent                []spending // the most first
+	Total                float64
+	Skipped              int // files that have no purchases
+}
+
+type spending struct {
+	What  string
+	Euros float64
+}
+
+func viewOf(p Page) view {
+	v := view{Name: Name, Vault: p.Vault, Products: products}
+	if v.Retry = p.Status() == http.StatusServiceUnavailable; v.Retry {
+		v.Message = "We cannot reach your vault or the registry just now. Please try again in a moment."
+	} else if p.Err != nil {
+		v.Message = cmp.Or(messages[grant.ReasonOf(p.Err)], "Your vault does not let us in any more.")
+	}
+	sums := map[string]float64{}
+	for _, f := range p.Files {
+		var amounts map[string]float64
+		if json.Unmarshal(bytes.TrimPrefix(f.Text, []byte("\ufeff")), &amounts) != nil {
+			v.Skipped++
+			continue
+		}
+		for what, euros := range amounts {
+			sums[what] += euros
+		}
+	}
+	for what, euros := range sums {
+		v.Spent, v.Total = append(v.Spent, spending{what, euros}), v.Total+euros
+	}
+	slices.SortFunc(v.Spent, func(a, b spending) int { return cmp.Or(cmp.Compare(b.Euros, a.Euros), cmp.Compare(a.What, b.What)) })
+	v.Spent = v.Spent[:min(len(v.Spent), 12)]
+	return v
+}
+
+//go:embed page.html
+var pageText string
+
+var pageTemplate = template.Must(template.New("page").Parse(pageText))
+
+// ShowHTML writes a page for a browser. Package html/template keeps what comes from her vault from becoming markup.
+func ShowHTML(w http.ResponseWriter, _ *http.Request, p Page) {
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'")
+	w.WriteHeader(p.Status())
+	_ = pageTemplate.Execute(w, viewOf(p)) // an error means that the browser has gone
+}

@@ -1,0 +1,176 @@
+// Package shop is an example of a company's web site, built on package company. A customer connects her passport. The
+// shop then shows her purchases from her vault, and adds new ones there. It stores none of them.
+//
+// cmd/example-shop and dcann demo run it. Copy it to begin your own.
+package shop
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// What the shop asks for. Its record in the registry needs the accredited use Purpose:Class.
+const (
+	Name    = "Corner Shop"
+	Purpose = "ServicePersonalisation"
+	Class   = "PurchasesAndSpendingHabit"
+)
+
+const (
+	cookieName = "corner-shop"
+	maxVisits  = 10_000
+)
+
+// Shop serves the site. Set its exported fields, then call Handler.
+type Shop struct {
+	URL      string // of the site, on the company's accredited domain, without a slash at the end
+	Wallet   string // URL of the wallet to which customers are sent
+	Company  *company.Company
+	Resolver *resolver.Resolver
+	Show     func(http.ResponseWriter, *http.Request, Page) // such as ShowHTML
+
+	mu     sync.Mutex
+	visits map[string]visit // by cookie; a real shop has its own sessions, and stores the grant's text there
+}
+
+// visit is the session of one browser. It has a request until that is granted, and then an access.
+type visit struct {
+	request *grant.Request
+	access  *company.Access
+}
+
+var errNoVisit = grant.Errorf(company.WrongAnswer, "nothing of this browser is waiting here: open /ask, and keep its cookie")
+
+// Handler returns the site.
+func (s *Shop) Handler() http.Handler {
+	s.visits = map[string]visit{}
+	mux := http.NewServeMux()
+	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
+		"GET /{$}": s.home, "GET /ask": s.ask, "GET /back": s.back, "GET /read": s.read, "POST /buy": s.buy,
+	} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Cache-Control", "no-store")
+			if err := handle(w, r); err != nil {
+				s.Show(w, r, Page{Err: err})
+			}
+		})
+	}
+	return http.NewCrossOriginProtection().Handler(mux)
+}
+
+func (s *Shop) home(w http.ResponseWriter, r *http.Request) error {
+	if _, v := s.visitOf(r); v.access != nil {
+		return s.read(w, r)
+	}
+	s.Show(w, r, Page{})
+	return nil
+}
+
+// ask signs a request, keeps it in a new session, and sends the browser to the wallet.
+func (s *Shop) ask(w http.ResponseWriter, r *http.Request) error {
+	request, err := s.Company.Request(r.Context(), grant.Ask{
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read, grant.Append},
+			Class:   []string{dpv.PersonalDataPrefix + Class}, Purpose: dpv.PurposePrefix + Purpose,
+			Retention: 30, Onward: grant.OnwardNone,
+		},
+		Life: 90, RedirectURI: s.URL + "/back",
+	}, time.Hour)
+	if err != nil {
+		return err
+	}
+	id, link := rand.Text(), request.Link(s.Wallet)
+	s.keep(id, visit{request: request})
+	http.SetCookie(w, &http.Cookie{Name: cookieName, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: strings.HasPrefix(s.URL, "https:")})
+	w.Header().Set("Location", link)
+	w.Header().Set("Content-Type", "text/plain")
+	w.WriteHeader(http.StatusSeeOther)
+	fmt.Fprintln(w, link) // for those who answer with dcann grant approve
+	return nil
+}
+
+// back takes the wallet's answer. Accept fetches the grant from her vault, and verifies it.
+func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
+	if id, v := s.visitOf(r); v.request != nil {
+		access, err := s.Company.Accept(r.Context(), v.request, r.URL.Query())
+		if err != nil {
+			return err
+		}
+		s.keep(id, visit{access: access})
+	}
+	return s.read(w, r)
+}
+
+// read makes the page from her vault, anew each time. So it is empty as soon as she revokes.
+func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
+	_, v := s.visitOf(r)
+	if v.access == nil {
+		return errNoVisit
+	}
+	files, err := readFiles(r.Context(), v.access)
+	if err != nil {
+		return err
+	}
+	s.Show(w, r, Page{Vault: s.vaultOf(r.Context(), v.access.Grant()), Files: files})
+	return nil
+}
+
+func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
+	_, v := s.visitOf(r)
+	if v.access == nil {
+		return errNoVisit
+	}
+	err := addPurchase(r.Context(), v.access, r.PostFormValue("product"))
+	if errors.Is(err, grant.Replaced) { // she has changed her vault, and the access now leads to the new one
+		err = addPurchase(r.Context(), v.access, r.PostFormValue("product"))
+	}
+	if err == nil {
+		http.Redirect(w, r, "/", http.StatusSeeOther)
+	}
+	return err
+}
+
+// visitOf finds a visit by its cookie alone. With a value from the URL, somebody could attach his grant to another's visit.
+func (s *Shop) visitOf(r *http.Request) (id string, _ visit) {
+	cookie, err := r.Cookie(cookieName)
+	if err != nil {
+		return "", visit{}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return cookie.Value, s.visits[cookie.Value]
+}
+
+// keep stores a visit. When there are too many, any other goes.
+func (s *Shop) keep(id string, v visit) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for other := range s.visits {
+		if len(s.visits) < maxVisits {
+			break
+		}
+		delete(s.visits, other)
+	}
+	s.visits[id] = v
+}
+
+// vaultOf returns the name and country of a grant's provider, or else its identifier.
+func (s *Shop) vaultOf(ctx context.Context, g *grant.Grant) string {
+	p := resolver.Party(s.Resolver.Find(ctx, string(g.Aud), resolver.Query{RecordOnly: true}))
+	if p.Record == nil {
+		return string(g.Aud)
+	}
+	return fmt.Sprintf("%s in %s", p.Record.Name, g.Aud.Country())
+}
