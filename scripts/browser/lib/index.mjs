@@ -1,0 +1,31 @@
+// What a journey imports. docs/contributing.md says how to run one.
+import { after, test as nodeTest } from 'node:test';
+import { serveWorkTree } from './live.mjs';
+import { closeBrowser, closePhones } from './phone.mjs';
+import { restoreWorld, startWorld, stopWorld } from './world.mjs';
+
+export { check } from './check.mjs';
+export { phone, secret } from './phone.mjs';
+export { dcann, register, until, world } from './world.mjs';
+
+/** @type {Promise<void> | undefined} */
+let started;
+
+after(() => Promise.all([closeBrowser(), stopWorld()]));
+
+/**
+ * Declares a journey. All journeys of a process share one world, and run one after the other, each with all servers up.
+ * A journey also fails for an error on a console, and if the wallet's host got more than it needs.
+ * @param {string} name
+ * @param {(t: import('node:test').TestContext) => Promise<void>} journey
+ */
+export function test(name, journey) {
+  nodeTest(name, { timeout: 600_000 }, async (t) => {
+    await (started ??= startWorld(process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port));
+    await restoreWorld();
+    const failure = await journey(t).then(() => undefined, (error) => error);
+    const found = await closePhones(failure !== undefined);
+    if (found.length > 0) throw new Error([failure?.stack, ...found].filter(Boolean).join('\n'));
+    if (failure) throw failure;
+  });
+}

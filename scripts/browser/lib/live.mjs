@@ -1,0 +1,36 @@
+// With JOURNEY_LIVE=1 the page and the client come from the work tree, so a change needs no new binary. All else, and all
+// headers, come from the real host.
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer, request } from 'node:http';
+import { extname, join } from 'node:path';
+import { repository } from './world.mjs';
+
+/** @type {Record<string, string>} */
+const mediaTypes = { '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.js': 'text/javascript', '.svg': 'image/svg+xml' };
+
+/** @param {string} path of a URL, which has no dot segments */
+function fileOf(path) {
+  if (path.startsWith('/registry/client/js/')) return join(repository, path);
+  if (path === '/' || path.startsWith('/page/')) return join(repository, 'internal/webwallet', path === '/' ? 'page/index.html' : path);
+}
+
+/**
+ * Starts a proxy in front of the host, and returns its port.
+ * @param {number} port of the host
+ */
+export async function serveWorkTree(port) {
+  const proxy = createServer(async (asked, answer) => {
+    const file = fileOf(new URL(asked.url ?? '', 'http://localhost').pathname);
+    const text = file && await readFile(file).catch(() => undefined);
+    if (file && !text) return void answer.writeHead(404).end();
+    const path = file ? '/livez' : asked.url; // all answers have the page's policy
+    asked.pipe(request({ host: '127.0.0.1', port, path, method: asked.method, headers: asked.headers }, (real) => {
+      if (!file) return void real.pipe(answer.writeHead(real.statusCode ?? 502, real.headers));
+      delete real.resume().headers['content-length'];
+      answer.writeHead(200, { ...real.headers, 'content-type': mediaTypes[extname(file)] ?? 'application/json' }).end(text);
+    }).on('error', () => answer.destroy()));
+  });
+  await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
+  return /** @type {import('node:net').AddressInfo} */ (proxy.address()).port;
+}

@@ -1,0 +1,139 @@
+// A phone is a browser context of its own, with a virtual authenticator. It notes what must never happen in a journey.
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { chromium } from 'playwright-core';
+import { patience, world } from './world.mjs';
+
+/** @import { Browser, BrowserContext, CDPSession, Page, Request } from 'playwright-core' */
+
+export const phoneSize = { width: 360, height: 740 };
+
+/** @type {Promise<Browser> | undefined} */
+let browser;
+
+function launch() {
+  const executablePath = ['chromium', 'chromium-browser', 'google-chrome']
+    .flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((dir) => join(dir, name))).find(existsSync);
+  if (!executablePath) throw new Error('no browser: put chromium or google-chrome on PATH');
+  return chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic'] });
+}
+
+export async function closeBrowser() {
+  await (await browser)?.close();
+  browser = undefined;
+}
+
+/** @type {Phone[]} */
+const phones = [];
+
+/** @type {Set<string>} */
+const secrets = new Set();
+
+/**
+ * Names texts that must reach neither the wallet's host nor its log, such as the words of a sheet as one text.
+ * @param {string[]} texts
+ */
+export function secret(...texts) {
+  for (const text of texts) secrets.add(text);
+}
+
+// All that the page may send to its host. These leave no room for a key, a word or a request.
+const did = 'did(:|%3A)dcann(:|%3A)[a-z]{2}(:|%3A)[a-z2-7]+';
+const toHost = new RegExp(`^(/|/[a-z]+\\.(json|ico)|/(page|registry/client/js)/[a-z0-9/.-]+|/keyrings/${did}(\\?fresh=true)?`
+  + `|/v1/records/${did}(/bundle)?(\\?((consistency|sealed|hint|from|version)=[a-z0-9]+&?)+)?)$`);
+
+export class Phone {
+  /** @type {string[]} */
+  faults = [];
+  /** @type {RegExp[]} */
+  allowed = [/^Failed to load resource/]; // Chromium's line for each refusal or dead server, which the page handles
+  /** @type {Request[]} */
+  requests = [];
+  authenticatorId = '';
+
+  /**
+   * @param {BrowserContext} context
+   * @param {Page} page
+   * @param {CDPSession} cdp of the page, for commands such as WebAuthn.setUserVerified
+   */
+  constructor(context, page, cdp) {
+    this.context = context;
+    this.page = page;
+    this.cdp = cdp;
+    context.on('console', (message) => void (message.type() === 'error' && this.faults.push(message.text())));
+    context.on('weberror', (error) => void this.faults.push(`uncaught: ${error.error().stack}`));
+    context.on('request', (request) => void this.requests.push(request));
+  }
+
+  /**
+   * Opens the wallet.
+   * @param {string} [hash] such as '#/data'
+   */
+  async open(hash = '') {
+    await this.page.goto(`${world.wallet.url}/${hash}`);
+  }
+
+  /** Deletes all that the wallet has stored, as a browser does after idle days. The passkeys stay. */
+  async clearStorage() {
+    await this.page.goto(`${world.wallet.url}/livez`);
+    await this.page.evaluate(() => sessionStorage.clear());
+    await this.cdp.send('Storage.clearDataForOrigin', { origin: world.wallet.url, storageTypes: 'all' });
+    await this.page.goto('about:blank');
+  }
+
+  /**
+   * Lets errors on the console pass that this journey provokes.
+   * @param {RegExp} pattern
+   */
+  allow(pattern) { this.allowed.push(pattern); }
+
+  /** Returns the errors on the console, which include violations of the policy, and what the host should not have got. */
+  findings() {
+    const found = this.faults.filter((fault) => !this.allowed.some((pattern) => pattern.test(fault)));
+    for (const request of this.requests.filter((r) => world.wallet && r.url().startsWith(`${world.wallet.url}/`))) {
+      const { pathname, search } = new URL(request.url());
+      const sent = decodeURIComponent(pathname + search) + JSON.stringify(request.headers());
+      if (request.method() !== 'GET' || !(toHost.test(pathname + search) || pathname === '/livez')
+        || 'authorization' in request.headers() || [...secrets].some((text) => sent.includes(text))) {
+        found.push(`the host must not get ${request.method()} ${pathname}${search}`);
+      }
+    }
+    return found;
+  }
+}
+
+/**
+ * Returns a new phone with an empty page. Its passkeys belong to that page: another tab of the context has none.
+ * @param {{prf?: boolean} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys derive secrets
+ */
+export async function phone({ prf = true, ...options } = {}) {
+  browser ??= launch();
+  const context = await (await browser).newContext({ viewport: phoneSize, locale: 'en-GB', reducedMotion: 'reduce', ...options });
+  context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || patience);
+  const page = await context.newPage();
+  const made = new Phone(context, page, await context.newCDPSession(page));
+  phones.push(made);
+  await made.cdp.send('WebAuthn.enable');
+  ({ authenticatorId: made.authenticatorId } = await made.cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
+    protocol: 'ctap2', ctap2Version: 'ctap2_1', transport: 'internal', hasResidentKey: true, hasUserVerification: true,
+    isUserVerified: true, automaticPresenceSimulation: true, hasPrf: prf,
+  } }));
+  return made;
+}
+
+/**
+ * Closes the phones of a journey, and returns what went wrong on them.
+ * @param {boolean} failed whether to add what each shows
+ */
+export async function closePhones(failed) {
+  const found = [];
+  for (const p of phones.splice(0)) {
+    found.push(...p.findings());
+    const shown = failed && await p.page.locator('body').innerText({ timeout: 2000 }).catch(() => '');
+    if (shown) found.push(`${p.page.url().slice(0, 100)} shows:\n${shown.slice(0, 1500)}`);
+    await p.context.close();
+  }
+  const log = world.wallet?.log() ?? '';
+  if (/did:dcann:/.test(log) || [...secrets].some((text) => log.includes(text))) found.push(`the host's log tells too much:\n${log}`);
+  return found;
+}

@@ -1,0 +1,49 @@
+// What the wallet's host gives a real browser, and that the checks of all journeys can fail.
+import assert from 'node:assert/strict';
+import { check, phone, register, test, until, world } from '../lib/index.mjs';
+
+const get = (page, path) => page.evaluate(async (url) => (await fetch(url)).json(), path);
+
+test('the host lists countries and accredited vaults, and says which country is away', async () => {
+  await register('Not Yet A Vault', '--role provider --endpoint http://localhost:1/', { accredited: false });
+  const p = await phone();
+  await p.open();
+  assert.deepEqual((await get(p.page, '/wallet.json')).countries, ['xy', 'xz'].map((code) => (
+    { code, operator: `Registry-${code}`, test: true, registries: [world[code].url] })));
+  const names = async () => (await get(p.page, '/providers.json')).providers.map((v) => `${v.name} ${v.endpoint}`);
+  await until('both vaults', async () => (await names()).includes(`Vault Two ${world.vault2.url}/`));
+  assert.ok((await names()).includes(`Vault One ${world.vault.url}/`));
+  assert.ok(!(await names()).join().includes('Not Yet'));
+  assert.equal((await get(p.page, `/keyrings/${world.vault.id}`)).keyring.length, 1);
+
+  await world.xy.stop();
+  await until('xy to be missed', async () => (await get(p.page, '/providers.json')).unreachable.join() === 'xy');
+  assert.ok((await names()).includes(`Vault One ${world.vault.url}/`));
+  await world.xy.start();
+  await until('xy to be back', async () => (await get(p.page, '/providers.json')).unreachable.length === 0);
+});
+
+test('the page runs no text as markup, and no other page can frame it', async () => {
+  const p = await phone();
+  p.allow(/TrustedHTML|frame-ancestors|X-Frame-Options/);
+  await p.open();
+  await assert.rejects(p.page.evaluate(() => { document.body.innerHTML = '<b>markup</b>'; }), /TrustedHTML/);
+
+  await p.page.goto(`${world.xz.url}/livez`);
+  const refused = p.page.waitForEvent('console', (message) => /frame-ancestors/.test(message.text()));
+  await p.page.evaluate((src) => document.body.append(Object.assign(document.createElement('iframe'), { src })), world.wallet.url);
+  await refused;
+});
+
+test('a journey notices a bad screen, an error, and a request that reaches the host', async () => {
+  const p = await phone();
+  await p.page.setContent('<html lang="en"><title>x</title><main style="width: 500px"><button></button></main>');
+  await assert.rejects(check(p.page, 'bad'), /button-name[^]*scrolls sideways/);
+  await p.open();
+  await p.page.evaluate(async () => {
+    console.error('an error');
+    await fetch('/wallet.json?request=eyJhbGci');
+  });
+  assert.deepEqual(p.findings(), ['an error', 'the host must not get GET /wallet.json?request=eyJhbGci']);
+  p.faults.length = p.requests.length = 0;
+});
