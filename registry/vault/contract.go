@@ -92,13 +92,14 @@ type Place struct {
 // Live is the status of a grant that has not ended and is not paused.
 const Live = "live"
 
-// Held is a grant at a gate. Nothing proves Status.
+// Held is a grant at a gate. Nothing but Receipt proves Status.
 type Held struct {
 	Name      grant.Name  `json:"name"`
 	Grant     string      `json:"grant"`
 	Status    string      `json:"status"`             // Live, or the reason revoked, replaced, expired or paused
 	Provider  registry.ID `json:"provider,omitzero"`  // replaced
 	Successor grant.Name  `json:"successor,omitzero"` // replaced
+	Receipt   string      `json:"receipt,omitzero"`   // revoked, replaced: the receipt of that; earlier gates send none
 }
 
 // Holder is all that a gate keeps for a passport. Next is the value of after= for more grants.

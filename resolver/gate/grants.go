@@ -198,7 +198,7 @@ func (g *Gate) grantsOf(t *rows, holder registry.ID, after string) (all []vault.
 			d.Stopped = grant.Expired
 		}
 		all = append(all, vault.Held{Name: grant.Name(e.key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
-			Provider: d.Provider, Successor: d.Successor})
+			Provider: d.Provider, Successor: d.Successor, Receipt: signed.Ended})
 		if len(all) == most {
 			next = e.key
 		}

@@ -1,7 +1,10 @@
 package gate
 
 import (
+	"cmp"
 	"net/http"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -66,9 +69,22 @@ func (g *Gate) listReceipts(c *call) error {
 	if err != nil {
 		return err
 	}
+	query := c.r.URL.Query()
+	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
+	if err != nil || limit < 1 || limit > page {
+		return grant.Errorf(vault.Invalid, "limit: expected 1 to %d", page)
+	}
+	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
+	if err != nil || query.Has("before") && after != "" {
+		return grant.Errorf(vault.Invalid, "before: expected nothing or the cursor of a line, and no after beside it")
+	}
 	var some []entry[string]
 	err = g.store.view(c.r.Context(), func(t *rows) error {
-		some = scan[string](t, receiptsOf+string(who.id)+"/", after, page)
+		if query.Has("before") {
+			some = t.receiptsBefore(who.id, int64(before), limit)
+		} else {
+			some = scan[string](t, receiptsOf+string(who.id)+"/", after, limit)
+		}
 		return nil
 	})
 	if err != nil {
@@ -83,4 +99,32 @@ func (g *Gate) listReceipts(c *call) error {
 		lines = append(lines, line...)
 	}
 	return c.send(http.StatusOK, wire.TypeNDJSON, lines)
+}
+
+// afterAllTimes is the greatest result of timeKey.
+const afterAllTimes = "ffffffffffffff"
+
+// receiptsBefore returns at most n receipts of a party whose time in microseconds is less than end, newest first.
+// Stores scan only forwards. So it reads one span of time after the other, backwards, and fits the spans to the
+// density of the receipts. The work grows with n and with the logarithm of the gaps, and not with the list.
+func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[string]) {
+	prefix := receiptsOf + string(id) + "/"
+	var last int64
+	oldest := scan[anyValue](t, prefix, "", 1)
+	if len(oldest) == 0 || !t.get(receiptsOf+string(id)+"~", &last) {
+		return nil
+	}
+	first, _ := strconv.ParseInt(oldest[0].key, 16, 64)
+	end = min(end, last+1)
+	for span := time.Second.Microseconds(); end > first && len(found) < n && t.err == nil; {
+		start := max(end-span, first)
+		some := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
+		if len(some) > 2*n { // the newest ones of the span may be missing; a span of 1 has at most one receipt
+			span = max(1, (end-start)/4)
+			continue
+		}
+		slices.Reverse(some)
+		found, end, span = append(found, some...), start, 2*span
+	}
+	return found[:min(n, len(found))]
 }

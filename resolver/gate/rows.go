@@ -221,7 +221,12 @@ type entry[V any] struct {
 }
 
 // scan returns at most n rows with the prefix, from those after prefix + after on.
-func scan[V any](t *rows, prefix, after string, n int) (all []entry[V]) {
+func scan[V any](t *rows, prefix, after string, n int) []entry[V] {
+	return scanBelow[V](t, prefix, after, "", n)
+}
+
+// scanBelow is scan for the rows before prefix + end, unless end is empty.
+func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]) {
 	if t.err != nil {
 		return nil
 	}
@@ -229,6 +234,9 @@ func scan[V any](t *rows, prefix, after string, n int) (all []entry[V]) {
 		after = prefix + after
 	}
 	err := t.reader.Scan(prefix, after, func(key string, value []byte) bool {
+		if end != "" && key[len(prefix):] >= end {
+			return false
+		}
 		all = append(all, entry[V]{key: key[len(prefix):]})
 		return t.decode(key, value, &all[len(all)-1].value) && len(all) < n
 	})

@@ -128,10 +128,17 @@ paths:
   /dcann/receipts:
     get:
       operationId: receipts
-      summary: A page of receipts, oldest first
-      description: An empty page is the end.
+      summary: A page of receipts, oldest first, or newest first with `before`
+      description: An empty page is the end. Gates of earlier releases ignore `before` and `limit`.
       security: [{token: [holder]}, {token: [grantee]}]
-      parameters: [{$ref: "#/components/parameters/after"}]
+      parameters:
+        - {$ref: "#/components/parameters/after"}
+        - name: before
+          in: query
+          allowEmptyValue: true
+          description: Empty for the newest receipts, and then the `cursor` of the last line. Not together with `after`.
+          schema: {type: string}
+        - {name: limit, in: query, description: The most lines, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
       responses:
         "200":
           description: One object on each line
@@ -349,6 +356,7 @@ components:
               status: {enum: [live, revoked, replaced, expired, paused]}
               provider: {$ref: "#/components/schemas/ID"}
               successor: {$ref: "#/components/schemas/Name"}
+              receipt: {$ref: "#/components/schemas/JWS", description: "Of its end, if it was revoked or replaced"}
         next: {type: string}
     ReceiptLine:
       type: object
