@@ -31,8 +31,10 @@ export function fromBase64(text) {
   } catch {
     throw new Error(`not base64url: ${text.slice(0, 40)}`)
   }
-  const bytes = Uint8Array.from(binary, (c) => c.charCodeAt(0))
-  if (toBase64(bytes) !== text) throw new Error(`not in the one spelling of base64url: ${text.slice(0, 40)}`)
+  if (/[^\w-]/.test(text) || !btoa(binary).replaceAll('+', '-').replaceAll('/', '_').startsWith(text))
+    throw new Error(`not in the one spelling of base64url: ${text.slice(0, 40)}`)
+  const bytes = new Uint8Array(binary.length)
+  for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i)
   return bytes
 }
 

@@ -4,6 +4,7 @@ export * from './draft.js'
 export * from './move.js'
 export * from './qr.js'
 export * from './sheet.js'
+export * from './vault.js'
 
 export type Algorithm = 'Ed25519' | 'ES256'
 

@@ -30,9 +30,7 @@ export class Key {
     const signature = new Uint8Array(
       await crypto.subtle.sign(algorithms[this.alg].sign, this.#private, bytes),
     )
-    if (this.alg === 'Ed25519') return signature
-    const s = toNumber(signature.subarray(32))
-    return s > n / 2n ? concat(signature.subarray(0, 32), toBytes(n - s, 32)) : signature
+    return this.alg === 'Ed25519' ? signature : lowS(signature)
   }
 
   /** The private key as a JWK, to be kept secretly; importKey takes it back. */
@@ -89,21 +87,29 @@ function multikeyOf({ kty, x, y }) {
   return 'z' + toBase58(concat(algorithms[alg].codec, sign, fromBase64(x)))
 }
 
+/** Of the two equivalent ES256 signatures, the one with the smaller s. */
+export function lowS(signature) {
+  const s = toNumber(signature.subarray(32))
+  return s > n / 2n && s < n ? concat(signature.subarray(0, 32), toBytes(n - s, 32)) : signature
+}
+
 /** Whether signature, 64 bytes, is that of the key over bytes. alg is what the signed text claims. */
 export async function verify(multikey, alg, signature, bytes) {
+  if (signature.length !== 64 || (alg === 'ES256' && toNumber(signature.subarray(32)) > n / 2n)) return false
+  if (last.multikey !== multikey || last.alg !== alg) last = { multikey, alg, key: publicKey(multikey, alg) }
+  const key = await last.key
+  return Boolean(key) && crypto.subtle.verify(algorithms[alg].sign, key, signature, bytes)
+}
+
+// One key signs thousands of receipts, and reading a key takes longer than checking a signature.
+let last = {}
+
+async function publicKey(multikey, alg) {
   const raw = fromBase58(multikey.slice(1))
   const known = algorithms[alg]
-  if (
-    multikey[0] !== 'z' ||
-    !known ||
-    known.codec.some((byte, i) => raw[i] !== byte) ||
-    signature.length !== 64
-  )
-    return false
-  if (alg === 'ES256' && toNumber(signature.subarray(32)) > n / 2n) return false
+  if (multikey[0] !== 'z' || !known || known.codec.some((byte, i) => raw[i] !== byte)) return undefined
   const point = alg === 'ES256' ? uncompressed(raw.subarray(2)) : raw.subarray(2)
-  const key = await crypto.subtle.importKey('raw', point, known.generate, false, ['verify'])
-  return crypto.subtle.verify(known.sign, key, signature, bytes)
+  return crypto.subtle.importKey('raw', point, known.generate, false, ['verify'])
 }
 
 /** WebCrypto reads points with both coordinates only: y is a root of x³ - 3x + b. */

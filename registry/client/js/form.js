@@ -1,0 +1,116 @@
+// What requests, grants and receipts share: the refusal, the forms of their members, and the signed text (FORMAT.md, "Grants").
+import { fromBase64, nameOf, utf8 } from './bytes.js'
+import { verify } from './keys.js'
+
+/**
+ * @typedef {{id: string, keyId: string, key: import('./index.js').Key}} Signer A key, the record that lists it, and its id there.
+ * @typedef {{keyId: string, name: string, text: string, signedBy: (multikey: string) => Promise<boolean>}} SignedText
+ */
+
+export const day = 86400
+export const maxText = 8192
+
+/** A refusal by a gate or by a check. reason is one of the gate's openapi.yaml, or one that README.md lists. */
+export class Refusal extends Error {
+  /** @param {string} reason @param {string} message @param {{status?: number, retryAfter?: number}} [more] */
+  constructor(reason, message, { status, retryAfter } = {}) {
+    super(message)
+    this.name = 'Refusal'
+    this.reason = reason
+    this.status = status
+    this.retryAfter = retryAfter
+  }
+
+  /** Whether the same call may succeed later without anybody's consent. */
+  get temporary() {
+    return this.reason.endsWith('unreachable') || this.status === 429 || (this.status ?? 0) >= 500
+  }
+}
+
+/** @type {(holds: unknown, message: string) => asserts holds} */
+export const demand = (holds, message) => {
+  if (!holds) throw new Refusal('invalid', message)
+}
+
+/** @param {RegExp} pattern @returns {(value: unknown) => boolean} */
+export const matches = (pattern) => (value) => typeof value === 'string' && pattern.test(value)
+
+export const isName = matches(/^bciq[a-z2-7]{52}$/)
+export const isID = matches(/^did:dcann:[a-z]{2}:bciq[a-z2-7]{52}$/)
+export const isLabel = matches(/^[a-z][a-z0-9-]{0,31}$/)
+export const isDigest = matches(/^[\w-]{43}$/)
+export const isNonce = matches(/^[ -~]{1,256}$/)
+export const isPath = matches(/^(?!(.*\/)?\.\.?(\/|$))[\w.~-]{1,64}(\/[\w.~-]{1,64}){0,3}$/)
+
+/** @param {any} value */
+export const isTime = (value) => Number.isSafeInteger(value) && value > 0 && value < 2 ** 36
+
+/** Whether list has 1 to most members, each of them good and there once.
+ * @param {unknown} list @param {number} most @param {(value: any) => boolean} good */
+export const isSet = (list, most, good) =>
+  Array.isArray(list) && list.length > 0 && list.length <= most && list.every(good) && new Set(list).size === list.length
+
+/** Refuses all but an object with no other members than these. @param {any} value @param {string} what @param {string[]} names */
+export function demandOnly(value, what, names) {
+  demand(value && typeof value === 'object' && !Array.isArray(value), `${what}: expected an object`)
+  for (const name of Object.keys(value)) demand(names.includes(name), `${what} has the unknown member ${quote(name)}`)
+}
+
+/** A stranger's value, fit for a message. @param {unknown} value */
+export const quote = (value) => plain(JSON.stringify(value) ?? 'nothing').slice(0, 80)
+
+/** A stranger's text without the characters that control a terminal or the direction of text. @param {string} text */
+export const plain = (text) => text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, ' ')
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** Reads a JSON object in base64url. Two readers could differ on a member that stands twice, so that is refused.
+ * @param {string} part @returns {Record<string, any>} */
+function readObject(part) {
+  const text = decoder.decode(fromBase64(part))
+  const value = JSON.parse(text)
+  demand(value && typeof value === 'object' && !Array.isArray(value), 'expected a JSON object')
+  const members = (/** @type {string} */ json) => [...json.matchAll(/"(?:[^"\\]|\\.)*"\s*(:)?/g)].filter((m) => m[1]).length
+  const again = JSON.stringify(value)
+  demand(again === text || members(again) === members(text), 'a member stands twice')
+  return value
+}
+
+/** Takes a compact JWS apart. @param {unknown} text */
+export function split(text) {
+  demand(typeof text === 'string', 'expected a signed text')
+  if (text.length > maxText) throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${maxText}`)
+  const parts = text.split('.')
+  demand(parts.length === 3, `the text has ${parts.length} parts: expected header.payload.signature`)
+  try {
+    const [header, payload] = parts.slice(0, 2).map(readObject)
+    return { header, payload, signature: fromBase64(parts[2]), input: `${parts[0]}.${parts[1]}` }
+  } catch (error) {
+    throw new Refusal('invalid', `the signed text cannot be read: ${plain(/** @type {Error} */ (error).message)}`)
+  }
+}
+
+/** The key's id in a kid of the form <iss>#<key id>. @param {unknown} kid @param {unknown} iss */
+export function keyIdIn(kid, iss) {
+  demand(isID(iss), `iss ${quote(iss)}: expected an identifier`)
+  const id = typeof kid === 'string' && kid.startsWith(`${iss}#`) ? kid.slice(kid.indexOf('#') + 1) : ''
+  demand(isLabel(id), `header.kid ${quote(kid)}: expected ${iss}#<key id>`)
+  return id
+}
+
+/** Reads a grant or a receipt by the strict rules. Its signature may still be wrong.
+ * @param {string} text @param {string} typ @returns {Promise<SignedText & {content: any}>} */
+export async function readStrictly(text, typ) {
+  const { header, payload, signature, input } = split(text)
+  demandOnly(header, 'the header', ['alg', 'kid', 'typ'])
+  demand(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
+  demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
+  demand(payload.v === 1, `v is ${quote(payload.v)}: expected 1; a later release may know it`)
+  return {
+    text,
+    content: payload,
+    keyId: keyIdIn(header.kid, payload.iss),
+    name: await nameOf(input),
+    signedBy: (multikey) => verify(multikey, header.alg, signature, utf8(input)),
+  }
+}

@@ -1,0 +1,164 @@
+// A provider's gate: where it is, its clock, its tokens, and one request to it (the gate's openapi.yaml).
+import { toBase64 } from './bytes.js'
+import { day, isLabel, isPath, matches, plain, quote, Refusal } from './form.js'
+import { signText } from './jws.js'
+
+/**
+ * @import { Signer } from './form.js'
+ *
+ * @typedef {object} GateOptions
+ * @property {() => number} [now] the time in seconds; by default this machine's
+ * @property {typeof fetch} [fetch] The provider chooses the address, so a server passes one that refuses private networks.
+ * @property {number} [patience] for how many ms the gate may be silent; default 30 s
+ *
+ * @typedef {{method?: string, headers?: Record<string, string>, body?: string | Blob, most?: number}} Call
+ *   most is the largest answer in bytes; default 8 MiB
+ * @typedef {{access_token: string, expires_in: number, grant?: string,
+ *   authorization_details?: {actions: string[], locations: string[]}[]}} Token
+ */
+
+/** @type {Record<number, string>} What a status means at any web server. */
+const reasons = {
+  400: 'invalid',
+  401: 'unauthorised',
+  404: 'not-found',
+  409: 'conflict',
+  412: 'precondition',
+  413: 'too-large',
+  429: 'rate',
+  507: 'full',
+}
+
+const slowestUpload = 10 // bytes in a ms; fetch does not tell how far an upload has come
+
+/** The gate of one provider. Get it from Gate.discover. */
+export class Gate {
+  #options
+  #ahead = 0 // how far the gate's clock is ahead of ours, in seconds
+
+  /** @param {string} provider @param {string} issuer @param {GateOptions} options */
+  constructor(provider, issuer, options) {
+    this.provider = provider
+    this.issuer = issuer
+    this.#options = { now: () => Date.now() / 1000, fetch: globalThis.fetch.bind(globalThis), patience: 30_000, ...options }
+  }
+
+  /**
+   * Issuer and token URL come from the provider's proved record alone. Anybody can register another's URL, so the gate must
+   * also say that it is this provider's. No redirect is ever followed.
+   * @param {import('./permission.js').Party} provider @param {GateOptions} [options]
+   */
+  static async discover({ id, record }, options = {}) {
+    const issuer = record?.endpoints?.[0]?.url
+    if (!issuer) throw new Refusal('provider-inactive', `${id} is not a provider with an endpoint`)
+    const gate = new Gate(id, issuer, options)
+    const { origin, pathname } = new URL(issuer)
+    const answer = await gate.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`).catch((error) => {
+      throw error.reason === 'not-found' ? gate.wrong('does not exist') : error
+    })
+    const said = await gate.json(answer)
+    if (said.dcann_provider !== id || said.issuer !== issuer)
+      throw gate.wrong(`is that of ${quote(said.dcann_provider)}, not of ${id}`)
+    const ahead = Date.parse(answer.headers.get('date') ?? '') / 1000 - gate.#options.now()
+    if (Math.abs(ahead) > 15) gate.#ahead = ahead
+    return gate
+  }
+
+  /** The time at the gate, in seconds. Sign grants with it, since people's clocks are often wrong. It is at most a day from
+   * ours: otherwise a gate could have a grant signed that lasts for years. */
+  now() {
+    return this.#options.now() + Math.min(Math.max(this.#ahead, -day), day)
+  }
+
+  /** Asks for an access token. Its locations lie under the issuer. Its grant is not verified.
+   * @param {Signer} by an auth key for the scope holder, else a sign key @param {string} scope @returns {Promise<Token>} */
+  async token(by, scope) {
+    const iat = Math.floor(this.#options.now() + this.#ahead)
+    const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
+    const claims = { iss: by.id, sub: by.id, aud: this.issuer, jti, iat, exp: iat + 60 }
+    const form = new URLSearchParams({
+      grant_type: 'client_credentials',
+      scope,
+      client_id: by.id,
+      client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
+      client_assertion: (await signText(by.key, 'JWT', claims, `${by.id}#${by.keyId}`)).jws,
+    })
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' }
+    /** @type {Token} */
+    const token = await this.json(await this.send(`${this.issuer}dcann/token`, { method: 'POST', headers, body: String(form) }))
+    if (!matches(/^[\w.~+/=-]+$/)(token.access_token)) throw this.wrong('gave no bearer token')
+    const stray = token.authorization_details?.flatMap((detail) => detail.locations).find((location) => !this.pathOf(location))
+    if (stray !== undefined) throw this.wrong(`names the location ${quote(stray)}, which is not below it`)
+    return token
+  }
+
+  /** The path of the strand at a location, if that is one of this gate. @param {string} location */
+  pathOf(location) {
+    const path = location.slice(this.issuer.length, -1)
+    return location === `${this.issuer}${path}/` && isPath(path) ? path : undefined
+  }
+
+  /** Makes one request, and reads all of the answer. Unless the status is 2xx, it throws a Refusal.
+   * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob}>} */
+  async send(address, { most = 8 << 20, ...init } = {}) {
+    const { fetch, patience } = this.#options
+    const stop = new AbortController()
+    let timer = setTimeout(() => stop.abort(), patience + (init.body instanceof Blob ? init.body.size / slowestUpload : 0))
+    const watched = new TransformStream({
+      transform(chunk, to) {
+        clearTimeout(timer)
+        timer = setTimeout(() => stop.abort(), patience)
+        if ((most -= chunk.length) < 0) throw new Error('the answer is too large')
+        to.enqueue(chunk)
+      },
+    })
+    let response, body
+    try {
+      response = await fetch(address, {
+        ...init,
+        signal: stop.signal,
+        redirect: 'error',
+        credentials: 'omit',
+        referrerPolicy: 'no-referrer',
+      })
+      body = await new Response(response.body?.pipeThrough(watched)).blob()
+    } catch (error) {
+      throw new Refusal('unreachable', `the vault at ${this.issuer} does not answer: ${/** @type {Error} */ (error).message}`)
+    } finally {
+      clearTimeout(timer)
+    }
+    if (!response.ok) throw await refusalIn(response.status, body)
+    return { headers: response.headers, body }
+  }
+
+  /** The JSON object in an answer. @param {{body: Blob}} answer @returns {Promise<any>} */
+  async json({ body }) {
+    const value = await objectIn(body)
+    if (!value) throw new Refusal('unreachable', `the answer from ${this.issuer} is not that of a gate`)
+    return value
+  }
+
+  /** The error for a false answer. @param {string} what */
+  wrong(what) {
+    return new Refusal('wrong-gate', `the gate at ${this.issuer} ${what}`)
+  }
+}
+
+/** @param {Blob} body */
+async function objectIn(body) {
+  try {
+    const value = JSON.parse(await body.text())
+    return typeof value === 'object' ? value : undefined
+  } catch {
+    return undefined // a proxy's page
+  }
+}
+
+/** @param {number} status @param {Blob} body */
+async function refusalIn(status, body) {
+  const problem = (await objectIn(body)) ?? {}
+  const said = [problem.detail, problem.error_description].find((text) => typeof text === 'string')
+  const reason = isLabel(problem.reason) ? problem.reason : (reasons[status] ?? 'unreachable')
+  const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : undefined
+  return new Refusal(reason, plain(said?.slice(0, 600) ?? `the vault answered with status ${status}`), { status, retryAfter })
+}

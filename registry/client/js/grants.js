@@ -1,0 +1,83 @@
+// Grants (FORMAT.md, "Grant").
+import { toBase64 } from './bytes.js'
+import {
+  day,
+  demand,
+  demandOnly,
+  isID,
+  isName,
+  isNonce,
+  isPath,
+  isSet,
+  isTime,
+  matches,
+  quote,
+  readStrictly,
+  Refusal,
+} from './form.js'
+import { signText } from './jws.js'
+import { checkPermission, maxLifeDays, permissionMembers } from './permission.js'
+
+/**
+ * @import { SignedText, Signer } from './form.js'
+ * @import { Permission } from './permission.js'
+ *
+ * @typedef {Permission & {aud: string, grantee: {id: string, epoch?: number}, nonce?: string, jti?: string, iat: number,
+ *   exp: number, replaces?: string, paths: string[]}} Draft What a grant is to say. Times are seconds since 1970.
+ * @typedef {SignedText & {content: Draft & {v: 1, iss: string}}} Grant Of the right form. Its signature may still be wrong.
+ */
+
+const typ = 'dcann-grant+jwt'
+const members = ['v', 'iss', 'aud', 'grantee', 'nonce', 'jti', 'iat', 'exp', 'replaces', 'paths', ...permissionMembers]
+
+/** Whether anyone may read under a grant. @param {Draft} content */
+export const isOpen = (content) => content.grantee.id === 'anyone'
+
+/** Signs a grant with a grant key of the passport. @param {Signer} by @param {Draft} draft */
+export async function signGrant(by, draft) {
+  const { aud, grantee, nonce, jti = toBase64(crypto.getRandomValues(new Uint8Array(16))), ...rest } = draft
+  const { jws } = await signText(by.key, typ, { v: 1, iss: by.id, aud, grantee, nonce, jti, ...rest }, `${by.id}#${by.keyId}`)
+  return readGrant(jws)
+}
+
+/** Checks the size and form of a grant. The reason of an error is invalid or too-large.
+ * @param {string} text @returns {Promise<Grant>} */
+export async function readGrant(text) {
+  const grant = await readStrictly(text, typ)
+  const c = grant.content
+  demandOnly(c, 'the grant', members)
+  demandOnly(c.grantee, 'grantee', ['id', 'epoch'])
+  demand(isID(c.aud), `aud ${quote(c.aud)}: expected the provider's identifier`)
+  if (isOpen(c)) demand(c.grantee.epoch === undefined && c.nonce === undefined, 'an open grant has no epoch and no nonce')
+  else
+    demand(
+      isID(c.grantee.id) && isTime(c.grantee.epoch) && isNonce(c.nonce),
+      'expected the id and epoch of a grantee, and a nonce',
+    )
+  demand(matches(/^[\w-]{22}$/)(c.jti), 'jti: expected 128 random bits in base64url')
+  demand(
+    isTime(c.iat) && isTime(c.exp) && c.exp > c.iat && c.exp - c.iat <= maxLifeDays * day,
+    `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
+  )
+  demand(c.replaces === undefined || isName(c.replaces), 'replaces: expected the name of a grant')
+  demand(isSet(c.paths, 64, isPath), 'paths: expected 1 to 64 paths of strands, none twice')
+  checkPermission(c, isOpen(c))
+  return grant
+}
+
+/**
+ * Returns the key that has signed a grant, or throws a Refusal with the reason bad-signature. A company passes the keys of
+ * the passport's proved record. Its holder passes all that her history has listed. The key may be retired.
+ * @param {Grant} grant @param {import('./index.js').ListedKey[]} keys
+ */
+export async function verifyGrant(grant, keys) {
+  for (const key of keys) if (key.id === grant.keyId && key.use.includes('grant') && (await grant.signedBy(key.key))) return key
+  throw new Refusal('bad-signature', `no grant key ${grant.keyId} of ${grant.content.iss} has signed grant ${grant.name}`)
+}
+
+/** A grant that replaces another from now on, with the same life. For a change of vault, set aud and paths in it.
+ * @param {Grant} grant @param {number} now in seconds @returns {Draft} */
+export function successorOf({ name, content }, now) {
+  const iat = Math.floor(now)
+  return { ...content, jti: undefined, replaces: name, iat, exp: iat + content.exp - content.iat }
+}

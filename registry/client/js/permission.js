@@ -1,0 +1,121 @@
+// What a request asks for and a grant gives (FORMAT.md, "The permission").
+import { day, demand, demandOnly, isDigest, isSet, matches, quote, Refusal } from './form.js'
+
+/**
+ * @typedef {{kind: 'money', amount: string, currency: string, per: string} | {kind: 'discount', percent: number}} Consideration
+ *
+ * @typedef {object} Permission The gate enforces actions, class and frequency. The rest is the company's signed promise.
+ * @property {('read' | 'append')[]} actions
+ * @property {string[]} class
+ * @property {string} [purpose] none in an open grant
+ * @property {string} [frequency] such as 4/P30D
+ * @property {string} [retention] such as P90D
+ * @property {'none' | 'processors'} [onward]
+ * @property {{uri: string, s256?: string}} [terms]
+ * @property {Consideration} [consideration]
+ *
+ * @typedef {Pick<import('./index.js').ShownRecord, 'id' | 'organisation' | 'accreditedUses'>
+ *   & {record?: import('./index.js').Organisation}} Party An organisation, as a verifying resolver shows it.
+ */
+
+export const maxLifeDays = 397
+export const promises = ['purpose', 'frequency', 'retention', 'onward', 'consideration']
+export const permissionMembers = ['actions', 'class', 'terms', ...promises]
+
+/** The number in a text such as P90D, or 0 if it is no such text. @param {unknown} text */
+export function daysOf(text) {
+  const days = matches(/^P[1-9]\d{0,4}D$/)(text) ? Number(String(text).slice(1, -1)) : 0
+  return days <= 36500 ? days : 0
+}
+
+/** The numbers in a text such as 4/P30D, or undefined if it is no such text. @param {unknown} text */
+export function frequencyOf(text) {
+  const [, times, per] = (typeof text === 'string' && text.match(/^([1-9]\d{0,2}|1000)\/(P\d+D)$/)) || []
+  return daysOf(per) ? { times: Number(times), days: daysOf(per) } : undefined
+}
+
+/** Whether a strand with these classes may be granted: it has at least one, and the permission has them all.
+ * @param {{class: string[]}} permission @param {string[]} [classes] */
+export const covers = (permission, classes = []) => classes.length > 0 && classes.every((c) => permission.class.includes(c))
+
+/** Parses an address that a person may be sent to. It refuses what browsers and other parsers read differently.
+ * @param {unknown} text @param {string} what */
+export function webURL(text, what) {
+  const plain = matches(/^(https:\/\/[a-z0-9[][\w.:[\]-]*|http:\/\/localhost(:\d+)?)([/?#][!#-;=?-[\]-~]*)?$/i)
+  demand(
+    typeof text === 'string' && text.length <= 512 && plain(text) && URL.canParse(text),
+    `${what} ${quote(text)}: expected https://host/… in at most 512 ASCII characters, without a user name, spaces or quotes`,
+  )
+  return new URL(text)
+}
+
+/** Checks the form of a permission. Whether its terms are in the vocabulary shows in the accreditation, and at the gate.
+ * @param {Record<string, any>} p @param {boolean} open */
+export function checkPermission(p, open) {
+  demand(isSet(p.actions, 2, matches(/^(read|append)$/)), `actions ${quote(p.actions)}: expected read, append or both`)
+  demand(isSet(p.class, 16, matches(/^https:\/\/w3id\.org\/dpv\/pd#\w+$/)), 'class: expected 1 to 16 classes, none twice')
+  if (p.terms !== undefined) {
+    demandOnly(p.terms, 'terms', ['uri', 's256'])
+    webURL(p.terms.uri, 'terms.uri')
+    demand(isDigest(p.terms.s256) || (open && p.terms.s256 === undefined), 'terms.s256: expected a SHA-256 in base64url')
+  }
+  if (open) {
+    const bare = p.terms && p.actions.join() === 'read' && promises.every((member) => p[member] === undefined)
+    return demand(bare, 'an open grant has the action read, classes, and a licence in terms, and promises nothing else')
+  }
+  demand(matches(/^https:\/\/w3id\.org\/dpv#\w+$/)(p.purpose), `purpose ${quote(p.purpose)}: expected one of the vocabulary`)
+  demand(p.frequency === undefined || frequencyOf(p.frequency), `frequency ${quote(p.frequency)}: expected one such as 4/P30D`)
+  demand(p.retention === undefined || daysOf(p.retention), `retention ${quote(p.retention)}: expected days such as P90D`)
+  demand([undefined, 'none', 'processors'].includes(p.onward), `onward ${quote(p.onward)}: expected none or processors`)
+  if (p.consideration !== undefined) checkConsideration(p.consideration)
+}
+
+/** @param {Record<string, any>} c */
+function checkConsideration(c) {
+  if (c?.kind === 'discount') {
+    demandOnly(c, 'a discount', ['kind', 'percent'])
+    return demand(Number.isInteger(c.percent) && c.percent >= 1 && c.percent <= 100, 'consideration.percent: expected 1 to 100')
+  }
+  demandOnly(c, 'consideration', ['kind', 'amount', 'currency', 'per'])
+  demand(c.kind === 'money', `consideration.kind ${quote(c.kind)}: expected money or discount`)
+  demand(
+    matches(/^(0|[1-9]\d{0,8})(\.\d{1,4})?$/)(c.amount),
+    `consideration.amount ${quote(c.amount)}: expected one such as "2.50"`,
+  )
+  demand(matches(/^[A-Z]{3}$/)(c.currency), `consideration.currency ${quote(c.currency)}: expected one such as "EUR"`)
+  demand(
+    c.per === 'once' || c.per === 'access' || daysOf(c.per),
+    `consideration.per ${quote(c.per)}: expected once, access or days`,
+  )
+}
+
+/** Whether an organisation is accredited now, with this role.
+ * @param {Party} party @param {'provider' | 'recipient'} role */
+export const isActive = (party, role) => party.organisation?.status === 'active' && Boolean(party.record?.roles.includes(role))
+
+/** Refuses a permission for so many seconds, unless it lies within one accredited use of an active recipient.
+ * @param {Permission} p @param {number} life @param {Party} company */
+export function checkAccredited(p, life, company) {
+  if (!isActive(company, 'recipient'))
+    throw new Refusal('grantee-inactive', `${company.id} is not an active, accredited recipient`)
+  const uses = (company.accreditedUses ?? []).filter((use) => use.purpose.includes(p.purpose ?? '') && covers(use, p.class))
+  const exceeded = uses.map((use) => beyond(p, life, use.max))
+  if (exceeded.includes('')) return
+  const why = uses.length
+    ? `is accredited for this use only with ${exceeded[0]}`
+    : 'has no accredited use with this purpose and these classes'
+  throw new Refusal('use-not-accredited', `${company.id} ${why}`)
+}
+
+/** Names the first bound that a permission exceeds, or returns ''.
+ * @param {Permission} p @param {number} life @param {import('./index.js').Use['max']} max */
+function beyond(p, life, max = {}) {
+  if (max.life && life > daysOf(max.life) * day) return `a life of at most ${max.life}`
+  if (max.retention && (!p.retention || daysOf(p.retention) > daysOf(max.retention)))
+    return `a retention of at most ${max.retention}`
+  // An average would not do: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
+  const [bound, asked] = [frequencyOf(max.frequency), frequencyOf(p.frequency)]
+  if (bound && (!asked || asked.times * Math.ceil(bound.days / asked.days) > bound.times))
+    return `a frequency of at most ${max.frequency}`
+  return ''
+}

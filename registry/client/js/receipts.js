@@ -1,0 +1,120 @@
+// Receipts, the keys that count for them, and their chains (FORMAT.md, "Receipt" and "Which keys count").
+import { day, demand, demandOnly, isDigest, isID, isName, isPath, isTime, quote, readStrictly, Refusal } from './form.js'
+import { daysOf } from './permission.js'
+
+/**
+ * @import { SignedText } from './form.js'
+ *
+ * @typedef {object} ReceiptContent
+ * @property {string} iss the provider
+ * @property {string} grant its name
+ * @property {number} seq
+ * @property {string} [prev]
+ * @property {'granted' | 'read' | 'appended' | 'revoked' | 'replaced' | 'restored'} event
+ * @property {string} [path]
+ * @property {string} [file]
+ * @property {string} [s256]
+ * @property {string} [provider]
+ * @property {string} [successor]
+ * @property {number} iat
+ *
+ * @typedef {SignedText & {content: ReceiptContent}} Receipt Of the right form. Its signature may still be wrong.
+ * @typedef {{id: string, key: string, from?: number, until?: number, stolen?: boolean, retired?: number}} KeySpan
+ *   A key of a resolver's keyring, with from and until in ms; or a key of a record, with retired in seconds.
+ */
+
+/** @type {Record<string, Record<string, (value: unknown) => boolean>>} The members that belong to each event. */
+const events = {
+  granted: {},
+  read: { path: isPath },
+  appended: { path: isPath, file: isPath, s256: isDigest },
+  revoked: {},
+  replaced: { provider: isID, successor: isName },
+  restored: {},
+}
+
+/** Whether an event ends a grant. @param {string} event */
+export const ends = (event) => event === 'revoked' || event === 'replaced'
+
+/** Whether an event is an access to a strand. @param {string} event */
+export const isAccess = (event) => event === 'read' || event === 'appended'
+
+/** Checks the size and form of a receipt. The reason of an error is invalid or too-large.
+ * @param {string} text @returns {Promise<Receipt>} */
+export async function readReceipt(text) {
+  const receipt = await readStrictly(text, 'dcann-receipt+jwt')
+  const c = receipt.content
+  const own = typeof c.event === 'string' && Object.hasOwn(events, c.event) && events[c.event]
+  demand(own, `event ${quote(c.event)}: a later release may know it`)
+  demandOnly(c, `a receipt of the event ${c.event}`, ['v', 'iss', 'grant', 'seq', 'prev', 'event', 'iat', ...Object.keys(own)])
+  for (const [member, good] of Object.entries(own)) demand(good(c[member]), `${member} ${quote(c[member])} has the wrong form`)
+  demand(isName(c.grant) && isTime(c.iat), 'expected the name of a grant, and a time')
+  demand(
+    c.event === 'granted' ? c.seq === 0 && c.prev === undefined : Number.isSafeInteger(c.seq) && c.seq > 0 && isName(c.prev),
+    'expected seq 0 and no prev for the event granted, and the name of a receipt in prev for any other',
+  )
+  return receipt
+}
+
+const lag = 600_000 // how long news of a retirement may take to reach a gate
+
+/** Throws a Refusal with the reason bad-signature, unless the provider has signed with a key that counts at the receipt's time.
+ * A record lacks the keys that were dropped, so pass the keyring for a receipt that may be older than a rotation.
+ * @param {Receipt} receipt @param {string} provider @param {KeySpan[]} keyring */
+export async function verifyReceipt(receipt, provider, keyring) {
+  const { iss, iat, seq, grant } = receipt.content
+  const at = iat * 1000
+  for (const { id, key, from = 0, until = 0, stolen, retired = iat } of iss === provider ? keyring : []) {
+    const counts = iat <= retired && at + lag >= from && (stolen ? at < until : !until || at - lag <= until)
+    if (id === receipt.keyId && counts && (await receipt.signedBy(key))) return
+  }
+  throw new Refusal('bad-signature', `receipt ${seq} of grant ${grant} is not signed with a key that ${provider} had in use then`)
+}
+
+/**
+ * @typedef {object} Fault
+ * @property {'missing' | 'forked' | 'after-end'} kind Receipts are left out; the provider has two histories of the grant; or it
+ *   has allowed something after the grant's end. The last two are signed evidence against the provider.
+ * @property {string} grant
+ */
+
+/** Checks that verified receipts follow each other, newest first. So each receipt is judged as soon as it is shown. */
+export class Chains {
+  /** The oldest receipt so far of each grant.
+   * @type {Map<string, {seq: number, prev?: string, name: string, event: string, used: boolean}>} */
+  #oldest = new Map()
+
+  /** Takes the receipt that comes before all that were added, and returns what is wrong between them, if anything.
+   * @param {Receipt} receipt @returns {Fault | undefined} */
+  add({ name, content: { grant, seq, prev, event } }) {
+    const later = this.#oldest.get(grant)
+    if (later?.name === name) return undefined
+    // A restored gate says an end again. Anything else after an end is a use of the grant.
+    this.#oldest.set(grant, { seq, prev, name, event, used: !ends(event) && (event !== 'restored' || Boolean(later?.used)) })
+    if (!later) return undefined
+    if (ends(event) && later.used) return { kind: 'after-end', grant }
+    if (later.seq === 0) return undefined // the gate has lost the grant, and got it again
+    if (later.prev === name && (later.event === 'restored' ? later.seq > seq : later.seq === seq + 1)) return undefined
+    return { kind: later.seq > seq + 1 ? 'missing' : 'forked', grant }
+  }
+
+  /** The chains that lack their beginning. Call it after the oldest receipt. @returns {Fault[]} */
+  finish() {
+    return [...this.#oldest].filter(([, first]) => first.seq > 0).map(([grant]) => ({ kind: 'missing', grant }))
+  }
+}
+
+/**
+ * The money that a grant has earned so far, in ten-thousandths of its currency. An amount for some days counts for each whole
+ * day. An amount that is due once counts for the first grant, and not for its successors.
+ * @param {import('./grants.js').Draft} grant
+ * @param {{until: number, accesses: number}} use until is now, or when the grant was ended, in seconds
+ */
+export function owed({ consideration, iat, exp, replaces }, { until, accesses }) {
+  if (consideration?.kind !== 'money') return 0n
+  const [whole, fraction = ''] = consideration.amount.split('.')
+  const amount = BigInt(whole + fraction.padEnd(4, '0'))
+  if (consideration.per === 'access') return amount * BigInt(accesses)
+  if (consideration.per === 'once') return replaces ? 0n : amount
+  return (amount * BigInt(Math.floor(Math.max(0, Math.min(until, exp) - iat) / day))) / BigInt(daysOf(consideration.per))
+}

@@ -1,0 +1,140 @@
+// A company's request, and the answer to it (FORMAT.md, "Request"). Other people's libraries make requests, so they are
+// read leniently.
+import { utf8 } from './bytes.js'
+import { day, demand, demandOnly, isNonce, keyIdIn, maxText, quote, Refusal, split } from './form.js'
+import { lowS, verify } from './keys.js'
+import { checkAccredited, checkPermission, daysOf, isActive, maxLifeDays, permissionMembers, webURL } from './permission.js'
+
+/** @import { Party, Permission } from './permission.js' */
+/** @import { Grant, Draft } from './grants.js' */
+
+const skew = 60
+const maxRequestLife = 30 * day
+
+/** A request of the right form. It may still be forged: show nothing of it, and send nobody to its address, before check. */
+export class GrantRequest {
+  #signed
+
+  /** The reason of an error is invalid or too-large. @param {string} text a compact JWS */
+  constructor(text) {
+    const { header, payload } = (this.#signed = split(text))
+    checkEnvelope(header, payload)
+    const [detail] = payload.authorization_details
+    // A misspelt member must not drop a promise.
+    demandOnly(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
+    const { type, life, ...permission } = detail
+    demand(type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
+    demand(daysOf(life) && daysOf(life) <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
+    checkPermission(permission, false)
+
+    this.text = text
+    this.keyId = keyIdIn(String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`, payload.iss)
+    this.company = /** @type {string} */ (payload.iss)
+    this.nonce = /** @type {string} */ (payload.nonce)
+    this.permission = /** @type {Permission} */ (permission)
+    /** For how long the company asks. */
+    this.days = daysOf(life)
+  }
+
+  /** The request in a link, or in a text that is only the request. Quotes, brackets and line breaks around and in it are
+   * ignored. The reasons no-request and cut-off say that the link was not copied whole. @param {string} link */
+  static fromLink(link) {
+    if (link.length > 2 * maxText)
+      throw new Refusal('too-large', `the link has ${link.length} bytes: expected at most ${2 * maxText}`)
+    let text = link.replace(/[\s\u200b-\u200d\u00ad]/g, '').replace(/^["'<>“”„‘’().,]+|["'<>“”„‘’().,]+$/g, '')
+    if (text.includes('#')) text = new URLSearchParams(text.slice(text.indexOf('#') + 1)).get('request') ?? ''
+    if (!text.startsWith('e') || text.includes('/')) throw new Refusal('no-request', 'the link has no request after #request=')
+    if ((text.split('.')[2] ?? '').length < 86) throw new Refusal('cut-off', 'the link is cut off: copy all of it again')
+    return new GrantRequest(text)
+  }
+
+  /**
+   * What a wallet does before it shows a request. It throws a Refusal with the reason grantee-inactive, key-gone,
+   * bad-signature, expired, not-yet-valid, use-not-accredited or foreign-redirect.
+   * @param {Party} company its proved record @param {number} now in seconds
+   */
+  async check(company, now = Date.now() / 1000) {
+    const { header, payload, signature, input } = this.#signed
+    if (company.id !== this.company || !isActive(company, 'recipient'))
+      throw new Refusal('grantee-inactive', `${this.company} is not an active, accredited recipient`)
+    const key = company.record?.keys.find((k) => k.id === this.keyId && k.use.includes('sign') && k.retired === undefined)
+    if (!key) throw new Refusal('key-gone', `${this.company} has no sign key ${this.keyId} in use`)
+    const alg = header.alg === 'EdDSA' ? 'Ed25519' : header.alg
+    if (signature.length !== 64 || !(await verify(key.key, alg, alg === 'ES256' ? lowS(signature) : signature, utf8(input))))
+      throw new Refusal('bad-signature', `${this.company} has not signed this request`)
+    checkTime(payload, now)
+    checkAccredited(this.permission, this.days * day, company)
+    const domain = company.record?.domain
+    if (!onDomain(new URL(payload.redirect_uri), domain))
+      throw new Refusal(
+        'foreign-redirect',
+        `redirect_uri ${quote(payload.redirect_uri)} is not on the accredited domain ${quote(domain)}`,
+      )
+  }
+
+  /** What signGrant needs for a yes. epoch is the company's. More days than were asked for mean those that were.
+   * @param {{provider: string, paths: string[], epoch: number, days?: number, now: number}} choice @returns {Draft} */
+  approve({ provider, paths, epoch, days = this.days, now }) {
+    const iat = Math.floor(now)
+    const exp = iat + Math.min(days, this.days) * day
+    return { aud: provider, grantee: { id: this.company, epoch }, nonce: this.nonce, iat, exp, paths, ...this.permission }
+  }
+
+  /** The address that tells the company where its grant is. @param {Grant} grant */
+  approved(grant) {
+    return this.#back({ provider: grant.content.aud, grant: grant.name })
+  }
+
+  /** The address that tells the company that the answer is no. */
+  denied() {
+    return this.#back({ error: 'access_denied' })
+  }
+
+  /** @param {Record<string, string>} answer */
+  #back(answer) {
+    const { redirect_uri: address, state } = this.#signed.payload
+    return `${address}${address.includes('?') ? '&' : '?'}${new URLSearchParams({ state, ...answer })}`
+  }
+}
+
+/** @param {Record<string, any>} header @param {Record<string, any>} claims */
+function checkEnvelope({ typ = 'JWT', alg, kid, crit }, claims) {
+  const { aud, iat = 0, nbf = 0, exp, authorization_details: details } = claims
+  demand(
+    typeof typ === 'string' && /^(application\/)?(oauth-authz-req\+)?jwt$/i.test(typ),
+    `header.typ ${quote(typ)}: expected oauth-authz-req+jwt`,
+  )
+  demand(['Ed25519', 'EdDSA', 'ES256'].includes(alg), `header.alg ${quote(alg)}: expected Ed25519, EdDSA or ES256`)
+  demand(typeof kid === 'string', 'header.kid: expected the id of a key')
+  demand(crit === undefined, 'header.crit: expected none, as no extension is understood')
+  demand(
+    [iat, nbf, exp].every((time) => typeof time === 'number' && time >= 0 && time <= 2 ** 36) && exp > 0,
+    'exp, iat and nbf: expected seconds since 1970; exp is required',
+  )
+  demand(claims.client_id === claims.iss, `client_id ${quote(claims.client_id)}: expected the same as iss`)
+  demand(
+    (Array.isArray(aud) && aud.length === 1 ? aud[0] : aud) === 'urn:dcann:wallet',
+    `aud ${quote(aud)}: expected urn:dcann:wallet`,
+  )
+  demand(claims.response_type === 'none', `response_type ${quote(claims.response_type)}: expected none`)
+  demand(Array.isArray(details) && details.length === 1, 'authorization_details: expected one entry')
+  webURL(claims.redirect_uri, 'redirect_uri')
+  demand(!claims.redirect_uri.includes('#'), 'redirect_uri: expected no fragment')
+  demand(isNonce(claims.state) && isNonce(claims.nonce), 'state and nonce: expected 1 to 256 printable ASCII characters each')
+}
+
+/** @param {Record<string, any>} claims @param {number} now */
+function checkTime({ iat = 0, nbf = 0, exp }, now) {
+  const date = (/** @type {number} */ time) => new Date(time * 1000).toISOString()
+  if (now >= exp + skew) throw new Refusal('expired', `the request expired at ${date(exp)}, and the time here is ${date(now)}`)
+  const from = Math.max(iat, nbf)
+  if (from > now + skew)
+    throw new Refusal('not-yet-valid', `the request is valid from ${date(from)}, and the time here is ${date(now)}`)
+  demand((!iat || exp - iat <= maxRequestLife) && exp <= now + skew + maxRequestLife, 'the request lives longer than 30 days')
+}
+
+/** @param {URL} url @param {string} [domain] */
+function onDomain(url, domain) {
+  if (domain?.startsWith('localhost:')) return url.protocol === 'http:' && url.host === domain
+  return Boolean(domain) && url.protocol === 'https:' && `.${url.hostname}`.endsWith(`.${domain}`)
+}

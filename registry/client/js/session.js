@@ -1,0 +1,174 @@
+// The calls of one client in one scope at a gate: places, grants and receipts. files.js has those for files.
+import { isPath, quote, Refusal } from './form.js'
+import { ends, readReceipt } from './receipts.js'
+
+/**
+ * @import { Signer } from './form.js'
+ * @import { Call, Gate, Token } from './gate.js'
+ * @import { Grant } from './grants.js'
+ *
+ * @typedef {{id: string, path: string, state: 'waiting' | 'ready' | 'unknown', disclosure?: string}} Place
+ * @typedef {{name: string, grant: string, status: string, receipt?: string}} Held Only the receipt of its end proves status.
+ * @typedef {{id: string, place: string, path: string, name?: string, size: number, deleted: string, until: string}} Deleted
+ *   A file, or without a name a whole place, that can be brought back.
+ * @typedef {{cursor: string, receipt: string}} ReceiptLine
+ */
+
+/** It gets and renews its token by itself. The signatures of the receipts that it returns are not verified. */
+export class GateSession {
+  #by
+  #scope
+  /** @type {Promise<Token> | undefined} shared by all callers */
+  #token
+  #until = Infinity
+
+  /** It does no I/O. @param {Gate} gate @param {Signer} by @param {string} scope holder, grantee or grant:<name> */
+  constructor(gate, by, scope = 'holder') {
+    this.gate = gate
+    this.#by = by
+    this.#scope = scope
+  }
+
+  /** A token that is good for a while. */
+  token() {
+    if (this.#token && Date.now() < this.#until) return this.#token
+    this.#until = Infinity
+    this.#token = this.gate.token(this.#by, this.#scope)
+    this.#token.then(
+      (token) => (this.#until = Date.now() + token.expires_in * 800),
+      () => (this.#until = 0),
+    )
+    return this.#token
+  }
+
+  /** Makes a request to a route below the issuer. If the gate no longer knows the token, as after a restore, it gets another.
+   * @param {string} route @param {Call} [call] */
+  async send(route, call = {}) {
+    for (let again = true; ; again = false) {
+      const headers = { ...call.headers, authorization: `Bearer ${(await this.token()).access_token}` }
+      try {
+        return await this.gate.send(this.gate.issuer + route, { ...call, headers })
+      } catch (error) {
+        if (!again || !(error instanceof Refusal) || error.reason !== 'unauthorised') throw error
+        this.#until = 0
+      }
+    }
+  }
+
+  /** @param {string} route @param {Call} [call] */
+  async json(route, call = {}) {
+    return this.gate.json(await this.send(route, { ...call, headers: { accept: 'application/json', ...call.headers } }))
+  }
+
+  /** All pages of a list. member is the array of objects in each. @param {string} route @param {string} member */
+  async pages(route, member) {
+    const pages = []
+    for (let after = ''; ;) {
+      const page = await this.json(`${route}?${new URLSearchParams({ after })}`)
+      if (!Array.isArray(page[member]) || page[member].includes(null)) throw this.gate.wrong(`sends a page without ${member}`)
+      pages.push(page)
+      if (!page.next) return pages
+      if (pages.some((earlier) => earlier !== page && earlier.next === page.next))
+        throw this.gate.wrong('sends pages in a circle')
+      after = page.next
+    }
+  }
+
+  /**
+   * The holder's place for the strand with this id, made if there is none. With a disclosure, it shows that to the gate: do
+   * so before the update that has the strand, and again after it, until the place is ready.
+   * @param {string} id @param {{invitation?: string, disclosure?: string}} [shown] @returns {Promise<Place>}
+   */
+  async place(id, shown = {}) {
+    const call = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(shown) }
+    const place = await this.json(`dcann/places/${encodeURIComponent(id)}`, call)
+    if (!isPath(place.path)) throw this.gate.wrong(`gave the path ${quote(place.path)}, which no strand can have`)
+    return place
+  }
+
+  /** Revokes the grants of a place, and deletes it with its files. It can be repeated.
+   * @param {{id: string, path: string}} place */
+  async deletePlace({ id, path }) {
+    await this.send(`dcann/places/${encodeURIComponent(id)}?${new URLSearchParams({ path })}`, { method: 'DELETE' })
+  }
+
+  /** The holder's places and all her grants. Nothing in it is verified. @returns {Promise<{places: Place[], grants: Held[]}>} */
+  async holder() {
+    const pages = await this.pages('dcann/holder', 'grants')
+    return { places: pages[0].places ?? [], grants: pages.flatMap((page) => page.grants) }
+  }
+
+  /** What the holder can bring back, oldest first. @returns {Promise<Deleted[]>} */
+  async deleted() {
+    return (await this.pages('dcann/deleted', 'items')).flatMap((page) => page.items)
+  }
+
+  /** Brings a file or a place back. A file that has the name now is deleted in turn. @param {string} id of a Deleted */
+  async undelete(id) {
+    await this.send(`dcann/deleted/${encodeURIComponent(id)}`, { method: 'POST' })
+  }
+
+  /** Hands a grant to the gate, and returns the receipt. It can be repeated, and that confirms a paused grant.
+   * @param {Grant} grant */
+  async deposit({ name, text }) {
+    const answer = await this.json('dcann/grants', { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: text })
+    return this.#receiptIn(answer, name, (event) => event === 'granted')
+  }
+
+  /** Ends a grant for good, and returns the receipt. It can be repeated. With a successor that the holder has deposited, the
+   * gate sends the grantee on to that. @param {string} name @param {Grant} [successor] */
+  async revoke(name, successor) {
+    const query = successor ? `?${new URLSearchParams({ provider: successor.content.aud, successor: successor.name })}` : ''
+    return this.#receiptIn(await this.json(`dcann/grants/${encodeURIComponent(name)}${query}`, { method: 'DELETE' }), name, ends)
+  }
+
+  /** @param {{receipt: string}} answer @param {string} grant @param {(event: string) => boolean} expected */
+  async #receiptIn(answer, grant, expected) {
+    const receipt = await readReceipt(answer.receipt).catch(() => undefined)
+    if (receipt?.content.grant === grant && expected(receipt.content.event)) return receipt
+    throw this.gate.wrong('answered without a receipt for what it was asked')
+  }
+
+  /** The receipts of a holder or a grantee in pages, newest first. The first page is short, so that it comes at once.
+   * @returns {AsyncGenerator<ReceiptLine[], void>} */
+  async *receipts() {
+    for (let before = '', limit = '50'; ; limit = '500') {
+      const lines = await this.#lines({ before, limit })
+      if (!lines.length) return
+      if (!lines.every((line, i) => (i ? line.cursor < lines[i - 1].cursor : !before || line.cursor < before))) {
+        // A gate of an earlier release knows only the other order.
+        const all = (await this.#oldestFirst()).filter((line) => !before || line.cursor < before).reverse()
+        while (all.length) yield all.splice(0, 500)
+        return
+      }
+      yield lines
+      before = lines[lines.length - 1].cursor
+    }
+  }
+
+  async #oldestFirst() {
+    /** @type {ReceiptLine[]} */
+    const all = []
+    for (let lines; (lines = await this.#lines({ after: all.at(-1)?.cursor ?? '' })).length;)
+      for (const line of lines) {
+        if (line.cursor <= (all.at(-1)?.cursor ?? '')) throw this.gate.wrong('lists receipts out of their order')
+        all.push(line)
+      }
+    return all
+  }
+
+  /** @param {Record<string, string>} query @returns {Promise<ReceiptLine[]>} */
+  async #lines(query) {
+    const text = await (await this.send(`dcann/receipts?${new URLSearchParams(query)}`)).body.text()
+    try {
+      const lines = text
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => JSON.parse(line))
+      if (lines.every((line) => line.cursor && typeof line.cursor === 'string')) return lines
+    } catch {
+      // refused below
+    }
+    throw new Refusal('unreachable', `the answer from ${this.gate.issuer} is not a whole list of receipts`)
+  }
+}

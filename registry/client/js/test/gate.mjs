@@ -1,0 +1,78 @@
+// A holder and a company at a real gate. client_gate_test.go sets the scene, and passes it as JSON.
+import assert from 'node:assert/strict'
+import * as client from '../index.js'
+
+const { Chains, Files, Gate, GateSession, GrantRequest, readReceipt, signGrant, successorOf, verifyReceipt } = client
+const scene = JSON.parse(process.argv[2])
+const [auth, grantKey, shopKey] = await Promise.all(
+  scene.signers.map(async (s) => ({ ...s, key: await client.importKey(s.key) })),
+)
+const refused = (reason, promise) => assert.rejects(promise, { name: 'Refusal', reason })
+
+// Her clock is an hour slow.
+const gate = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 - 3600 })
+const holder = new GateSession(gate, auth)
+await refused('wrong-gate', Gate.discover({ ...scene.vault, id: scene.shop.id }))
+
+const place = await holder.place('purchases')
+assert.equal(place.state, 'ready')
+const files = new Files(holder, place.path)
+const odd = '2026/ä ?#&+%.txt'
+await files.put(odd, new Blob(['odd'], { type: 'text/csv' }), { isNew: true })
+await refused('precondition', files.put(odd, new Blob([]), { isNew: true }))
+for (const name of ['../x', 'a//b', 'a\\b', '%2e', 'a\u202eb', '. ;x']) await refused('file-name', files.get(name))
+assert.deepEqual(
+  (await files.list()).files.map((f) => [f.name, f.size]),
+  [
+    ['a.txt', 5],
+    [odd, 3],
+  ],
+)
+await files.delete(odd)
+await refused('not-found', files.get(odd))
+await holder.undelete((await holder.deleted())[0].id)
+const { content, etag } = await files.get(odd, { most: 2 })
+assert.deepEqual([await content.text(), content.type, etag], ['od', 'text/csv', await files.etag(odd)])
+
+const request = GrantRequest.fromLink(scene.link)
+await request.check(scene.shop)
+const grant = await signGrant(
+  grantKey,
+  request.approve({ provider: gate.provider, paths: [place.path], epoch: 1, now: gate.now() }),
+)
+await holder.deposit(grant)
+const under = (g) => new Files(new GateSession(gate, shopKey, `grant:${g.name}`), place.path)
+assert.equal(await (await under(grant).get('a.txt')).content.text(), 'hello')
+for (let i = 0; i < 55; i++) await under(grant).append(new Blob(['x'])) // more than the first page of receipts
+
+const next = await signGrant(grantKey, successorOf(grant, gate.now()))
+await holder.deposit(next)
+await holder.revoke(grant.name, next)
+await refused('replaced', under(grant).list())
+await under(next).list()
+const ended = await holder.revoke(next.name)
+await refused('revoked', under(next).list())
+assert.equal((await holder.holder()).grants.find((held) => held.name === next.name).receipt, ended.text)
+
+// An earlier gate ignores before and limit.
+const earlier = await Gate.discover(scene.vault, { fetch: (url, init) => fetch(url.replace(/before=.*/, ''), init) })
+for (const session of [holder, new GateSession(earlier, auth), new GateSession(gate, shopKey, 'grantee')]) {
+  const [chains, events] = [new Chains(), []]
+  for await (const page of session.receipts())
+    for (const line of page) {
+      const receipt = await readReceipt(line.receipt)
+      await verifyReceipt(receipt, gate.provider, scene.vault.keyring)
+      assert.equal(chains.add(receipt), undefined)
+      events.push(receipt.content.event)
+    }
+  assert.deepEqual(chains.finish(), [])
+  assert.equal(events.join(' '), `revoked read replaced granted ${'appended '.repeat(55)}read granted`)
+}
+
+// Gates that are silent, or send their client elsewhere.
+const at = (path) => ({ ...scene.vault, record: { endpoints: [{ url: `${scene.faulty}/${path}/` }] } })
+await refused('unreachable', Gate.discover(at('silent'), { patience: 50 }))
+await refused('unreachable', Gate.discover(at('redirect')))
+
+await holder.deletePlace(place)
+assert.deepEqual((await holder.holder()).places, [])
