@@ -1,0 +1,77 @@
+// Her answer to a company's request, and a folder that she opens to everyone.
+import { covers, isOpen } from '../../../../registry/client/js/index.js'
+import { activeGateOf, currentParty } from './parties.js'
+import { day, give, grantsAt } from './permissions.js'
+import { Problem } from './problem.js'
+import { editStrand, samePlace } from './vaults.js'
+
+/** @import { GrantRequest, Strand } from '../../../../registry/client/js/index.js' */
+/** @import { Session, Signer } from './session.js' */
+
+/** The company that has signed a request, if the request may be shown. @param {Session} session @param {GrantRequest} request */
+export async function checkRequest(session, request) {
+  const company = await currentParty(session, request.company)
+  await request.check(company, session.now())
+  return /** @type {Required<typeof company>} */ (company)
+}
+
+/** The strands that a request may get. @param {Session} session @param {GrantRequest} request */
+export const fitting = (session, request) =>
+  session.strands.map((d) => d.strand).filter((s) => covers(request.permission, s.class))
+
+// The browser notes at which vault a yes was begun, under a part of the request's signature.
+const noteOf = (/** @type {GrantRequest} */ request) => request.text.slice(-22)
+
+/**
+ * The grant that has answered a request already: before a reload, in another tab, or at a provider that the caller names.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {string} [provider]
+ */
+export async function earlierYes(session, request, provider) {
+  const noted = new Map(session.store.get('answers')).get(noteOf(request))
+  for (const at of new Set([noted, provider].filter(Boolean))) {
+    const found = (await grantsAt(session, at)).find(({ ended, content }) =>
+      !ended && content.grantee.id === request.company && content.nonce === request.nonce)
+    if (found) return found
+  }
+  return undefined
+}
+
+/**
+ * Says yes, and returns the grant. A request gets one grant, however often she answers it: then earlier is set.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {{ signer: Signer, strands: Strand[], days: number }} choice the strands are of one vault
+ */
+export const sayYes = (session, request, { signer, strands, days }) =>
+  session.exclusive('grant', async () => {
+    const { provider } = strands[0]
+    const earlier = await earlierYes(session, request, provider)
+    if (earlier) return { grant: earlier, earlier }
+    if (!strands.every((s) => fitting(session, request).some((f) => samePlace(f, s)))) throw new Problem('error.folder.changed')
+    const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
+    const paths = strands.map((strand) => strand.path)
+    session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
+    const draft = request.approve({ provider, paths, days, epoch: company.organisation.epoch, now: gate.now() })
+    return { grant: await give(session, signer, draft) }
+  })
+
+/**
+ * Makes a strand public, and lets anyone read it under a licence. It can be repeated.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {{ signer: Signer, licence: string, days: number }} choice
+ */
+export const publish = (session, strand, { signer, licence, days }) =>
+  session.exclusive('grant', async () => {
+    const { gate } = await activeGateOf(session, strand.provider)
+    await editStrand(session, { ...strand, visibility: 'public' })
+    const open = (await grantsAt(session, strand.provider)).filter((g) => isOpen(g.content) && g.status === 'live')
+    if (open.some(({ content }) => content.paths.includes(strand.path) && content.terms?.uri === licence)) return
+    const iat = Math.floor(gate.now())
+    await give(session, signer, {
+      aud: strand.provider, grantee: { id: 'anyone' }, iat, exp: iat + days * day, paths: [strand.path],
+      actions: ['read'], class: strand.class ?? [], terms: { uri: licence },
+    })
+  })
