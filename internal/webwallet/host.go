@@ -51,7 +51,7 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 // ServeHTTP passes on only what the page and monitors need. A script in any other page of this origin could use her keys.
 func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	anyTest, onlyTest := h.testCountries(r.Context())
-	setSafetyHeaders(w.Header(), anyTest)
+	w = safeWriter{w, anyTest}
 	name, port := splitHost(r.Host)
 	switch path := r.URL.Path; {
 	case path == wire.PathLive || path == wire.PathReady || path == wire.PathMetrics: // monitors ask by address
@@ -91,8 +91,17 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 	"object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self' https:"
 
-func setSafetyHeaders(h http.Header, testCountries bool) {
-	if testCountries { // their registries and gates need no certificate
+// safeWriter sets the safety headers last, because the resolver begins an error's answer with no headers.
+type safeWriter struct {
+	http.ResponseWriter
+	testCountries bool
+}
+
+func (w safeWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+func (w safeWriter) WriteHeader(status int) {
+	h := w.Header()
+	if w.testCountries { // their registries and gates need no certificate
 		h.Set("Content-Security-Policy", policy+" http:")
 	} else {
 		h.Set("Content-Security-Policy", policy)
@@ -103,4 +112,5 @@ func setSafetyHeaders(h http.Header, testCountries bool) {
 	h.Set("Strict-Transport-Security", "max-age=31536000") // browsers heed it only over HTTPS
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Frame-Options", "DENY")
+	w.ResponseWriter.WriteHeader(status)
 }

@@ -1,0 +1,147 @@
+package webwallet
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/node/resolving"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
+)
+
+// newHost returns a host that trusts these countries. No test here makes it ask them.
+func newHost(t *testing.T, name string, countries ...string) *Host {
+	t.Helper()
+	var text []byte
+	for _, c := range countries {
+		_, key, err := note.GenerateKey(nil, "registry.example/"+c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = fmt.Appendf(text, "log %s https://%s.example\n", key, c)
+	}
+	text = append(text, "quorum none\n"...)
+	trust, err := proof.ParseTrust(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pinned, err := resolver.Pinned(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, err := resolving.Open(resolving.Config{Data: t.TempDir(), Trust: trust, Pinned: pinned, MinFree: 1},
+		slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Close() })
+	h, err := New(name, server)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+// get asks the host. header has names and values in turn.
+func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
+	request, answer := httptest.NewRequest(http.MethodGet, "http://"+url, nil), httptest.NewRecorder()
+	for pair := range slices.Chunk(header, 2) {
+		request.Header.Set(pair[0], pair[1])
+	}
+	h.ServeHTTP(answer, request)
+	return answer
+}
+
+func TestNamesAndPaths(t *testing.T) {
+	test, mixed, public := newHost(t, LocalName, "xz"), newHost(t, LocalName, "xz", "fr"), newHost(t, "wallet.example", "fr")
+	for _, c := range []struct {
+		host   *Host
+		url    string
+		status int
+	}{
+		{test, "dcann-wallet.localhost:7440/", 200}, {test, "localhost:7440/", 200}, {test, "127.0.0.1:7440/", 421},
+		{test, "rebound.example:7440/wallet.json", 421}, {mixed, "DCANN-Wallet.localhost/", 200}, {mixed, "localhost:7440/", 421},
+		{public, "wallet.example/", 200}, {public, "localhost/", 421}, {public, "dcann-wallet.localhost/", 421},
+		{public, "10.0.0.1/readyz", 200}, {public, "10.0.0.1/metrics", 200},
+		{public, "wallet.example/ns", 404}, {public, "wallet.example/explorer/", 404}, {public, "wallet.example/page/", 404},
+		{public, "wallet.example/page/package.json", 404}, {public, "wallet.example/page/../host.go", 404},
+		{public, "wallet.example/keyrings/nonsense", 400}, {public, "wallet.example/v1/records/nonsense", 400},
+	} {
+		answer := get(c.host, c.url)
+		if answer.Code != c.status {
+			t.Errorf("%s at %s: got %d, expected %d: %.200s", c.url, c.host.name, answer.Code, c.status, answer.Body)
+		}
+		policy := answer.Header().Get("Content-Security-Policy")
+		if !strings.Contains(policy, "script-src 'self';") || strings.Contains(policy, " http:") != (c.host != public) {
+			t.Errorf("%s at %s has the policy %q", c.url, c.host.name, policy)
+		}
+	}
+	const countries = `"countries":[{"code":"fr","test":false,"registries":["https://fr.example"]},{"code":"xz","test":true,`
+	if facts := get(mixed, LocalName+pathFacts).Body.String(); !strings.Contains(facts, countries) {
+		t.Errorf("got the facts %s, expected %s", facts, countries)
+	}
+}
+
+func TestFilesAreServedAsListed(t *testing.T) {
+	h := newHost(t, LocalName, "xz")
+	for path, f := range h.files {
+		plain, packed := get(h, LocalName+path, "Accept-Encoding", "gzip;q=0"), get(h, LocalName+path, "Accept-Encoding", "br, gzip")
+		if sum := fmt.Sprintf("%x", sha256.Sum256(plain.Body.Bytes())); sum != f.SHA256 {
+			t.Errorf("%s has the SHA-256 %s, and is listed with %s", path, sum, f.SHA256)
+		}
+		if again := get(h, LocalName+path, "If-None-Match", plain.Header().Get("Etag")); again.Code != http.StatusNotModified {
+			t.Errorf("%s with its ETag: got %d", path, again.Code)
+		}
+		if f.Size < 1000 {
+			continue
+		}
+		unpacker, err := gzip.NewReader(packed.Body)
+		if err != nil || packed.Header().Get("Content-Encoding") != "gzip" {
+			t.Fatalf("%s is not compressed: %v", path, err)
+		}
+		if text, err := io.ReadAll(unpacker); err != nil || !bytes.Equal(text, plain.Body.Bytes()) {
+			t.Errorf("%s is another file when it is compressed: %v", path, err)
+		}
+	}
+}
+
+func TestStaticImports(t *testing.T) {
+	got := staticImports(map[string][]byte{
+		"/page/main.js": []byte("import { a,\n  b } from './ui/a.js';\nimport '../../../c/c.js';\n// import './no.js'\n" +
+			"export const lazy = () => import('./lazy.js');\nexport const name = './no.js';\n"),
+		"/page/ui/a.js": []byte("export * from \"../b.js\";\nimport * as main from '../main.js';\n"),
+	}, pathMain)
+	if want := []string{pathMain, "/page/ui/a.js", "/c/c.js", "/page/b.js"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, expected %q", got, want)
+	}
+}
+
+// The first load is the page with its style, and all modules that run before the first screen is chosen.
+func TestFirstLoadIsPreloadedAndSmall(t *testing.T) {
+	h := newHost(t, LocalName, "xz")
+	texts := map[string][]byte{}
+	for path, f := range h.files {
+		texts[path] = f.text
+	}
+	size := len(h.files["/"].packed) + len(h.files[pathPage+"style.css"].packed)
+	for _, path := range staticImports(texts, pathMain) {
+		if h.files[path] == nil || !bytes.Contains(texts["/"], []byte(`"modulepreload" href="`+path+`"`)) {
+			t.Fatalf("%s is imported, and is not served or not preloaded", path)
+		}
+		size += len(h.files[path].packed)
+	}
+	if t.Logf("%d bytes", size); size > 150_000 {
+		t.Errorf("the first load has %d bytes, compressed: expected at most 150,000", size)
+	}
+}
