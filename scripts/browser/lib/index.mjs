@@ -6,7 +6,7 @@ import { restoreWorld, startWorld, stopWorld } from './world.mjs';
 
 export { check } from './check.mjs';
 export { phone, secret } from './phone.mjs';
-export { dcann, register, until, world } from './world.mjs';
+export { dcann, register, startDemo, until, world } from './world.mjs';
 
 /** @type {Promise<void> | undefined} */
 let started;

@@ -115,6 +115,17 @@ async function run(args, options = {}) {
   return (await running).stdout.trimEnd();
 }
 
+/** Starts dcann demo beside the world, and returns it with the links that it prints last. The caller stops it. */
+export async function startDemo() {
+  const link = /^ {3}(shop|wallet|explorer) +(http\S+)/gm;
+  /** @returns {Record<string, string>} */
+  const links = () => Object.fromEntries([...demo.log().matchAll(link)].map((match) => match.slice(1)));
+  /** @type {Server} */
+  const demo = new Server('demo', ['dcann', 'demo', '--http', '127.0.0.1:0', '--data', join(dir, 'demo')], () => links().explorer);
+  await demo.start();
+  return { links: links(), stop: () => demo.stop().finally(() => servers.delete(demo)) };
+}
+
 /**
  * Runs dcann in the world's directory, under its root zone.
  * @param {string | string[]} command a text is split at spaces

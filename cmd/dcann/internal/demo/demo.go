@@ -40,8 +40,9 @@ for Alice's purchases, she says yes, and it reads them from a vault abroad. It i
 health data, after she has revoked, and after it was sold. She changes her vault, and sees who
 read what. Every step verifies what it says.
 
-Then all keeps running until you interrupt it, and you can be a holder yourself: the file env
-in its directory has the settings for your shell.
+Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
+to the shop, the wallet and the explorer for your browser. The file env in its directory has the
+settings for your shell.
 
 --full tells the story of the registry instead, on three nodes, with the curl command for each
 step: a vault provider is accredited, a person makes a passport, the node that leads is killed,

@@ -17,6 +17,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/shop"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -25,7 +26,7 @@ import (
 // grantStory is the short story: a shop asks, Alice says yes, and her vault lets exactly that through.
 type grantStory struct {
 	out     io.Writer
-	fleet   *fleet            // nodes has the two registries, others the two gates
+	fleet   *fleet            // nodes has the two registries, others the gates, the wallet and the explorer
 	env     []string          // of these processes
 	vars    map[string]string // the values of $name in commands
 	browser http.Client
@@ -66,6 +67,9 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 		fmt.Fprint(s.out, "\nAll has ended. Without --once it keeps running for you. --full tells the registry's story.\n")
 		return nil
 	}
+	if err := s.startSites(ctx); err != nil {
+		return err
+	}
 	env := filepath.Join(d.data, envFile)
 	if err := s.invite(env); err != nil {
 		return err
@@ -97,7 +101,12 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 	zone := filepath.Join(dir, "zone")
 	return &grantStory{out: d.Stdout, fleet: &fleet{Session: d.Session, dcann: d.dcann}, env: d.childEnv(),
 		vars:    map[string]string{"dir": dir, "zone": zone, "root": filepath.Join(zone, "1.root.json")},
-		browser: http.Client{Jar: jar, Timeout: patience}}, err
+		browser: http.Client{Jar: jar, Timeout: patience, CheckRedirect: stay}}, err
+}
+
+// stay follows no redirect, like curl.
+func stay(*http.Request, []*http.Request) error {
+	return http.ErrUseLastResponse
 }
 
 func (s *grantStory) play(ctx context.Context) error {
@@ -126,7 +135,7 @@ func (s *grantStory) aliceFillsVault(ctx context.Context) error {
 		os.WriteFile(s.path("allergies.json"), []byte(health), 0o600)); err != nil {
 		return err
 	}
-	if err := s.alice(ctx, "wallet init --sheet $dir/sheet.txt", "vault add purchases --class "+shopClass+" --provider $vault",
+	if err := s.alice(ctx, "wallet init --sheet $dir/sheet.txt", "vault add purchases --class "+shop.Class+" --provider $vault",
 		"vault put purchases $dir/2026.json"); err != nil {
 		return err
 	}
@@ -146,7 +155,7 @@ func (s *grantStory) aliceFillsVault(ctx context.Context) error {
 
 // approve fetches a request from the shop, and grants it. It sets $link and $back.
 func (s *grantStory) approve(ctx context.Context) (err error) {
-	if s.vars["link"], err = s.await(ctx, s.expand("$site/ask"), http.StatusOK); err != nil {
+	if s.vars["link"], err = s.await(ctx, s.expand("$site/ask"), http.StatusSeeOther); err != nil {
 		return err
 	}
 	s.vars["back"], err = s.run(ctx, "grant approve --yes $link"+asAlice)
@@ -223,7 +232,7 @@ func (s *grantStory) aliceReadsReceipts(ctx context.Context) error {
 	}
 	s.print(table)
 	for event, want := range map[string]int{"granted": 2, "read": 2, "replaced": 1, "revoked": 1} {
-		if got := len(regexp.MustCompile(` `+event+` +`+shopName+` `).FindAllString(table, -1)); got != want {
+		if got := len(regexp.MustCompile(` `+event+` +`+shop.Name+` `).FindAllString(table, -1)); got != want {
 			return fmt.Errorf("expected %d receipts that say %s, got %d", want, event, got)
 		}
 	}

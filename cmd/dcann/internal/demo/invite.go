@@ -13,7 +13,7 @@ const (
 	envHead = "# Settings for a shell beside dcann demo.\n"
 )
 
-// invite writes the settings of a new holder to a file, and prints what she types. Her wallet is one of the
+// invite writes the settings of a new holder to a file, and prints her links. Her wallet is one of the
 // demonstration, so that a real one stays as it is.
 func (s *grantStory) invite(file string) error {
 	var text strings.Builder
@@ -30,16 +30,12 @@ func (s *grantStory) invite(file string) error {
 		return err
 	}
 	fmt.Fprintf(s.out, `
-All keeps running until Ctrl-C. Be a holder yourself, in another terminal:
-   . %s
-   dcann wallet init
-   dcann vault add purchases --class %s --provider "$vault"
-   echo '{"shoes":44}' | dcann vault put purchases/2026.json -
-   link=$(curl -sc "$jar" "$site/ask")
-   back=$(dcann grant approve "$link")
-   curl -sb "$jar" "$back"
-   dcann grant revoke "$shop"
-`, quoted(file), shopClass)
+All keeps running until Ctrl-C. Now it is your turn, in your own browser:
+   shop      %-34s begin here: connect a passport, and buy something
+   wallet    %-34s see who looked, and take your permission back
+   explorer  %-34s the countries, and who is accredited
+For a terminal (docs/tutorial.md): . %s
+`, s.vars["site"]+"/", s.walletURL(), "http://"+localhost(s.vars["explorer"])+"/explorer/", quoted(file))
 	return nil
 }
 

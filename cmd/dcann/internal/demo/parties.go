@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/shop"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -129,8 +130,14 @@ func (s *grantStory) startVaults(ctx context.Context) error {
 // localhost returns an address of 127.0.0.1 in the only form that a record may have.
 func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
-// startShop registers the shop and serves its site in this process, until stop is called. It sets $shop and $site.
+// startShop registers the shop and serves its site in this process, until stop is called. It sets $shop and $site,
+// and chooses the addresses $wallet and $explorer.
 func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
+	free, err := freeAddresses(2)
+	if err != nil {
+		return nil, err
+	}
+	s.vars["wallet"], s.vars["explorer"] = free[0], free[1]
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -140,8 +147,8 @@ func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
 		listener.Close()
 		return nil, err
 	}
-	s.vars["site"] = site.url
-	server := &http.Server{Handler: http.TimeoutHandler(site.handler(), patience, ""), ReadHeaderTimeout: patience}
+	s.vars["site"] = site.URL
+	server := &http.Server{Handler: http.TimeoutHandler(site.Handler(), patience, ""), ReadHeaderTimeout: patience}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -154,9 +161,9 @@ func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
 	}, nil
 }
 
-func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop, closeShop func(), _ error) {
-	flags := fmt.Sprintf("--role recipient --domain %s --use %s:%s", domain, shopPurpose, shopClass)
-	if err := s.register(ctx, "shop", shopName, home, flags); err != nil {
+func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop.Shop, closeShop func(), _ error) {
+	flags := fmt.Sprintf("--role recipient --domain %s --use %s:%s", domain, shop.Purpose, shop.Class)
+	if err := s.register(ctx, "shop", shop.Name, home, flags); err != nil {
 		return nil, nil, err
 	}
 	key, err := wallet.ReadKey(s.path("shop-sign.pem"))
@@ -178,11 +185,33 @@ func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop, clos
 	}
 	r := resolver.New(zone, resolver.Options{})
 	c := company.New(grant.Signer{ID: registry.ID(s.vars["shop"]), KeyID: "sign-1", Key: key}, r, company.Options{})
-	return &shop{url: "http://" + domain, company: c, resolver: r, visits: map[string]visit{}}, func() {
+	return &shop.Shop{URL: "http://" + domain, Wallet: s.walletURL(), Company: c, Resolver: r, Show: showPage}, func() {
 		c.Close()
 		r.Close()
 		zone.Close()
 	}, nil
+}
+
+// walletURL has plain localhost, which every browser finds. So the passkeys of a trial stay apart from those of a real wallet.
+func (s *grantStory) walletURL() string { return "http://" + localhost(s.vars["wallet"]) + "/" }
+
+// startSites starts the wallet's host, and a resolver for its explorer.
+func (s *grantStory) startSites(ctx context.Context) error {
+	commands := map[string][]string{"wallet": {"wallet", "serve"}, "explorer": {"resolver"}}
+	for name, command := range commands {
+		p := &process{name: name, log: s.path(name + ".log"), env: s.env, args: append(command, "--listen", s.vars[name],
+			"--data", s.path(name), "--refresh", "1s", "--min-free", minFree, "--zone", s.vars["zone"], "--zone-root", s.vars["root"])}
+		s.fleet.others = append(s.fleet.others, p)
+		if err := p.start(); err != nil {
+			return err
+		}
+	}
+	for name := range commands {
+		if _, err := s.await(ctx, urlOf(s.vars[name])+wire.PathReady, http.StatusOK); err != nil {
+			return fmt.Errorf("the %s does not start: %w", name, err)
+		}
+	}
+	return nil
 }
 
 func (s *grantStory) path(parts ...string) string {
