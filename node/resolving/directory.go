@@ -113,5 +113,6 @@ func (s *Server) listAt(ctx context.Context, url string, transport http.RoundTri
 	if err != nil {
 		return wire.OrganisationPage{}, err
 	}
-	return node.Organisations(ctx, wire.OrganisationQuery{Role: registry.RoleProvider, Status: registry.OrgActive, Limit: maxProviders})
+	query := wire.OrganisationQuery{Role: registry.RoleProvider, Status: registry.OrgActive, Limit: maxProviders}
+	return node.Organisations(ctx, query)
 }

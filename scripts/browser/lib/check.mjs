@@ -30,7 +30,8 @@ async function violations(page, options) {
  */
 export async function check(page, name) {
   const shots = process.env.JOURNEY_SHOTS;
-  const shoot = (/** @type {string} */ sort) => shots && page.screenshot({ path: join(shots, `${name}-${sort}.png`), fullPage: true });
+  const shoot = (/** @type {string} */ sort) =>
+    shots && page.screenshot({ path: join(shots, `${name}-${sort}.png`), fullPage: true });
   const before = page.viewportSize() ?? phoneSize;
   await page.setViewportSize(phoneSize);
   await shoot('phone');
@@ -39,7 +40,8 @@ export async function check(page, name) {
   if (width > phoneSize.width) found.push(`it is ${width} px wide, and scrolls sideways`);
 
   await page.emulateMedia({ colorScheme: 'dark' });
-  await page.evaluate(() => Promise.allSettled(document.getAnimations().filter((a) => a instanceof CSSTransition).map((a) => a.finished)));
+  await page.evaluate(() => Promise.allSettled(
+    document.getAnimations().filter((a) => a instanceof CSSTransition).map((a) => a.finished)));
   await shoot('dark');
   found.push(...(await violations(page, { runOnly: ['color-contrast'] })).map((text) => `in dark mode, ${text}`));
   await page.emulateMedia({ colorScheme: 'light' });

@@ -9,10 +9,14 @@ import { repository } from './world.mjs';
 /** @type {Record<string, string>} */
 const mediaTypes = { '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.js': 'text/javascript', '.svg': 'image/svg+xml' };
 
-/** @param {string} path of a URL, which has no dot segments */
+/**
+ * @param {string} path of a URL, which has no dot segments
+ * @returns {string | undefined}
+ */
 function fileOf(path) {
   if (path.startsWith('/registry/client/js/')) return join(repository, path);
-  if (path === '/' || path.startsWith('/page/')) return join(repository, 'internal/webwallet', path === '/' ? 'page/index.html' : path);
+  if (path.startsWith('/page/')) return join(repository, 'internal/webwallet', path);
+  if (path === '/') return fileOf('/page/index.html');
 }
 
 /**

@@ -134,6 +134,6 @@ export async function closePhones(failed) {
     await p.context.close();
   }
   const log = world.wallet?.log() ?? '';
-  if (/did:dcann:/.test(log) || [...secrets].some((text) => log.includes(text))) found.push(`the host's log tells too much:\n${log}`);
+  if (['did:dcann:', ...secrets].some((text) => log.includes(text))) found.push(`the host's log tells too much:\n${log}`);
   return found;
 }

@@ -15,7 +15,8 @@ export const patience = 120_000;
 
 const dir = mkdtempSync(join(tmpdir(), 'dcann-journeys-'));
 const bin = process.env.JOURNEY_BIN ?? dir;
-const env = { ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('DCANN_'))), XDG_DATA_HOME: dir };
+const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('DCANN_'));
+const env = { ...Object.fromEntries(inherited), XDG_DATA_HOME: dir };
 const zone = ['--zone', join(dir, 'zone'), '--zone-root', join(dir, 'zone', '1.root.json')];
 
 /** @type {Set<Server>} */
@@ -110,7 +111,8 @@ const dcannServer = (name, args) => new Server(name,
  * @param {{env?: Record<string, string>, input?: string}} [options]
  */
 async function run(args, options = {}) {
-  const running = promisify(execFile)(join(bin, 'dcann'), args, { cwd: dir, env: { ...env, ...options.env }, maxBuffer: 1 << 28 });
+  const running = promisify(execFile)(join(bin, 'dcann'), args,
+    { cwd: dir, env: { ...env, ...options.env }, maxBuffer: 1 << 28 });
   running.child.stdin?.on('error', () => {}).end(options.input); // a command need not read its input
   return (await running).stdout.trimEnd();
 }
@@ -121,7 +123,8 @@ export async function startDemo() {
   /** @returns {Record<string, string>} */
   const links = () => Object.fromEntries([...demo.log().matchAll(link)].map((match) => match.slice(1)));
   /** @type {Server} */
-  const demo = new Server('demo', ['dcann', 'demo', '--http', '127.0.0.1:0', '--data', join(dir, 'demo')], () => links().explorer);
+  const demo = new Server('demo', ['dcann', 'demo', '--http', '127.0.0.1:0', '--data', join(dir, 'demo')],
+    () => links().explorer);
   await demo.start();
   return { links: links(), stop: () => demo.stop().finally(() => servers.delete(demo)) };
 }
@@ -153,7 +156,8 @@ export async function register(name, flags, { country = 'xz', accredited = true 
   const rotation = join(dir, `org${++registered}.pem`);
   const key = rotation.replace(/\.pem$/, '-sign.pem');
   await Promise.all([rotation, key].map((file) => run(['key', 'new', '--out', file])));
-  const id = await dcann(['org', 'create', '--rotation', rotation, '--sign-key', key, '--name', name, ...flags.split(' ')], { country });
+  const id = await dcann(['org', 'create', '--rotation', rotation, '--sign-key', key, '--name', name, ...flags.split(' ')],
+    { country });
   if (accredited) await dcann(`org status --accreditation-key ${country}/accreditation.pem --status active ${id}`, { country });
   await dcann(['prove', id], { country });
   return { id, name, key, rotation };
@@ -229,8 +233,9 @@ async function startShop(port, wallet) {
   const url = `http://localhost:${port}`;
   const shop = await register('Corner Shop',
     `--role recipient --domain localhost:${port} --use ServicePersonalisation:PurchasesAndSpendingHabit`);
-  const server = new Server('shop', ['example-shop', '-id', shop.id, '-key', shop.key, '-url', url, '-listen', `127.0.0.1:${port}`,
-    '-wallet', `${wallet}/`, '-data', join(dir, 'shop'), ...zone], async () => (await fetch(`http://127.0.0.1:${port}/`)).ok);
+  const server = new Server('shop', ['example-shop', '-id', shop.id, '-key', shop.key, '-url', url,
+    '-listen', `127.0.0.1:${port}`, '-wallet', `${wallet}/`, '-data', join(dir, 'shop'), ...zone],
+  async () => (await fetch(`http://127.0.0.1:${port}/`)).ok);
   world.shop = Object.assign(server, shop, { url });
   await server.start();
 }
@@ -240,7 +245,8 @@ async function startShop(port, wallet) {
  * @param {(port: number) => Promise<number>} front returns the port at which browsers reach the wallet's host
  */
 export async function startWorld(front) {
-  if (bin === dir) await promisify(execFile)('go', ['build', '-o', dir, './cmd/dcann', './cmd/example-shop'], { cwd: repository });
+  if (bin === dir) await promisify(execFile)('go', ['build', '-o', dir, './cmd/dcann', './cmd/example-shop'],
+    { cwd: repository });
   const [wallet, shop, vault, vault2, ...nodes] = await freePorts(8);
   await startCountries(nodes);
   world.wallet = dcannServer('wallet', ['wallet', 'serve', '--listen', `127.0.0.1:${wallet}`, '--data', join(dir, 'host'),

@@ -31,7 +31,8 @@ test('the page runs no text as markup, and no other page can frame it', async ()
 
   await p.page.goto(`${world.xz.url}/livez`);
   const refused = p.page.waitForEvent('console', (message) => /frame-ancestors/.test(message.text()));
-  await p.page.evaluate((src) => document.body.append(Object.assign(document.createElement('iframe'), { src })), world.wallet.url);
+  await p.page.evaluate((src) => document.body.append(Object.assign(document.createElement('iframe'), { src })),
+    world.wallet.url);
   await refused;
 });
 
