@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -49,7 +50,7 @@ func (f *Follower) locked(do func(unwritable error) error) error {
 // load is step 5.2 of the workflow.
 func (f *Follower) load() error {
 	ctx, d := context.Background(), f.config.Dir
-	roots, err := Roots(ctx, f.config.Root, d)
+	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // it has grown over many refreshes
 	if err != nil {
 		return err
 	}

@@ -54,6 +54,18 @@ func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
 		"a root with one signature too few": {func(w *world) {
 			forge(w, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.Roles["root"].Threshold = 2, 1 }, "anna")
 		}, "got 1, want 2"},
+		"a root without consistent snapshots": {func(w *world) { // TUF 5.3.12
+			forge(w, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.ConsistentSnapshot = 2, false }, "anna", "ben")
+		}, "turns consistent snapshots off"},
+		"a snapshot without targets": {func(w *world) { // TUF 5.5.5
+			name := federation.RoleFile("snapshot", w.follower.Zone().Timestamp().Version+1)
+			w.forgeSnapshot(1)
+			forge(w, name, name, func(s *metadata.SnapshotType) { clear(s.Meta) }, "online")
+		}, "does not list targets.json"},
+		"targets without the countries": {func(w *world) { // TUF 5.7.2
+			forge(w, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) { t.Version = 2; clear(t.Targets) }, "anna", "ben")
+			w.forgeSnapshot(2)
+		}, "have no countries.json"},
 		"a timestamp for a minute":        {timestamp(func(t *metadata.TimestampType) { t.Expires = time.Unix(t.Version+60, 0).UTC() }), "valid for 24 hours"},
 		"the same targets in other bytes": {targets(1, "ben", "cleo"), "1.targets.json has changed"},
 		"a root that is left out": {func(w *world) {

@@ -177,3 +177,20 @@ func TestATargetIsReadUpToItsSignedLength(t *testing.T) {
 	w.write(name, append(w.read(name), ' '))
 	w.refuses(w.follow(t.TempDir()).Refresh(t.Context()), registry.Unverifiable, "too long")
 }
+
+// TUF 5.3.3: the limit ends the walk, and is no failure.
+func TestTheLimitOfRootsLeavesTheRestForTheNextRefresh(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for version := int64(2); version <= 4; version++ {
+		forge(w, "1.root.json", federation.RoleFile("root", version), func(r *metadata.RootType) { r.Version = version }, "anna", "ben")
+	}
+	newest := federation.File{Text: w.root}
+	for _, want := range []string{"3.root.json", "4.root.json"} {
+		chain, err := federation.RootsUpTo(t.Context(), newest.Text, w.dir, 2)
+		w.must(err)
+		if newest = chain[len(chain)-1]; newest.Name != want {
+			t.Errorf("the walk ends at %s: expected %s", newest.Name, want)
+		}
+	}
+}

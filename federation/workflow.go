@@ -14,9 +14,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file is the client workflow of the TUF specification 1.0, with the numbers of its steps. Two things differ.
-// Expiry and rollback are checked when all files are there, since the same steps open a stored zone that has expired.
-// And only roots are persisted one by one: the other files count together, or not at all.
+// This file is the client workflow of the TUF specification 1.0.34, with the numbers of its steps. These differ:
+//
+//   - Rollback (5.4.3, 5.5.5) and expiry (5.4.4, 5.5.6, 5.6.5) are checked when all files are there. The same steps open
+//     a stored zone that has expired, and only the later files show a split.
+//   - Another timestamp of the trusted version is discarded (5.4.3.1), but what is wrong with its files is reported:
+//     somebody else has the online key.
+//   - Files are persisted at the end, under the names that they are served by, so that a copy is a source. Good roots are
+//     always persisted (5.3.8). The other files (5.4.5, 5.5.7, 5.6.6, 5.7.3) count together, or not at all.
+//   - Snapshots must be consistent (5.3.12), and no delegation is followed (5.6.7).
 
 // update is one run of the workflow against one source.
 type update struct {
@@ -58,7 +64,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	return z, nil
 }
 
-// updateRoot is step 5.3, up to 5.3.9.
+// updateRoot has the steps 5.3.1 to 5.3.9, but for persisting.
 func (u *update) updateRoot(ctx context.Context) error {
 	newest := len(u.roots) - 1
 	later, err := Roots(ctx, u.roots[newest].Text, u.from)
@@ -96,7 +102,7 @@ func keysOf(root *metadata.Metadata[metadata.RootType], role string) []string {
 	return nil
 }
 
-// checkRollback has the steps 5.4.3 and 5.5.5. The board's files never go back, whatever keys have changed.
+// checkRollback has the steps 5.4.3.1, 5.4.3.2 and 5.5.5. The board's files never go back, whatever keys have changed.
 func (u *update) checkRollback(z *Zone) error {
 	if err := z.CheckBoardFollows(u.held); err != nil || u.held == nil {
 		return err
@@ -140,6 +146,10 @@ func newReading(root []byte, from Source) (_ *reading, err error) {
 	if err != nil {
 		return nil, refused("root: %v", err)
 	}
+	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
+		return nil, refused("root %d turns consistent snapshots off: expected a zone whose files have their versions in their names",
+			t.Root.Signed.Version)
+	}
 	t.RefTime = time.Time{}
 	return &reading{trusted: t, from: from}, nil
 }
@@ -161,22 +171,25 @@ func (r *reading) take(ctx context.Context, name string, length int64, verify fu
 	return nil
 }
 
-// updateTimestamp is step 5.4.
+// updateTimestamp has the steps 5.4.1 and 5.4.2.
 func (r *reading) updateTimestamp(ctx context.Context) (err error) {
 	defer malformed(&err)
 	return r.take(ctx, TimestampFile, 0, func(b []byte) error { _, err := r.trusted.UpdateTimestamp(b); return err })
 }
 
-// updateSnapshot is step 5.5.
+// updateSnapshot has the steps 5.5.1 to 5.5.4.
 func (r *reading) updateSnapshot(ctx context.Context) error {
 	stated := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
 	return r.take(ctx, RoleFile(metadata.SNAPSHOT, stated.Version), stated.Length,
 		func(b []byte) error { _, err := r.trusted.UpdateSnapshot(b, false); return err })
 }
 
-// updateTargets is step 5.6.
+// updateTargets has the steps 5.6.1 to 5.6.4.
 func (r *reading) updateTargets(ctx context.Context) error {
 	stated := r.trusted.Snapshot.Signed.Meta["targets.json"]
+	if stated == nil { // 5.5.5
+		return refused("the snapshot does not list targets.json")
+	}
 	name := RoleFile(metadata.TARGETS, stated.Version)
 	if err := r.take(ctx, name, stated.Length, func(b []byte) error { _, err := r.trusted.UpdateTargets(b); return err }); err != nil {
 		return err
@@ -190,6 +203,9 @@ func (r *reading) updateTargets(ctx context.Context) error {
 // fetchTarget is step 5.7.
 func (r *reading) fetchTarget(ctx context.Context) (c Countries, err error) {
 	stated := r.trusted.Targets[metadata.TARGETS].Signed.Targets[Target]
+	if stated == nil || len(stated.Hashes["sha256"]) == 0 { // 5.7.2
+		return c, refused("the targets have no %s with a SHA-256", Target)
+	}
 	err = r.take(ctx, TargetFile(stated.Hashes["sha256"]), stated.Length, func(b []byte) (err error) {
 		if err = stated.VerifyLengthHashes(b); err == nil {
 			c, err = ParseCountries(b)

@@ -115,19 +115,26 @@ func (z *Zone) ever(code registry.Country) *proof.Trust {
 	return known.(*proof.Trust)
 }
 
-// maxRoots is how many new roots are taken at a time.
+// maxRoots is how many new roots are taken at a time (TUF 5.3.3). The next refresh takes more.
 const maxRoots = 1024
 
 // Roots returns a trusted root and the later roots of a source. Each must be signed by the previous board and
 // the new one. Beside an error, it returns the roots that were good.
 func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err error) {
+	return rootsUpTo(ctx, trusted, from, maxRoots)
+}
+
+// rootsUpTo has the steps 5.3.2 to 5.3.7 and 5.3.9 of the workflow. It takes at most so many new roots.
+func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chain []File, err error) {
 	defer malformed(&err)
 	t, err := trustedmetadata.New(trusted)
 	if err != nil {
 		return nil, invalid("expected a root of the zone, such as 1.root.json, signed by its own board: %v", err)
 	}
-	for text := trusted; len(chain) < maxRoots; {
-		chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text})
+	for text := trusted; ; {
+		if chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text}); len(chain) > most {
+			return chain, nil
+		}
 		name := RoleFile(metadata.ROOT, t.Root.Signed.Version+1)
 		if text, err = Read(ctx, from, name); isAbsent(err) {
 			return chain, nil
@@ -138,7 +145,6 @@ func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err 
 			return chain, refused("%s: %v", name, err)
 		}
 	}
-	return chain, refused("more than %d roots", maxRoots)
 }
 
 // HasRoot reports whether the directory has this root, however its file is laid out.
