@@ -40,6 +40,7 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 			lines = append(lines, "from now:  "+fact)
 		}
 	}
+	lines = append(lines, quorumWarnings(p.Countries, base)...)
 	_, signed := p.drafts(base)
 	for _, key := range slices.Sorted(maps.Keys(signed)) {
 		if !signed[key] {

@@ -1,0 +1,47 @@
+package board
+
+import (
+	"slices"
+
+	"github.com/dcann/dcann/federation"
+)
+
+// quorumWarnings names the countries that cannot meet the quorum of cs. base is the zone before, or nil.
+func quorumWarnings(cs federation.Countries, base *federation.Zone) (s sentences) {
+	for i := range cs.Countries {
+		c := &cs.Countries[i]
+		if !c.Serves() {
+			continue
+		}
+		witnesses, quorum := cs.Witnesses(c), cs.Quorum.Witnesses
+		switch n := len(witnesses); {
+		case n == 0 && quorum > 0:
+			s.add("WARNING: %s cannot meet the quorum of %d countries, since no country witnesses it: clients will demand none", c.Code, quorum)
+		case n < quorum:
+			s.add("WARNING: %s cannot meet the quorum of %d countries, since it has only %d: clients will demand all of these, "+
+				"and it cannot prove anything new while one is away", c.Code, quorum, n)
+		}
+		if base == nil || base.Find(c.Code) == nil || !base.Find(c.Code).Serves() {
+			continue // it has no answers to lose
+		}
+		before := base.Witnesses(base.Find(c.Code))
+		staying := slices.DeleteFunc(slices.Clone(witnesses), func(w *federation.Country) bool {
+			return !slices.ContainsFunc(before, func(was *federation.Country) bool { return was.Cosigner.Key == w.Cosigner.Key })
+		})
+		if need := min(quorum, len(witnesses)); len(staying) < need {
+			s.add("WARNING: %s cannot meet the quorum until a new witness cosigns: it needs %d, and %d of its witnesses cosign it today. "+
+				"Until then, resolvers have only stale answers of it", c.Code, need, len(staying))
+		}
+	}
+	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
+		return s
+	}
+	staying := slices.DeleteFunc(slices.Clone(cs.Auditors), func(a federation.Cosigner) bool {
+		return !slices.ContainsFunc(base.Auditors, func(was federation.Cosigner) bool { return was.Key == a.Key })
+	})
+	if len(staying) < cs.Quorum.Auditors {
+		s.add("WARNING: no country can meet the quorum until a new auditor has replayed its log: it needs %d, and %d of the auditors "+
+			"cosign today. Admit an auditor first, and demand it once it cosigns", cs.Quorum.Auditors, len(staying))
+	}
+	return s
+}
