@@ -3,6 +3,7 @@ package service
 import (
 	"errors"
 	"fmt"
+	"net"
 	"syscall"
 
 	"github.com/dcann/dcann/internal/pemfile"
@@ -20,10 +21,12 @@ var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another p
 // Unopened explains why something that the configuration names could not be opened. The error's kind is
 // Invalid, or Unavailable if the cause may go away by itself.
 func Unopened(what string, err error) error {
+	lookup, _ := errors.AsType[*net.DNSError](err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return fmt.Errorf("%s is %w", what, ErrAddressInUse)
-	case errors.Is(err, pemfile.ErrMismatch):
+	// After a boot, an address or the name server may come late. A service manager never repeats a wrong configuration.
+	case errors.Is(err, pemfile.ErrMismatch), errors.Is(err, syscall.EADDRNOTAVAIL), lookup != nil && !lookup.IsNotFound:
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}
 	return invalid("%v", err)

@@ -60,10 +60,10 @@ that is gate.env. It has lines such as PGPASSWORD=….`,
 		if err = cmp.Or(err, s.flags.Set("config", file), s.read(a), s.check()); err != nil {
 			return err
 		}
-		values := process.Needs{User: *user, Data: s.service.Data, Writes: s.writes(), Reads: []string{program, file},
-			Addresses: []string{s.service.HTTP, s.monitor}}.Values()
+		values := process.Needs{User: *user, Data: s.service.Data, Writes: s.writes(),
+			Reads: append([]string{program, file}, process.Reads(s.flags)...), Addresses: []string{s.service.HTTP, s.monitor}}.Values()
 		maps.Copy(values, map[string]any{
-			"Command": process.CommandQuote(program), "Config": process.CommandQuote(file),
+			"Command": process.UnitQuote(program), "Config": process.CommandQuote(file),
 			"Secrets":   strings.ReplaceAll(strings.TrimSuffix(file, filepath.Ext(file))+".env", "%", "%%"),
 			"Temporary": process.UnitQuote("TMPDIR=" + s.service.Data), // for backups, if /tmp is read-only
 			"Stop":      int((s.service.Grace + 30*time.Second) / time.Second),

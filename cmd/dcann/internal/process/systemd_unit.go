@@ -12,7 +12,8 @@ import (
 
 // serviceUnit is the template of a unit for another server than a node.
 var serviceUnit = template.Must(template.New("unit").Parse(`# A DCANN {{.What}}. Before its first start:
-` + UnitSetup + `[Unit]
+` + UnitSetup + `#   systemctl daemon-reload && systemctl enable --now NAME-OF-THIS-FILE
+[Unit]
 Description=DCANN, {{.What}}
 ` + UnitOrder + `
 [Service]
@@ -30,7 +31,7 @@ func WriteServiceUnit(w io.Writer, what string, n Needs, args ...string) error {
 	if err != nil {
 		return err
 	}
-	command := CommandQuote(program)
+	command := UnitQuote(program)
 	for _, arg := range args {
 		command += " " + CommandQuote(arg)
 	}
@@ -49,13 +50,16 @@ func writeServiceUnit(w io.Writer, what, command string, n Needs) error {
 // from starting on a machine that has another client for the time.
 const UnitSetup = `#   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
 {{range .Setup}}#   {{.}}
-{{end}}#   systemctl enable systemd-time-wait-sync   # with chrony: chrony-wait. Without one, the start does not wait for the clock
+{{end}}#   ({{.User}} must be able to read {{.Reads}})
+#   systemctl enable systemd-time-wait-sync   # with chrony: chrony-wait. Without one, the start does not wait for the clock
 `
 
 // UnitOrder ends the section [Unit] of all units.
 const UnitOrder = `After=network-online.target time-sync.target
 Wants=network-online.target
+# A file on a disk that is mounted late would look like a mistake in the configuration.
 RequiresMountsFor={{.Writes}}
+RequiresMountsFor={{.Reads}}
 # A server that is restarted for long, because its disk is full or its database is away, must come back by itself.
 StartLimitIntervalSec=0
 `
@@ -117,5 +121,6 @@ func UnitQuote(text string) string {
 	return strings.ReplaceAll(strconv.Quote(text), "%", "%%")
 }
 
-// CommandQuote quotes text as one word of a command line in a unit file, where $ is special too.
+// CommandQuote quotes text as one word of a command line in a unit file, where $ is special too. In the path
+// of the program it is not: use UnitQuote for that.
 func CommandQuote(text string) string { return strings.ReplaceAll(UnitQuote(text), "$", "$$") }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/pflag"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
@@ -14,7 +16,7 @@ type Needs struct {
 	User      string
 	Data      string   // the directory that is the server's alone
 	Writes    []string // other directories that it writes to, and that others may use too
-	Reads     []string // the program, and the files on its command line
+	Reads     []string // the program, and the files that its command line and its configuration name
 	Addresses []string // that it listens on
 }
 
@@ -40,7 +42,34 @@ func (n Needs) Values() map[string]any {
 		values["PrivateTmp"] = "no" // a private /tmp would hide the files
 	}
 	values["Writes"], values["Runtime"], values["Setup"] = strings.Join(writes, " "), strings.Join(runtime, " "), setup
+	var reads []string
+	for _, path := range n.Reads {
+		if !slices.Contains(dirs, path) {
+			reads = append(reads, UnitQuote(path))
+		}
+	}
+	values["Reads"] = strings.Join(reads, " ")
 	return values
+}
+
+// Reads returns the files and directories that the settings name, but for those that the server writes. They are
+// absolute if the configuration file was named by an absolute path.
+func Reads(flags *pflag.FlagSet) (paths []string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		_, isPath := f.Annotations[IsPath]
+		_, isKey := f.Annotations[IsKey]
+		values := []string{f.Value.String()}
+		switch list, isList := f.Value.(pflag.SliceValue); {
+		case isList && f.Name == "zone":
+			values = list.GetSlice()
+		case isKey && !filepath.IsAbs(values[0]):
+			_, values[0], _ = strings.Cut(values[0], "=")
+		case !isPath && !isKey || slices.Contains([]string{"data", "ready-file", "revocations"}, f.Name):
+			return
+		}
+		paths = append(paths, slices.DeleteFunc(slices.Clone(values), func(v string) bool { return !filepath.IsAbs(v) })...)
+	})
+	return paths
 }
 
 // setUp says how to prepare a directory. Only the data directory changes its owner, if it exists.

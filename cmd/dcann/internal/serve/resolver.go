@@ -200,7 +200,8 @@ func newResolverUnitCommand(a *cli.Session) *cobra.Command {
 		if err = cmp.Or(err, f.Set("config", path), s.read(a, f)); err != nil {
 			return err
 		}
-		needs := process.Needs{Data: s.service.Data, Reads: []string{path}, Addresses: []string{s.service.HTTP}}
+		needs := process.Needs{Data: s.service.Data, Reads: append([]string{path}, process.Reads(f)...),
+			Addresses: []string{s.service.HTTP}}
 		return process.WriteServiceUnit(a.Stdout, "validating resolver", needs, "resolver", "--config", path)
 	}
 	cli.Required(c, "config")

@@ -19,8 +19,7 @@ import (
 // own directories and a private /tmp, and use only IP and Unix sockets. Programs that the node starts have
 // the same limits.
 var unitFile = template.Must(template.New("unit").Parse(`# {{.Unit}}: node {{.Name}} of a DCANN registry, made by dcann systemd-unit.
-` + process.UnitSetup + `#   (and what {{.File}} names must be {{.User}}'s to read)
-#   systemctl daemon-reload && systemctl enable --now --no-block {{.Unit}}
+` + process.UnitSetup + `#   systemctl daemon-reload && systemctl enable --now --no-block {{.Unit}}
 [Unit]
 Description=DCANN registry, node {{.Name}}
 # A clock that is set after the start is doubted: hence time-sync.target.
@@ -62,7 +61,11 @@ change.`,
 		if err != nil {
 			return cli.Usage(err)
 		}
-		s, err := flagsFrom(func(flags *pflag.FlagSet) error { return process.SetFromFile(flags, file) })
+		var settings *pflag.FlagSet
+		s, err := flagsFrom(func(flags *pflag.FlagSet) error {
+			settings = flags
+			return process.SetFromFile(flags, file)
+		})
 		if err != nil {
 			return err
 		}
@@ -70,10 +73,10 @@ change.`,
 		if err != nil {
 			return err
 		}
-		values := process.Needs{User: user, Data: s.config.Data, Writes: s.writes(), Reads: []string{program, file},
-			Addresses: []string{s.config.HTTP, s.config.NodeListen}}.Values()
+		values := process.Needs{User: user, Data: s.config.Data, Writes: s.writes(),
+			Reads: append([]string{program, file}, process.Reads(settings)...), Addresses: []string{s.config.HTTP, s.config.NodeListen}}.Values()
 		maps.Copy(values, map[string]any{
-			"Unit": "dcann.service", "Name": s.config.Name, "File": file, "Command": process.CommandQuote(program),
+			"Unit": "dcann.service", "Name": s.config.Name, "Command": process.UnitQuote(program),
 			"Config": process.CommandQuote(file), "Stop": int((s.config.ShutdownGrace + 30*time.Second) / time.Second),
 		})
 		return unitFile.Execute(a.Stdout, values)

@@ -1,0 +1,25 @@
+package service
+
+import (
+	"errors"
+	"net"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// systemd restarts a server that ends as unavailable, and never one whose configuration is invalid.
+func TestAnAddressThatComesLateIsNoWrongConfiguration(t *testing.T) {
+	t.Parallel()
+	for cause, want := range map[error]error{
+		syscall.EADDRNOTAVAIL:            registry.Unavailable,
+		&net.DNSError{IsTemporary: true}: registry.Unavailable,
+		&net.DNSError{IsNotFound: true}:  registry.Invalid,
+		syscall.EACCES:                   registry.Invalid,
+	} {
+		if err := Unopened("http", &net.OpError{Op: "listen", Err: cause}); !errors.Is(err, want) {
+			t.Errorf("%#v: expected %v", cause, want)
+		}
+	}
+}
