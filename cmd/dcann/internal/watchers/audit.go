@@ -35,8 +35,8 @@ one, that time never falls and is within 5 minutes of this clock, and that an er
 only a deactivation that is final. Once a minute it says how far it is.
 
 With --key and --name it also answers as a witness (see dcann witness --help), but cosigns
-only what it has replayed. It needs 82 bytes of disk for each leaf, and 140 bytes of memory
-for each record and strand.
+only what it has replayed. Its /readyz also names a registry that fails. It needs 82 bytes of
+disk for each leaf, and 140 bytes of memory for each record and strand.
 
 If the registry breaks a rule, the auditor keeps a file for dcann evidence, and ends with
 exit code 1, now and at every later start. A registry that is down, or whose clock is wrong,
@@ -129,7 +129,7 @@ func (a *auditing) run(parent context.Context, trust *proof.Trust, urls string) 
 	ctx, end := context.WithCancelCause(parent)
 	var work sync.WaitGroup
 	if w != nil {
-		work.Go(func() { end(service.Serve(ctx, w.Handler())) })
+		work.Go(func() { end(service.Serve(ctx, a.withReady(w.Handler(), nil))) })
 	}
 	work.Go(func() { end(a.follow(ctx)) })
 	a.reportRegularly(ctx)
@@ -155,6 +155,7 @@ func (a *auditing) follow(ctx context.Context) error {
 		if a.once || ctx.Err() != nil || final && a.country == "" { // a country may get a new log
 			return cli.ConfigError(err)
 		}
+		a.readiness.setAudit(a.subject(), err)
 		var trouble *string
 		if err != nil {
 			trouble = new(err.Error())
@@ -168,6 +169,14 @@ func (a *auditing) follow(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// subject names the audited registry in /readyz.
+func (a *auditing) subject() string {
+	if a.country == "" {
+		return "the registry"
+	}
+	return "country " + string(a.country)
 }
 
 func (a *auditing) reportRegularly(ctx context.Context) {

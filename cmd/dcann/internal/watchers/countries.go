@@ -101,10 +101,10 @@ func (p *post) underZone(parent context.Context, config federation.Config, c wit
 	}
 	update(zone.Load())
 	work.Go(func() { zone.Run(ctx, federation.DefaultRefresh, update) })
-	handler := w.Handler(zonewatch.Metrics(zone))
+	handler := p.withReady(w.Handler(zonewatch.Metrics(zone)), func() string { return zonewatch.Warning(zone) })
 	end(service.Serve(ctx, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if assigned.Load() == nil && r.URL.Path != wire.PathMetrics { // 404 would tell a log that nothing of it was cosigned
-			http.Error(out, "this witness has not fetched the root zone yet", http.StatusServiceUnavailable)
+			http.Error(out, "not ready: this witness has no root zone yet: its log says why", http.StatusServiceUnavailable)
 			return
 		}
 		handler.ServeHTTP(out, r)
@@ -116,15 +116,17 @@ func (p *post) underZone(parent context.Context, config federation.Config, c wit
 }
 
 // cosign has a witness cosign these logs from now on.
-func (p *post) cosign(w *witness.Witness, logs []byte) error {
+func (p *post) cosign(w *witness.Witness, logs []byte) (err error) {
+	trust := new(proof.Trust)
 	if logs == nil {
 		p.log.Warn("the root zone has no log that this key is to cosign")
-		return w.SetTrust(new(proof.Trust))
-	}
-	trust, err := proof.ParseLogs(logs)
-	if err != nil {
+	} else if trust, err = proof.ParseLogs(logs); err != nil {
 		return err
+	} else {
+		p.log.Info("cosigning for the root zone", "logs", len(trust.Logs()))
 	}
-	p.log.Info("cosigning for the root zone", "logs", len(trust.Logs()))
-	return w.SetTrust(trust)
+	if err = w.SetTrust(trust); err == nil {
+		p.readiness.setLogs(trust)
+	}
+	return err
 }

@@ -39,6 +39,7 @@ type post struct {
 	service   service.Config
 	key, name string
 	log       *slog.Logger // set by open
+	readiness readiness
 }
 
 func (p *post) addFlags(f *pflag.FlagSet, address string) {
@@ -76,6 +77,7 @@ func (p *post) open(c witness.Config) (s *service.Service, w *witness.Witness, e
 	if w, err = witness.Open(c); err != nil {
 		return nil, nil, errors.Join(cli.ConfigError(err), s.Close())
 	}
+	p.readiness.setLogs(c.Trust)
 	c.Log.Info("ready", "http", s.URL(), "key", c.Cosigner.Key())
 	return s, w, nil
 }
@@ -98,8 +100,8 @@ With --zone and --zone-root it is the cosigner of a country, and needs no trust 
 follows the root zone, and cosigns the logs of the other countries.
 
 If a log forks, the witness logs an error, and keeps a file for dcann evidence. GET / and /metrics
-say so, and what it has cosigned. Never put back an older copy of --data:
-begin again with a new key.`,
+say so, and what it has cosigned. /readyz is 503 while it cannot store a checkpoint. Never put
+back an older copy of --data: begin again with a new key.`,
 		Example: `  dcann key new --out witness.pem
   dcann witness key --key witness.pem --name example.org/witness
   dcann witness --trust trust.txt --data ./w --key witness.pem --name example.org/witness`,
@@ -123,7 +125,7 @@ begin again with a new key.`,
 		if err != nil {
 			return err
 		}
-		return errors.Join(service.Serve(c.Context(), w.Handler()), service.Close())
+		return errors.Join(service.Serve(c.Context(), p.withReady(w.Handler(), nil)), service.Close())
 	}
 	cli.Required(c, "data", "key", "name")
 	c.AddCommand(newKeyCommand(s))

@@ -1,0 +1,215 @@
+//go:build linux
+
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// TestADirectoryInTrouble holds each program to the table in docs/network.md. An outcome is a pattern for the status and
+// the text of /readyz, or for "exit", the exit code and the output.
+func TestADirectoryInTrouble(t *testing.T) {
+	t.Parallel()
+	smallDisk(t, 1) // or skip
+	p := troubleWorld(t)
+	const (
+		noSpace        = `exit 3: .*(disk.* full|make space)`
+		readOnly       = `exit 1: .*read-only file system`
+		refusesUploads = `200 ok\nwarning: the disk is nearly full`
+		cannotSign     = `503 .*full or cannot be written`
+	)
+	for name, c := range map[string]struct {
+		command                                string
+		fills, startsFull, readOnly, isDamaged string
+	}{
+		"node": {"serve --dev --data DATA --http ADDRESS --admin off --min-free 1MiB",
+			`200 ok, but .*disk is nearly full`, noSpace, readOnly, `exit [12]: .*DATA/`},
+		"resolver": {"resolver --trust trust.txt --data DATA --listen ADDRESS --min-free 1MiB",
+			`503 .*disk`, noSpace, readOnly, `exit 1: .*DATA/.*move it away`},
+		"gate": {"gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
+			"--admin off --min-free 1MiB", refusesUploads, refusesUploads, readOnly, `exit 1: .*DATA/files.*"format"`},
+		"witness": {"witness --trust trust.txt --data DATA --key sign.pem --name w.example --http ADDRESS",
+			cannotSign, cannotSign, readOnly, `exit 2: .*DATA/.*/checkpoint .*damaged`},
+		"auditor": {"audit --trust trust.txt --data DATA --key sign.pem --name a.example --http ADDRESS REGISTRY",
+			cannotSign, cannotSign, readOnly, `exit 2: .*DATA/.*damaged`},
+		"keeper": {"zone keep --dir zone --data DATA --key online.pem --http ADDRESS",
+			"", `503 .*cannot be signed`, readOnly, `503 .*cannot be signed`},
+		"resolve": {"resolve --trust trust.txt --wallet DATA ALICE",
+			"", `exit 3: .*DATA/.*no space left`, `exit 3: .*DATA/.*read-only`, `exit 3: .*DATA/`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			disk := smallDisk(t, 32)
+			program := p.program(t, c.command, filepath.Join(disk, "data"))
+			program.start().expect(`200 ok|exit 0`)
+			switch name {
+			case "witness", "auditor":
+				program.cosign()
+			case "resolve": // so that it has something new to keep
+				p.must("passport", "rotate", "--key", p.file("vault.pem"), "--rotation", p.file("sign.pem"), p.alice)
+			}
+			filler := fillDisk(t, disk, 0)
+			if c.fills != "" {
+				program.expect(c.fills)
+				program.must(os.Remove(filler))
+				program.expect(`200 ok(, but no witness.*)?$`)
+			}
+			program.stop()
+			fillDisk(t, disk, 0)
+			program.start().expect(c.startsFull).stop()
+			program.must(os.Remove(filler))
+			program.must(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+			program.start().expect(c.readOnly).stop()
+			program.must(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
+			program.start().expect(`200 ok|exit 0`).stop() // nothing of that has done harm
+			program.must(overwriteAll(program.data))
+			program.start().expect(c.isDamaged).stop()
+		})
+	}
+}
+
+// overwriteAll keeps the names and sizes of all files below dir, and nothing of their content.
+func overwriteAll(dir string) error {
+	return filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err != nil || !info.Mode().IsRegular() {
+			return err
+		}
+		return os.WriteFile(path, bytes.Repeat([]byte{'x'}, int(info.Size())), 0o600)
+	})
+}
+
+// troubled is a registry with a provider and a passport, and a directory with keys, a trust file and a root zone.
+type troubled struct {
+	*person
+	registry, vault, alice string
+}
+
+func troubleWorld(t *testing.T) troubled {
+	address, accreditation := devNode(t)
+	p := newPerson(t, address, "vault.pem", "sign.pem", "online.pem")
+	vault := p.must("org", "create", "--rotation", p.file("vault.pem"), "--sign-key", p.file("sign.pem"), "--name", "Vault",
+		"--role", "provider", "--endpoint", "https://vault.example/")
+	p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
+	alice := p.must("passport", "create", "--rotation", p.file("vault.pem"))
+	p.must("prove", alice)
+	if err := os.WriteFile(p.file("trust.txt"), []byte(p.must("trust")+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p.must("zone", "init", "--test", "--member", "m="+p.file("vault.pem"), "--threshold", "1", "--online-key", p.file("online.pem"),
+		"--out", p.file("p.json"))
+	p.must("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))
+	p.must("zone", "publish", "--dir", p.file("zone"), "--key", p.file("online.pem"), p.file("p.json"))
+	return troubled{p, address, vault, alice}
+}
+
+// program is a command of the real binary that can be started again.
+type program struct {
+	*testing.T
+	world         troubled
+	args          []string
+	data, address string
+
+	cmd    *exec.Cmd
+	output bytes.Buffer  // read only after ended is closed
+	ended  chan struct{} // of the last start
+}
+
+func (w troubled) program(t *testing.T, command, data string) *program {
+	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.1:0", 1+rand.IntN(254), rand.IntN(256)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	p := &program{T: t, world: w, data: data, address: l.Addr().String()}
+	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", w.vault, "ALICE", w.alice, "REGISTRY", w.registry)
+	p.args = strings.Fields(values.Replace(command))
+	return p
+}
+
+func (p *program) must(err error) {
+	p.Helper()
+	if err != nil {
+		p.Fatal(err)
+	}
+}
+
+func (p *program) start() *program {
+	p.Helper()
+	cmd, ended := exec.Command("dcann", p.args...), make(chan struct{})
+	p.output.Reset()
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = p.world.dir, []string{"DCANN_REGISTRY=" + p.world.registry}, &p.output, &p.output
+	p.must(cmd.Start())
+	p.cmd, p.ended = cmd, ended
+	go func() { _ = cmd.Wait(); close(ended) }()
+	p.Cleanup(func() { _ = cmd.Process.Kill(); <-ended })
+	return p
+}
+
+// stop expects that SIGTERM ends the program, whatever its disk is like.
+func (p *program) stop() {
+	p.Helper()
+	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
+	select {
+	case <-p.ended:
+	case <-time.After(patience):
+		p.Fatal("SIGTERM does not end it")
+	}
+}
+
+// expect waits for an outcome.
+func (p *program) expect(outcome string) *program {
+	p.Helper()
+	want, got := regexp.MustCompile(`(?s)^(`+strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data))+")"), ""
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+		select {
+		case <-p.ended:
+			if got = fmt.Sprintf("exit %d: %s", p.cmd.ProcessState.ExitCode(), &p.output); !want.MatchString(got) {
+				p.Errorf("%s: expected %s", got, outcome)
+			}
+			return p
+		case <-time.After(25 * time.Millisecond):
+			if got = ask(http.MethodGet, "http://"+p.address+"/readyz", ""); want.MatchString(got) {
+				return p
+			}
+		}
+	}
+	p.Errorf("/readyz says %s: expected %s", got, outcome)
+	return p
+}
+
+// cosign has a witness store the registry's checkpoint.
+func (p *program) cosign() {
+	p.Helper()
+	checkpoint := strings.TrimPrefix(ask(http.MethodGet, p.world.registry+"/checkpoint", ""), "200 ")
+	if got := ask(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n"); !strings.HasPrefix(got, "200 ") {
+		p.Fatal(got)
+	}
+}
+
+// ask returns the status and the text of an answer, or an error's text.
+func ask(method, url, body string) string {
+	req, _ := http.NewRequest(method, url, strings.NewReader(body))
+	res, err := (&http.Client{Timeout: patience}).Do(req)
+	if err != nil {
+		return err.Error()
+	}
+	defer res.Body.Close()
+	text, _ := io.ReadAll(res.Body)
+	return fmt.Sprintf("%d %s", res.StatusCode, bytes.TrimSpace(text))
+}
