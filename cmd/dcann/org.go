@@ -17,8 +17,8 @@ import (
 func newOrgCommand(a *app) *cobra.Command {
 	return cli.Group("org", "register an organisation: a vault provider, a company, an authority",
 		`An organisation registers itself and is pending until the registry's operator says that
-it is who it claims to be (dcann org status).`,
-		append(writing(newOrgCreateCommand(a), newOrgUpdateCommand(a), newOrgStatusCommand(a),
+it is who it claims to be (dcann org accredit).`,
+		append(writing(newOrgCreateCommand(a), newOrgUpdateCommand(a), newOrgAccreditCommand(a), newOrgStatusCommand(a),
 			a.endCommand(&cobra.Command{
 				Use: "deactivate --key FILE DID", Short: "end an organisation's record",
 				Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
@@ -107,7 +107,8 @@ func newOrgCreateCommand(a *app) *cobra.Command {
 		Use:   "create --rotation KEY[,KEY…] --name NAME --role ROLE …",
 		Short: "register an organisation; prints its identifier",
 		Long: `Registers an organisation and prints its identifier, alone, on standard output. It is
-pending until the registry's operator accredits it.`,
+pending until the registry's operator accredits it. With --domain, first serve a text file at
+https://DOMAIN` + wellKnownOrganisation + ` that has the identifier on a line.`,
 		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
       --role provider --endpoint https://vault.example/
   dcann org create --rotation shop.pem --name Shop --role recipient \
@@ -131,6 +132,7 @@ pending until the registry's operator accredits it.`,
 			return err
 		}
 		a.Say("registered, and pending until the registry's operator accredits it")
+		a.sayHowToConfirm(result.ID, record.Domain)
 		return a.done(result, string(result.ID))
 	}
 	cli.Required(c, "rotation", "name", "role")
@@ -174,6 +176,8 @@ After --stolen, or --remove of a key that is not retired, its strands must be ac
 		if err != nil {
 			return err
 		}
+		var id registry.ID
+		var domain string // if it changes
 		edit := func(at desk, history *registry.Replay, r *registry.Record) error {
 			if keys != nil {
 				r.Rotation = keys
@@ -181,9 +185,15 @@ After --stolen, or --remove of a key that is not retired, its strands must be ac
 			if err := org.apply(r, f); err != nil {
 				return fmt.Errorf("organisation: %w", err)
 			}
+			if was := history.InForce(); was != nil && was.Domain != r.Domain {
+				id, domain = history.Lineage().ID, r.Domain
+			}
 			return signKeys{a, r, history.Keyring(), at.iat}.change(ends, org.signKeys)
 		}
-		return a.changeAt(c.Context(), args[0], keyFile, registry.Organisation, edit)
+		if err = a.changeAt(c.Context(), args[0], keyFile, registry.Organisation, edit); err == nil {
+			a.sayHowToConfirm(id, domain)
+		}
+		return err
 	}
 	cli.Required(c, "key")
 	return c

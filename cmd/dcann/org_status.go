@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
@@ -17,10 +18,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// orgStatus holds the flags of dcann org status.
+// orgStatus holds the flags of dcann org status and accredit.
 type orgStatus struct {
 	keyFile, status, reason string
 	epoch                   uint64
+}
+
+func (o *orgStatus) add(f *pflag.FlagSet) {
+	f.StringVar(&o.keyFile, "accreditation-key", "", "key file of an accreditation key of the registry")
+	f.StringVar(&o.reason, "reason", "", "why, for everybody to read")
+	f.Uint64Var(&o.epoch, "epoch", 0, "of the legal identity (default: as it is, 1 at first)")
 }
 
 func newOrgStatusCommand(a *app) *cobra.Command {
@@ -29,7 +36,8 @@ func newOrgStatusCommand(a *app) *cobra.Command {
 		Use:   "status --accreditation-key FILE --status active|suspended|revoked DID",
 		Short: "accredit, suspend or revoke an organisation, as the registry's operator",
 		Long: `Signs how the registry sees an organisation. Active confirms the name, LEI, jurisdiction,
-roles, domain and uses that the record has now, which are shown. Revoked is final.
+roles, domain and uses that the record has now, which are shown. Revoked is final. It asks
+nothing and checks no domain: dcann org accredit does both.
 
 --epoch rises when the legal identity changes (a merger, a sale): permissions that people
 gave to the old one do not pass to the new.`,
@@ -38,11 +46,8 @@ gave to the old one do not pass to the new.`,
 		Args: cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error { return a.postStatus(c.Context(), args[0], o) },
 	}
-	f := c.Flags()
-	f.StringVar(&o.keyFile, "accreditation-key", "", "key file of an accreditation key of the registry")
-	f.StringVar(&o.status, "status", "", "active, suspended or revoked")
-	f.StringVar(&o.reason, "reason", "", "why, for everybody to read")
-	f.Uint64Var(&o.epoch, "epoch", 0, "of the legal identity (default: as it is, 1 at first)")
+	o.add(c.Flags())
+	c.Flags().StringVar(&o.status, "status", "", "active, suspended or revoked")
 	cli.Required(c, "accreditation-key", "status")
 	cli.Choices(c, "status", statuses...)
 	return c
@@ -53,18 +58,26 @@ func (a *app) postStatus(ctx context.Context, arg string, o orgStatus) error {
 	if !slices.Contains(statuses, o.status) {
 		return cli.Usagef("--status %q: expected %s", o.status, strings.Join(statuses, ", "))
 	}
+	id, key, err := a.statusInput(arg, o)
+	if err != nil {
+		return err
+	}
+	return a.sendStatus(ctx, key, id, o, func(ctx context.Context, at desk) (wallet.Letter, error) { return a.signStatus(ctx, at, id, o) })
+}
+
+// statusInput checks the reason of a status, and reads its subject and its key.
+func (a *app) statusInput(arg string, o orgStatus) (id registry.ID, key cli.Signer, err error) {
 	if err := names.CheckText(o.reason); err != nil {
-		return cli.Usagef("--reason %q: %v", o.reason, err)
+		return id, key, cli.Usagef("--reason %q: %v", o.reason, err)
 	}
-	id, err := cli.ParseID(arg)
-	if err != nil {
-		return err
+	if id, err = cli.ParseID(arg); err == nil {
+		key, err = a.Key(o.keyFile)
 	}
-	key, err := a.Key(o.keyFile)
-	if err != nil {
-		return err
-	}
-	sign := func(ctx context.Context, at desk) (wallet.Letter, error) { return a.signStatus(ctx, at, id, o) }
+	return id, key, err
+}
+
+func (a *app) sendStatus(ctx context.Context, key cli.Signer, id registry.ID, o orgStatus,
+	sign func(context.Context, desk) (wallet.Letter, error)) error {
 	_, result, err := a.write(ctx, errand{key: key, about: id, sign: sign})
 	if err != nil {
 		return err
@@ -88,17 +101,30 @@ func (a *app) signStatus(ctx context.Context, at desk, id registry.ID, o orgStat
 		}
 	}
 	r := history.InForce()
-	if err := names.Check(r.Name); err != nil && o.status == string(registry.OrgActive) {
-		return wallet.Letter{}, fmt.Errorf("the name %q could deceive: %w; "+
-			"accredit the organisation once it has changed its name (dcann org update --name)", r.Name, err)
+	if err := checkAccreditable(r); err != nil && o.status == string(registry.OrgActive) {
+		return wallet.Letter{}, err
 	}
 	a.Say("signing %q for %q, jurisdiction %s, roles %v, domain %s, LEI %s",
 		o.status, r.Name, r.Jurisdiction, r.Roles, orNone(r.Domain), orNone(r.LEI))
 	for _, u := range r.Uses {
 		a.Say("with the use %s", formatUse(u))
 	}
+	return o.sign(at, id, history.Lineage().Head)
+}
+
+// checkAccreditable refuses a name that an earlier cluster version has let in.
+func checkAccreditable(r *registry.Record) error {
+	if err := names.Check(r.Name); err != nil {
+		return fmt.Errorf("the name %q could deceive: %w; "+
+			"accredit the organisation once it has changed its name (dcann org update --name)", r.Name, err)
+	}
+	return nil
+}
+
+// sign signs the status for the operation that was examined.
+func (o orgStatus) sign(at desk, id registry.ID, head registry.OpID) (wallet.Letter, error) {
 	statement, err := registry.StatusContent{
-		Sub: id, Head: history.Lineage().Head, Status: registry.OrgStatus(o.status), Epoch: o.epoch, Reason: o.reason, Iat: at.iat,
+		Sub: id, Head: head, Status: registry.OrgStatus(o.status), Epoch: o.epoch, Reason: o.reason, Iat: at.iat,
 	}.Sign(at.key)
 	return wallet.Letter{ID: id, Op: registry.OpID(statement.Name()), Object: statement.Compact()}, err
 }

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+)
+
+func TestTheFileOfADomainAsPeopleSaveIt(t *testing.T) {
+	t.Parallel()
+	const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
+	const other = "did:dcann:xz:bciqhs6ysfyjd6fpuwjar7isdx2haihysed552silqwajyvowcbtm53a"
+	wide := []byte{0xff, 0xfe}
+	for _, unit := range utf16.Encode([]rune(id + "\r\n")) {
+		wide = append(wide, byte(unit), byte(unit>>8))
+	}
+	for saved, want := range map[string]string{
+		id:                                  "",
+		"\ufeff" + id + "\r\n":              "",
+		string(wide):                        "",
+		other + "\r\r" + id + " \r":         "",
+		"# ours\n\t\"" + id + "\" # shop\n": "",
+		strings.ToUpper(id) + "\u00a0":      "",
+		"nonsense\n" + id:                   "",
+		"":                                  "it has 0 other identifiers",
+		other + "\n# " + id:                 "it has 1 other identifier",
+		"\nwe are not " + id:                "line 2 is not one identifier alone",
+		id + "a":                            "line 1 is not",
+		"<!doctype html>\n" + id + "\n":     "a web page",
+	} {
+		err := checkListed(registry.ID(id), []byte(saved))
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v: expected %q", saved, err, want)
+		}
+	}
+}
+
+func TestAccredit(t *testing.T) {
+	t.Parallel()
+	address, accreditation := devNode(t)
+	p := newPerson(t, address, "shop.pem")
+	var answer atomic.Pointer[http.HandlerFunc]
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/.well-known/dcann-organisation" {
+			t.Errorf("%s is asked for", r.URL)
+		}
+		(*answer.Load())(w, r)
+	}))
+	defer site.Close()
+	domain := strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
+	_, id, hint := p.types(t.Context(), "org", "create", "--rotation", p.file("shop.pem"), "--name", "Shop", "--role", "recipient",
+		"--domain", domain, "--use", "Marketing:Age")
+	if !strings.Contains(hint, "http://"+domain+"/.well-known/dcann-organisation") || !strings.Contains(hint, id) {
+		t.Errorf("org create says %q: expected where to put the identifier", hint)
+	}
+	update := func(flags ...string) {
+		p.must(append([]string{"org", "update", "--key", p.file("shop.pem"), id}, flags...)...)
+	}
+	serves := func(text string) http.HandlerFunc {
+		return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
+	}
+	accredit := func(h http.HandlerFunc, flags string, code int, status string, said ...string) {
+		t.Helper()
+		answer.Store(&h)
+		got, _, stderr := p.types(t.Context(), append([]string{"org", "accredit", "--accreditation-key", accreditation, id},
+			strings.Fields(flags)...)...)
+		for _, text := range said {
+			if got != code || !strings.Contains(stderr, text) {
+				t.Errorf("exit code %d: expected %d, and %q in\n%s", got, code, text, stderr)
+			}
+		}
+		if shown := p.must("org", "show", id); !strings.Contains(shown, status) {
+			t.Errorf("expected %q in\n%s", status, shown)
+		}
+	}
+	accredit(http.NotFound, "--yes", cli.ExitRefused, "pending", "status 404", "Nothing is signed")
+	accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
+	accredit(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, "--yes", cli.ExitUnavailable, "pending", "status 503")
+	accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
+	accredit(serves(id+strings.Repeat("\n", maxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
+	accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? If so, add --yes`)
+	accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
+
+	// What changes after it was shown is not confirmed.
+	update("--name", "Shop Two", "--use", "Advertising:Age")
+	meanwhile := func(flags ...string) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) { update(flags...); serves(id)(w, r) }
+	}
+	accredit(meanwhile("--name", "Bank"), "--yes", cli.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
+		"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")
+	accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", cli.ExitOK, "Advertising:Interest (not accredited)",
+		`"Bank"  <- CHANGED, was "Shop"`, "the epoch rises to 2")
+}

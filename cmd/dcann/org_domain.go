@@ -1,0 +1,136 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+)
+
+// The file with which a domain says which organisations are its own (FORMAT.md), and its largest size in bytes.
+const (
+	wellKnownOrganisation = "/.well-known/dcann-organisation"
+	maxDomainFile         = 256 << 10
+)
+
+// domainFileURL returns the address of a domain's file. Only a test country has domains on localhost.
+func domainFileURL(domain string) string {
+	if strings.HasPrefix(domain, "localhost:") {
+		return "http://" + domain + wellKnownOrganisation
+	}
+	return "https://" + domain + wellKnownOrganisation
+}
+
+// sayHowToConfirm tells an organisation how it shows that a domain is its own.
+func (a *app) sayHowToConfirm(id registry.ID, domain string) {
+	if domain != "" {
+		a.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has the line %s",
+			domainFileURL(domain), id)
+	}
+}
+
+// checkDomain returns nil if an organisation has no domain, or if the file of its domain lists it.
+func (a *app) checkDomain(ctx context.Context, id registry.ID, domain string) error {
+	if domain == "" {
+		a.Say("WARNING: it has no domain, so nothing shows whose identifier this is")
+		return nil
+	}
+	url := domainFileURL(domain)
+	own, err := a.TLS()
+	if err != nil {
+		return err
+	}
+	// --ca is there for the registry, and replaces the system's authorities. --insecure is for the registry alone.
+	saved, err := a.fetchDomainFile(ctx, id, url, nil)
+	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && own.RootCAs != nil {
+		saved, err = a.fetchDomainFile(ctx, id, url, &tls.Config{RootCAs: own.RootCAs})
+	}
+	if err == nil {
+		err = checkListed(id, saved)
+	}
+	if err != nil {
+		return fmt.Errorf("%s does not confirm it: %w", url, err)
+	}
+	a.Say("%s lists this identifier", url)
+	return nil
+}
+
+// fetchDomainFile returns the body of a 200 answer. The error's kind is Unavailable if asking again may help.
+func (a *app) fetchDomainFile(ctx context.Context, id registry.ID, url string, config *tls.Config) ([]byte, error) {
+	transport := fetch.NewTransport(config)
+	if a.ProxyAll {
+		transport = fetch.NewProxiedTransport(config)
+	}
+	if id.Country().UserAssigned() {
+		transport = fetch.WithLocalhost(transport)
+	}
+	defer (&http.Client{Transport: transport}).CloseIdleConnections()
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, time.Minute))
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	req.Header = http.Header{"User-Agent": {"dcann/" + a.Version}, "Cache-Control": {"no-cache"}}
+	res, err := transport.RoundTrip(req)
+	if _, wrong := errors.AsType[*tls.CertificateVerificationError](err); wrong {
+		return nil, err
+	} else if err != nil {
+		return nil, registry.Errorf(registry.Unavailable, "%v", err)
+	}
+	defer res.Body.Close()
+	switch to, _, _ := strings.Cut(res.Header.Get("Location"), "?"); {
+	case res.StatusCode/100 == 3 && to != "":
+		return nil, fmt.Errorf("it redirects to %.200q: the file must be at this very address", to)
+	case res.StatusCode/100 == 5 || res.StatusCode == http.StatusTooManyRequests:
+		return nil, registry.Errorf(registry.Unavailable, "status %d", res.StatusCode)
+	case res.StatusCode != http.StatusOK:
+		return nil, fmt.Errorf("status %d: expected a text file with the identifier on a line", res.StatusCode)
+	}
+	saved, err := io.ReadAll(io.LimitReader(res.Body, maxDomainFile+1))
+	switch {
+	case err != nil:
+		return nil, registry.Errorf(registry.Unavailable, "%v", err)
+	case len(saved) > maxDomainFile:
+		return nil, fmt.Errorf("the file is too long: expected at most %d bytes", maxDomainFile)
+	}
+	return saved, nil
+}
+
+// checkListed returns nil if a line of a file is id, apart from a comment. An identifier inside other text does not
+// count, and nor does a web page: strangers can write to many of those.
+func checkListed(id registry.ID, saved []byte) error {
+	text, err := input.Text(saved, "the file")
+	if err != nil {
+		return err
+	}
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("<")) && !bytes.HasPrefix(bytes.TrimSpace(text), []byte("<did:")) {
+		return errors.New("the host has answered with a web page: expected a text file with the identifier on a line")
+	}
+	others, wrong := 0, ""
+	for i, line := range strings.Split(string(text), "\n") {
+		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" {
+			continue
+		}
+		switch listed, err := input.ID(line); {
+		case err != nil:
+			wrong = cmp.Or(wrong, fmt.Sprintf(", and line %d is not one identifier alone", i+1))
+		case listed == id:
+			return nil
+		default:
+			others++
+		}
+	}
+	return fmt.Errorf("the file does not list %s: it has %s%s", id, counted(others, "other identifier", "other identifiers"), wrong)
+}
