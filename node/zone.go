@@ -50,20 +50,29 @@ func (c Config) validateZone() error {
 // openZone reads the node's copy of the zone. Without one it tries to fetch the zone, so that the node knows
 // its witnesses before it signs. The error's kind is Invalid.
 func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.Logger) (*rootZone, error) {
-	z := &rootZone{}
-	root, err := os.ReadFile(c.ZoneRoot)
-	if err == nil {
-		z.Follower, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
-			Sources: c.Zone, TLS: authorities, ProxyAll: c.ProxyAll})
-	}
+	follower, err := newFollower(c, authorities)
 	if err != nil {
-		return nil, invalid("zone-root: %v", err)
+		return nil, err
 	}
+	z := &rootZone{Follower: follower}
 	z.report = zonewatch.Reporter(z.Follower, log)
 	if z.Load() != nil || z.Zone() == nil {
 		z.report(z.Refresh(ctx))
 	}
 	return z, nil
+}
+
+// newFollower reads the trusted root. The error's kind is Invalid.
+func newFollower(c Config, authorities *tls.Config) (f *federation.Follower, _ error) {
+	root, err := os.ReadFile(c.ZoneRoot)
+	if err == nil {
+		f, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
+			Sources: c.Zone, TLS: authorities, ProxyAll: c.ProxyAll})
+	}
+	if err != nil {
+		return nil, invalid("zone-root: %v", err)
+	}
+	return f, nil
 }
 
 // current returns the zone, or nil.

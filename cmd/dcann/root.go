@@ -52,7 +52,7 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		demo.NewCommand(a.Session, a.again),
 		serve.NewCommand(a.Session),
 		operator.NewClusterCommand(a.Session),
-		operator.NewBackupCommand(a.Session),
+		operator.NewBackupCommand(a.Session, gatecmd.ShowBackup),
 		operator.NewRestoreCommand(a.Session),
 		newWalletCommand(a),
 		newVaultCommand(a),
@@ -78,9 +78,11 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		newWatchCommand(a),
 		operator.NewPolicyCommand(a.Session),
 		serve.NewUnitCommand(a.Session),
+		newConfigCommand(a),
 		newVersionCommand(a),
 		bench.NewCommand(a.Session),
 	)
+	addVersionFlag(root, a)
 	cli.Choices(root, "output", "text", "json")
 	root.SetHelpCommand(newHelpCommand(root))
 	root.InitDefaultCompletionCmd()

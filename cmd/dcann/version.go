@@ -47,12 +47,25 @@ func newVersionCommand(a *app) *cobra.Command {
 		Example: `  dcann version
   dcann version -o json`,
 		Args: cli.Exactly(),
-		RunE: func(*cobra.Command, []string) error {
-			v := struct {
-				Version string `json:"version"`
-				Go      string `json:"go"`
-			}{buildVersion(), runtime.Version()}
-			return a.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (%s)\n", v.Version, v.Go) })
-		},
+		RunE: func(*cobra.Command, []string) error { return a.showVersion() },
 	}
+}
+
+// addVersionFlag makes dcann --version the same as dcann version. Cobra's own flag would ignore -o json.
+func addVersionFlag(root *cobra.Command, a *app) {
+	asked, run := root.Flags().Bool("version", false, "say which version this is"), root.RunE
+	root.RunE = func(c *cobra.Command, args []string) error {
+		if *asked {
+			return a.showVersion()
+		}
+		return run(c, args)
+	}
+}
+
+func (a *app) showVersion() error {
+	v := struct {
+		Version string `json:"version"`
+		Go      string `json:"go"`
+	}{buildVersion(), runtime.Version()}
+	return a.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (%s)\n", v.Version, v.Go) })
 }

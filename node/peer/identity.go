@@ -17,6 +17,12 @@ type identity struct {
 	ca   *x509.CertPool
 }
 
+// CheckFiles returns the error that Open would give for Cert, Key and CA. It needs only these and Name.
+func (c Config) CheckFiles() error {
+	_, err := c.load(time.Now())
+	return err
+}
+
 // load reads the three files and refuses what other nodes would refuse. So the operator learns of it here,
 // with the name of the file, and not from all other nodes at once.
 func (c *Config) load(now time.Time) (*identity, error) {

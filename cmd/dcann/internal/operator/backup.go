@@ -20,7 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func NewBackupCommand(a *cli.Session) *cobra.Command {
+// NewBackupCommand returns dcann backup.
+func NewBackupCommand(a *cli.Session, ofGate ShowBackup) *cobra.Command {
 	var from nodeFlags
 	var to string
 	var stale bool
@@ -67,16 +68,20 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 		return nil
 	}
 	cli.Required(c, "to")
+	c.AddCommand(newBackupShowCommand(a, ofGate))
 	return c
 }
 
-func describeArchive(h archive.Header) string {
-	var size int64
+func sizeOf(h archive.Header) (size int64) {
 	for _, f := range h.Files {
 		size += f.Size
 	}
+	return size
+}
+
+func describeArchive(h archive.Header) string {
 	return fmt.Sprintf("%s of country %s, journal up to %d, index %d, %s, made on node %s",
-		h.Kind, h.Country, h.Position, h.Index, cli.ByteCount(size), h.Node)
+		h.Kind, h.Country, h.Position, h.Index, cli.ByteCount(sizeOf(h)), h.Node)
 }
 
 // warnOfStale warns when the node could not confirm that its archive had every acknowledged write.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,7 +19,10 @@ import (
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -30,6 +34,36 @@ type clusterDir struct {
 	checkpointKey []byte // PEM
 	authority     *peer.Authority
 	trusted       []byte // PEM: the certificates of all authorities that the nodes trust
+	extras        extras
+}
+
+func newClusterDir(l layout) clusterDir {
+	return clusterDir{layout: l, extras: extras{settings: map[string]string{}, files: map[string][]byte{}}}
+}
+
+// logKey returns the key of the registry's first log, as trust files write it.
+func (d clusterDir) logKey() (string, error) {
+	if d.LogHost == "" {
+		return "", errors.New("the registry signs no log: give --log-host your host name")
+	}
+	key, err := jws.ParsePrivateKey(d.checkpointKey)
+	if err != nil {
+		return "", err
+	}
+	return notary.VerifierKey(proof.Origin(d.LogHost, d.Country, 0), key.Public())
+}
+
+// publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.
+func (d clusterDir) publishedTrust() []byte {
+	if policy, set := d.extras.settings["policy"]; set && policy == "" {
+		return nil // it will be restored from a backup, and so its origin is not known yet
+	}
+	key, err := d.logKey()
+	if text := d.extras.files["witnesses"]; err != nil || text != nil {
+		return text
+	}
+	text, _ := proof.TrustOnly(key) // the key is well formed
+	return text
 }
 
 func (l layout) founder(name string) bool {
@@ -61,6 +95,9 @@ func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 	if d.accreditation != nil {
 		files[node.AccreditationFile] = d.accreditation
 	}
+	if text := d.publishedTrust(); text != nil {
+		files[trustFile] = text
+	}
 	for _, n := range plan {
 		of, err := d.filesOf(n, now)
 		if err != nil {
@@ -79,6 +116,11 @@ func (d clusterDir) filesOf(n plannedNode, now time.Time) (map[string][]byte, er
 	if err != nil {
 		return nil, err
 	}
+	settings, all, err := d.extras.of(n, d.signs(n))
+	if err != nil {
+		return nil, err
+	}
+	text = withSettings(text, settings)
 	if err := d.checkYAML(n, text); err != nil {
 		return nil, err
 	}
@@ -87,7 +129,7 @@ func (d clusterDir) filesOf(n plannedNode, now time.Time) (map[string][]byte, er
 	if err != nil {
 		return nil, err
 	}
-	all := map[string][]byte{nodeFile: text, nodeCertFile: cert, nodeKeyFile: key, nodeCAFile: d.trusted, nodePolicyFile: d.policy}
+	maps.Copy(all, map[string][]byte{nodeFile: text, nodeCertFile: cert, nodeKeyFile: key, nodeCAFile: d.trusted, nodePolicyFile: d.policy})
 	if d.signs(n) {
 		all[node.CheckpointKeyFile] = d.checkpointKey
 	}
@@ -112,7 +154,7 @@ type member struct {
 // openClusterDir reads a directory of dcann cluster init, and the nodes in it. It takes the country and the
 // founders from the first node's file. agree checks that the other files say the same.
 func openClusterDir(dir string) (clusterDir, []member, error) {
-	d := clusterDir{layout: layout{Dir: dir}}
+	d := newClusterDir(layout{Dir: dir})
 	var err error
 	if d.trusted, err = os.ReadFile(filepath.Join(dir, authorityCertFile)); err != nil {
 		return d, nil, cli.Usagef("%v: expected a directory that dcann cluster init made", err)
@@ -200,7 +242,7 @@ func peerList(nodes []calls.Peer) string {
 }
 
 // addNodes adds directories for more nodes.
-func addNodes(a *cli.Session, dir string, more []plannedNode) error {
+func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) error {
 	d, members, err := openClusterDir(dir)
 	if err != nil {
 		return err
@@ -209,6 +251,10 @@ func addNodes(a *cli.Session, dir string, more []plannedNode) error {
 		return err
 	}
 	if err := d.takeCheckpointKey(members); err != nil {
+		return err
+	}
+	d.extras.inherit(members)
+	if err := flags.read(&d); err != nil {
 		return err
 	}
 	var plan []plannedNode
@@ -231,6 +277,10 @@ func addNodes(a *cli.Session, dir string, more []plannedNode) error {
 		if err := writeTree(filepath.Join(dir, name), files); err != nil {
 			return err
 		}
+	}
+	if _, set := d.extras.settings["tls-cert"]; members[0].config.TLSCert != "" && !set && flags.cert[0] == "" &&
+		d.extras.files["tls-cert"] == nil {
+		a.Say("WARNING: the members speak HTTPS, and what is added has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
 	return showPlan(a, d, more)
 }

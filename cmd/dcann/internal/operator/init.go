@@ -21,6 +21,7 @@ const clusterInitLong = `Writes into a new directory what several nodes need to 
 
   DIR/NAME/              all that node NAME needs; take it to the node's machine
   DIR/NAME/node.yaml     for dcann serve --config; it explains itself
+  DIR/trust.txt          names the key of the log: publish it
   DIR/accreditation.pem  signed the first policy, and says which organisations can be trusted
   DIR/ca-key.pem         makes certificates for further nodes
 
@@ -29,11 +30,16 @@ The last two are for no node: keep them where only the operator is.
 A node is NAME=ADDRESS,HTTP: its name for ever, the HOST:PORT where the other nodes reach
 it, and the HOST:PORT of its public address. Three nodes go on when one fails, five when two
 do. A replica has everything and answers reads, and never votes; it is joined once the
-others run.
+others run. Nodes on different hosts can all have 0.0.0.0:443 for HTTP.
+
+The files of --tls-cert, --tls-key, --zone-root and --witnesses are copied into each node's
+directory. --set writes any other setting. So for a certificate that is renewed on each
+machine, give its paths there: --set tls-cert=PATH --set tls-key=PATH.
 
 With --add or --add-replica, a directory that was made before gets one node more, to join
-the running cluster. An operator with a certificate authority of their own needs none of
-this, only the same node.yaml.`
+the running cluster. It gets the members' zone and witnesses, and a certificate that they
+share; repeat the other --set. An operator with a certificate authority of their own needs
+none of this, only the same node.yaml.`
 
 // clusterInit holds the flags of dcann cluster init.
 type clusterInit struct {
@@ -42,6 +48,7 @@ type clusterInit struct {
 	nodes, replicas          []string
 	add, addReplicas         []string
 	parts                    policyFlags
+	extra                    extraFlags
 }
 
 func newClusterInitCommand(a *cli.Session) *cobra.Command {
@@ -54,6 +61,9 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
       --node n1=127.0.0.1:7501,127.0.0.1:7401 \
       --node n2=127.0.0.1:7502,127.0.0.1:7402 \
       --node n3=127.0.0.1:7503,127.0.0.1:7403
+  dcann cluster init --dir D --country fr --log-host registry.example \
+      --node n1=10.0.0.1:7500,0.0.0.0:443 --node n2=10.0.0.2:7500,0.0.0.0:443 --node n3=10.0.0.3:7500,0.0.0.0:443 \
+      --tls-cert cert.pem --tls-key key.pem --zone https://zone.example --zone-root 1.root.json
   dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404`,
 		Args: cli.Exactly(),
 	}
@@ -71,7 +81,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return addNodes(a, i.dir, plan)
+			return addNodes(a, i.dir, plan, i.extra)
 		}
 		plan, err := parsePlan(i.nodes, i.replicas)
 		if err != nil {
@@ -96,6 +106,7 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new), instead of a new one with a new accreditation key")
 	f.StringVar(&i.logHost, "log-host", node.TrialLogHost, "the operator's host name, with which the name of the log begins; without it, only a test country signs its log")
 	i.parts.add(f)
+	i.extra.add(f)
 }
 
 func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
@@ -117,7 +128,7 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 
 // foundDir writes the directory of a new registry.
 func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedNode) error {
-	d := clusterDir{layout: layout{Dir: i.dir, Founders: founders(plan), LogHost: i.logHost}}
+	d := newClusterDir(layout{Dir: i.dir, Founders: founders(plan), LogHost: i.logHost})
 	if err := notary.CheckHost(d.LogHost); err != nil {
 		return cli.Usage(err)
 	}
@@ -140,6 +151,9 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 		d.LogHost = ""
 		a.Say("warning: without --log-host, the registry of country %s signs no checkpoints and cannot prove its answers. "+
 			"Give --log-host your host name, such as registry.example, or set checkpoint-key and log-host on all voters later", d.Country)
+	}
+	if err := i.extra.read(&d); err != nil {
+		return err
 	}
 	if err := d.write(plan, a.Now()); err != nil {
 		return err

@@ -20,6 +20,7 @@ const (
 	nodeCAFile        = "ca.pem"
 	nodePolicyFile    = "policy.jwt"
 	nodeDataDir       = "data"
+	trustFile         = "trust.txt"
 )
 
 // plannedNode is a node whose files dcann cluster init writes.
@@ -68,11 +69,26 @@ func checkPlan(nodes []plannedNode) error {
 			if strings.HasSuffix(address, ":0") {
 				continue // any free port
 			}
-			if other, ok := addresses[address]; ok {
+			place := n.place(address)
+			if other, ok := addresses[place]; ok {
 				return cli.Usagef("address %s is of node %s, and of node %s: expected one for each, and two for each node", address, other, n.Name)
 			}
-			addresses[address] = n.Name
+			addresses[place] = n.Name
 		}
 	}
 	return nil
+}
+
+// place returns a text that is the same for addresses that collide. Each machine has a 0.0.0.0 and a loopback address
+// of its own, and the address for the other nodes tells the machine.
+func (n plannedNode) place(address string) string {
+	local := func(address string) bool {
+		host, _, _ := net.SplitHostPort(address)
+		ip := net.ParseIP(host)
+		return host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback()
+	}
+	if machine, _, _ := net.SplitHostPort(n.Address); local(address) && !local(n.Address) {
+		return machine + " " + address
+	}
+	return address
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,9 @@ func newEntryCommand(s *cli.Session, read ReadNode) *cobra.Command {
 		Long: `Prints a country's entry for the root zone, from the directory that dcann cluster init wrote. It
 has only public keys. The board gives it to dcann zone init or propose, with --country.
 
+It asks each endpoint whose it is, and warns if this registry does not answer there. So start
+the nodes first: a wrong endpoint in the zone takes another decision of the board.
+
 An operator who takes over a country restores its backup, starts the nodes, and adds --successor
 and --registry. After any other restore or change of keys, edit the file: dcann trust prints the
 key of the new log.`,
@@ -40,10 +44,11 @@ key of the new log.`,
 	dir := f.String("cluster", "", "the directory of dcann cluster init")
 	f.StringVar(&entry.Operator, "operator", "", "who runs the registry")
 	f.StringVar(&entry.Contact, "contact", "", "how the operator is reached")
-	f.StringSliceVar(&entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: their http settings, for trials)")
+	f.StringSliceVar(&entry.Endpoints, "endpoint", nil, "base `URL`s of the nodes (default: from their addresses and certificates)")
 	cosigner := f.String("cosigner", "",
 		"the witness that the country runs for the others: `KEY@URL`, with the output of dcann witness key")
 	successor := f.String("successor", "", "your accreditation `key`, if you take the country over: a key file or a Multikey")
+	offline := f.Bool("offline", false, "do not try the endpoints")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@"); *cosigner != "" && entry.Cosigner.URL == "" {
 			return cli.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
@@ -55,6 +60,11 @@ key of the new log.`,
 		if err := addKeys(c.Context(), s, &entry, voter, *successor); err != nil {
 			return cli.ConfigError(err)
 		}
+		if !*offline {
+			if err := tryEndpoints(c.Context(), s, entry); err != nil {
+				return err
+			}
+		}
 		return cli.WriteJSON(s.Stdout, entry)
 	}
 	cli.Required(c, "cluster", "operator", "contact")
@@ -62,7 +72,7 @@ key of the new log.`,
 }
 
 // Node has the settings of a node that an entry is made from.
-type Node struct{ Name, HTTP, Policy, CheckpointKey, LogHost string }
+type Node struct{ Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string }
 
 // ReadNode reads the configuration file of a node.
 type ReadNode func(path string) (Node, error)
@@ -79,8 +89,8 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 		if config.CheckpointKey != "" {
 			voter = config
 		}
-		if !named {
-			entry.Endpoints = append(entry.Endpoints, "http://"+config.HTTP)
+		if url := config.endpoint(); !named && !slices.Contains(entry.Endpoints, url) {
+			entry.Endpoints = append(entry.Endpoints, url)
 		}
 	}
 	if voter.CheckpointKey == "" {
@@ -94,7 +104,9 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter Node, successor string) error {
 	var log federation.Log
 	var epoch uint64
-	if successor == "" {
+	if successor == "" && voter.Policy == "" {
+		return cli.Usagef("node %s has no setting policy: if you take the country over, add --successor", voter.Name)
+	} else if successor == "" {
 		text, err := cli.ReadAtMost(voter.Policy, registry.MaxStatement+2)
 		policy, wrong := registry.ParsePolicy(bytes.TrimSpace(text), nil)
 		if err = cmp.Or(err, wrong); err != nil {

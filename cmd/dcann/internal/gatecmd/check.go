@@ -1,0 +1,60 @@
+package gatecmd
+
+import (
+	"context"
+	"io"
+	"os"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+)
+
+// Gate describes the file of dcann gate, for dcann config check.
+func Gate() process.Kind {
+	return process.Kind{Name: "gate", New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
+		s := newSettings(new(cobra.Command))
+		return s.flags, func() []error {
+			if err := s.read(a); err != nil {
+				return []error{err}
+			}
+			if err := s.check(); err != nil {
+				return []error{err}
+			}
+			_, key := s.gateConfig()
+			errs := []error{key, s.CheckLog(), process.CheckCertificate(s.service.TLSCert, s.service.TLSKey, a.Now()), s.checkTrust(a)}
+			if s.stores.upstream != "" { // the other stores cannot be opened without a write or a connection
+				errs = append(errs, s.stores.openFiles(context.Background(), "", new(stores)))
+			}
+			return errs
+		}
+	}}
+}
+
+// checkTrust reads whom the gate believes, with an empty directory in place of its own.
+func (s *settings) checkTrust(a *cli.Session) error {
+	data, err := os.MkdirTemp("", "dcann-check-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(data)
+	a.Registry = "http://127.0.0.1:7400" // the default of --registry, for a trust file without addresses
+	r, err := s.registries.open(a, data, prometheus.NewRegistry())
+	if err == nil {
+		r.close()
+	}
+	return err
+}
+
+// ShowBackup verifies a gate's backup, and says what it holds.
+func ShowBackup(ctx context.Context, a *cli.Session, backup io.Reader) error {
+	got, err := verify(ctx, backup)
+	if err != nil {
+		return err
+	}
+	return a.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files},
+		func(w io.Writer) { _ = cli.PrintLine(w, "a gate's %s, verified", describe(got)) })
+}

@@ -1,0 +1,95 @@
+package operator
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// ShowBackup verifies the backup of a gate, and prints what it holds.
+type ShowBackup func(context.Context, *cli.Session, io.Reader) error
+
+func newBackupShowCommand(a *cli.Session, ofGate ShowBackup) *cobra.Command {
+	return &cobra.Command{
+		Use:   "show FILE",
+		Short: "verify a backup of a registry or a gate, and say what it holds",
+		Long: `Reads the whole file, checks its checksums, and says whose backup it is and of when. It needs no
+node and writes nothing. The exit code is 1 if the backup is cut off or altered. FILE - reads
+standard input.`,
+		Example: `  dcann backup show xa-2026-07-01.backup
+  age -d -i key.txt xa.backup.age | dcann backup show -`,
+		Args: cli.Exactly("FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			in, size := a.Stdin, int64(0)
+			if args[0] != "-" {
+				f, err := os.Open(args[0])
+				if err != nil {
+					return cli.Usage(err)
+				}
+				defer f.Close()
+				if info, err := f.Stat(); err == nil {
+					size = info.Size()
+				}
+				in = f
+			}
+			if err := showBackup(c.Context(), a, bufio.NewReader(interruptible(c.Context(), in)), size, ofGate); err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+			return nil
+		},
+	}
+}
+
+func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int64, ofGate ShowBackup) error {
+	switch start, _ := in.Peek(32); { // the next read returns the error
+	case strings.HasPrefix(string(start), "dcann-gate-backup"):
+		return ofGate(ctx, a, in)
+	case strings.HasPrefix(string(start), "age-encryption.org/"), strings.HasPrefix(string(start), "-----BEGIN AGE"):
+		return cli.Usagef("it is encrypted: type age -d … FILE | dcann backup show -")
+	}
+	p := a.Progress("verify")
+	h, err := archive.Verify(p.Reader(in, size))
+	p.End()
+	if err != nil {
+		return err
+	}
+	shown := struct {
+		Kind     string     `json:"kind"`
+		Country  string     `json:"country"`
+		Node     string     `json:"node"`
+		Created  time.Time  `json:"created"`
+		AsOf     *time.Time `json:"asOf,omitzero"` // only of a stale backup
+		Version  string     `json:"version"`
+		Level    uint32     `json:"level"`
+		Position uint64     `json:"position"`
+		Bytes    int64      `json:"bytes"`
+		Origin   string     `json:"origin,omitzero"`
+		LogSize  int64      `json:"logSize,omitzero"`
+	}{"registry", h.Country, h.Node, h.Created, h.AsOf, h.Version, h.Level, h.Position, sizeOf(h), "", 0}
+	log := "none was published"
+	if last, err := proof.ParseCheckpoint(h.Published); err == nil {
+		shown.Origin, shown.LogSize = last.Origin, last.Size
+		log = fmt.Sprintf("%s, published up to size %d", last.Origin, last.Size)
+	}
+	warnOfStale(a, h)
+	return a.Show(shown, func(w io.Writer) {
+		cli.PrintTable(w, [][]string{
+			{"registry", "country " + h.Country},
+			{"made", fmt.Sprintf("%s on node %s", h.Created.Format(time.RFC3339), h.Node)},
+			{"release", fmt.Sprintf("%s, cluster version %d", h.Version, h.Level)},
+			{"journal", fmt.Sprintf("up to %d", h.Position)},
+			{"log", log},
+			{"size", cli.ByteCount(shown.Bytes) + ", verified"},
+		})
+	})
+}

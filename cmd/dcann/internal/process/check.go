@@ -1,0 +1,101 @@
+package process
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/service"
+)
+
+// Kind is a kind of server that has a configuration file.
+type Kind struct {
+	Name string
+
+	// Needs are settings of which each of its files has one. They tell it from a kind with the same settings.
+	Needs []string
+
+	// New returns the server's settings, and a function that reads and checks them once --config is set. That
+	// returns all that is wrong, and may include nil. It writes nothing, and asks nobody.
+	New func(a *cli.Session) (flags *pflag.FlagSet, check func() []error)
+}
+
+// Checked is the result of Check.
+type Checked struct {
+	File     string   `json:"file"`
+	Server   string   `json:"server,omitzero"` // absent if the file cannot be read
+	Problems []string `json:"problems"`
+}
+
+// Check checks a file for the kind of server that knows most of its settings. Of equal kinds it takes the first.
+func Check(a *cli.Session, kinds []Kind, path string) Checked {
+	result := Checked{File: path}
+	values, err := readFile(path)
+	if err != nil {
+		result.Problems = []string{err.Error()}
+		return result
+	}
+	var check func() []error
+	best := -2
+	for _, kind := range kinds {
+		// The file alone counts, and its settings must not reach the next file.
+		flags, own := kind.New(&cli.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output})
+		_ = flags.Set("config", path) // any text is valid
+		fit := 0
+		for name := range values {
+			if flags.Lookup(name) != nil {
+				fit += 2
+			}
+		}
+		if kind.Needs != nil && !slices.ContainsFunc(kind.Needs, func(name string) bool { _, ok := values[name]; return ok }) {
+			fit--
+		}
+		if fit > best {
+			best, result.Server, check = fit, kind.Name, own
+		}
+	}
+	for _, err := range check() {
+		if err != nil {
+			result.Problems = append(result.Problems, outbound.Redact(err.Error()))
+		}
+	}
+	return result
+}
+
+func readFile(path string) (map[string]string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return readConfig(f, path)
+}
+
+// CheckLog checks --log-level and --log-format.
+func (s *Flags) CheckLog() error {
+	_, err := s.Logger(new(LogQueue))
+	return err
+}
+
+// CheckCertificate checks the files of --tls-cert and --tls-key, if there are any. A server starts with a certificate
+// that has expired, but no client accepts it.
+func CheckCertificate(cert, key string, now time.Time) error {
+	if cert == "" {
+		return nil
+	}
+	c, err := service.OpenCertificate(cert, key)
+	if err != nil {
+		return err
+	}
+	if leaf := c.Leaf(); now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
+		return fmt.Errorf("tls-cert %s is valid only from %s to %s: clients refuse it",
+			cert, leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+	}
+	return nil
+}

@@ -1,0 +1,195 @@
+//go:build linux
+
+package main
+
+import (
+	"crypto/tls"
+	"errors"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/node/peer"
+)
+
+// isolated runs the test again in a process whose only network is a loopback device, and whose /etc/hosts has these
+// lines. It returns true in that process. That needs root, as smallDisk does.
+func isolated(t *testing.T, hosts string) bool {
+	t.Helper()
+	const mark = "ISOLATED_TEST"
+	if os.Getenv(mark) != t.Name() {
+		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+		cmd.Env = []string{mark + "=" + t.Name(), "PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNET | unix.CLONE_NEWNS}
+		if out, err := cmd.CombinedOutput(); errors.Is(err, syscall.EPERM) && os.Getenv("CI") != "true" {
+			t.Skipf("cannot make a network namespace (%v): addresses of strangers are NOT tested; run as root", err)
+		} else if err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return false
+	}
+	file := t.TempDir() + "/hosts"
+	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
+	up, _ := unix.NewIfreq("lo")
+	up.SetUint16(unix.IFF_UP)
+	if err := errors.Join(err, unix.IoctlIfreq(socket, unix.SIOCSIFFLAGS, up), unix.Close(socket),
+		os.WriteFile(file, []byte(hosts), 0o644), unix.Mount(file, "/etc/hosts", "", unix.MS_BIND, "")); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount("/etc/hosts", 0) })
+	return true
+}
+
+// TestAddressesOfStrangers has programs reach an organisation's domain and a country of the root zone. Only a proxy leads
+// to their public address, and it takes every tunnel to the test's own site.
+func TestAddressesOfStrangers(t *testing.T) {
+	t.Parallel()
+	const public = "1.2.3.4" // no route leads there
+	if !isolated(t, "127.0.0.1 localhost private.example\n"+public+" public.example\n") {
+		return
+	}
+	address, accreditation := devNode(t)
+	p := newPerson(t, address, "org.pem", "online.pem", "auditor.pem")
+	organisation := func(domain string) string {
+		return p.must("org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient", "--domain", domain)
+	}
+	outside, inside := organisation("public.example"), organisation("private.example")
+	asked := make(chan string, 1000)
+	site := strangersSite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
+		if asked <- r.Host + r.URL.Path; r.URL.Path != wellKnownOrganisation {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_, _ = io.WriteString(w, outside+"\r\n"+inside+"\r\n")
+	})
+	var tunnels atomic.Int64
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if tunnels.Add(1); r.Method != http.MethodConnect || r.Host != public+":443" || r.Header.Get("Proxy-Authorization") == "" {
+			t.Errorf("the proxy is asked %s %s: expected CONNECT to the checked address, with the password", r.Method, r.Host)
+			return
+		}
+		tunnel(w, site)
+	}))
+	defer proxy.Close()
+	foundPublicZone(p)
+	dcann := func(command string) *exec.Cmd {
+		cmd := exec.CommandContext(t.Context(), "dcann", strings.Fields(command)...)
+		cmd.Dir, cmd.Env = p.dir, []string{"HTTPS_PROXY=" + strings.Replace(proxy.URL, "//", "//anna:s3cr3t@", 1), "DCANN_CA=ca.pem",
+			"DCANN_REGISTRY=" + address, "DCANN_WALLET=wallet", "DCANN_ZONE=zone", "DCANN_ZONE_ROOT=zone/1.root.json"}
+		return cmd
+	}
+	const french = "did:dcann:fr:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
+	accredit := "org accredit --yes --accreditation-key " + accreditation + " "
+	for command, want := range map[string]string{
+		accredit + outside:                 "HTTPS_PROXY is used for this address only with --proxy-all",
+		"zone status":                      "HTTPS_PROXY is used for this address only with --proxy-all",
+		accredit + inside:                  "prohibited IP",
+		accredit + inside + " --proxy-all": "prohibited IP",
+	} {
+		out, err := dcann(command).CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) || strings.Contains(string(out), "s3cr3t") || tunnels.Load() > 0 || len(asked) > 0 {
+			t.Fatalf("%s: %v, %d tunnels, %d requests: expected none, and %q in\n%s", command, err, tunnels.Load(), len(asked), want, out)
+		}
+	}
+	if out, err := dcann(accredit + outside + " --proxy-all").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	const listen = "127.0.0.1:7420"
+	for _, command := range []string{
+		"zone status", "resolve " + french, "resolver --data r --min-free 1MiB --listen " + listen,
+		"audit --data a --key auditor.pem --name auditor.example --http 127.0.0.1:0",
+		"gate --data g --admin off --http 127.0.0.1:0 --sign-key org.pem --provider " + french,
+	} {
+		for len(asked) > 0 {
+			<-asked
+		}
+		var out strings.Builder
+		cmd := dcann(command + " --proxy-all")
+		cmd.Stderr = &out
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		for deadline := time.Now().Add(patience); len(asked) == 0 && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+			if strings.Contains(command, listen) {
+				ask(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")
+			}
+		}
+		_ = cmd.Process.Kill()
+		if _ = cmd.Wait(); len(asked) == 0 {
+			t.Errorf("%s does not reach the country: %s", command, &out)
+		}
+	}
+}
+
+// strangersSite serves both domains at 127.0.0.1:443, and writes the certificate of its authority to a file.
+func strangersSite(t *testing.T, caFile string, h http.HandlerFunc) (address string) {
+	authority, err := peer.NewAuthority("authority of a test", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ca, _, _ := authority.PEM()
+	cert, key, _ := authority.Issue("public.example", []string{"private.example"}, time.Now(), time.Hour)
+	pair, err := tls.X509KeyPair(cert, key)
+	if err = errors.Join(err, os.WriteFile(caFile, ca, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	l, err := tls.Listen("tcp", "127.0.0.1:443", &tls.Config{Certificates: []tls.Certificate{pair}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: h, ErrorLog: log.New(io.Discard, "", 0)}
+	go func() { _ = server.Serve(l) }()
+	t.Cleanup(func() { _ = server.Close() })
+	return l.Addr().String()
+}
+
+// tunnel answers CONNECT with a connection to address.
+func tunnel(w http.ResponseWriter, address string) {
+	site, err := net.Dial("tcp", address)
+	if err != nil {
+		panic(err)
+	}
+	client, _, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		panic(err)
+	}
+	_, _ = io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n")
+	var work sync.WaitGroup
+	work.Go(func() { _, _ = io.Copy(site, client); site.Close() })
+	_, _ = io.Copy(client, site)
+	client.Close()
+	work.Wait()
+}
+
+// foundPublicZone publishes a zone that is no test network, with the country fr at public.example.
+func foundPublicZone(p *person) {
+	in := func(command string) string {
+		return p.must(strings.Fields(strings.ReplaceAll(command, "./", p.dir+"/"))...)
+	}
+	in("cluster init --dir ./fr --country fr --log-host public.example --node n1=public.example:7500,0.0.0.0:443 " +
+		"--set tls-cert=./later --set tls-key=./later --set admin=off")
+	if err := os.WriteFile(p.file("fr.json"), []byte(in("zone entry --cluster ./fr --operator o --contact c --offline")), 0o600); err != nil {
+		p.t.Fatal(err)
+	}
+	members := ""
+	for _, name := range []string{"anna", "ben", "cleo"} {
+		members += " --member " + name + "=" + in("zone key --out ./"+name+".pem")
+	}
+	in("zone init --threshold 2 --online-key ./online.pem --country ./fr.json --need-witnesses 1 --need-auditors 1 --decision 1 " +
+		"--reason founders --out ./p.json --auditor " + in("witness key --key ./auditor.pem --name auditor.example") +
+		"@https://auditor.example" + members)
+	in("zone sign --key ./anna.pem ./p.json")
+	in("zone sign --key ./ben.pem ./p.json")
+	in("zone publish --dir ./zone --key ./online.pem ./p.json")
+}

@@ -1,0 +1,36 @@
+package node
+
+import (
+	"os"
+
+	"github.com/dcann/dcann/node/peer"
+)
+
+// CheckFiles reads the files that c names as Open would, but for the public certificate, and returns what is wrong with
+// each. c has passed Validate. CheckFiles changes nothing and asks nobody, so the node may be running.
+func (c Config) CheckFiles() (problems []error) {
+	c = c.withDefaults()
+	note := func(_ any, err error) {
+		if err != nil {
+			problems = append(problems, err)
+		}
+	}
+	held, _ := os.ReadDir(c.Data)
+	if n := (Node{config: c}); !c.Dev && (c.Policy != "" || len(held) == 0 && n.founds()) {
+		note(firstPolicy(c))
+	}
+	if c.CheckpointKey != "" {
+		note(openNotary(c))
+	}
+	if c.Witnesses != "" {
+		note(readWitnesses(c))
+	}
+	if c.ZoneRoot != "" {
+		note(newFollower(c, nil))
+	}
+	if c.clustered() {
+		note(nil, peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.CheckFiles())
+	}
+	note(c.clientTLS())
+	return problems
+}
