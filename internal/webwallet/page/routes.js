@@ -14,4 +14,10 @@ export const routes = [
 
   // Her passport.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },
+  { hash: /^#\/begin$/, access: 'public', load: () => import('./screens/begin.js') },
+  { hash: /^#\/first-vault$/, load: () => import('./screens/first-vault.js') },
+  { hash: /^#\/(recover|add-device)$/, access: 'public', load: () => import('./screens/recover.js') },
+  { hash: /^#\/safety$/, tab: 'safety', access: 'any-state', load: () => import('./screens/safety.js') },
+  { hash: /^#\/history$/, tab: 'safety', access: 'any-state', load: () => import('./screens/history.js') },
+  { hash: /^#\/move-country$/, tab: 'safety', access: 'any-state', load: () => import('./screens/move-country.js') },
 ]

@@ -25,10 +25,12 @@ export class Session {
   /** The registry cannot be reached, and the last passport that was seen stands in, so that she can still revoke. */
   offline = false
 
+  /** The registry has shown her strands for the present head, so those of her other devices are known. */
+  strandsListed = false
+
   #askComplete
-  #listed = false // the registry has shown its strands for the present head
-  #complete = false // she has said that it shows all
-  #changed = () => {}
+  #complete = false // she has said that the registry shows all her strands
+  #events = new EventTarget()
   #closed = new AbortController()
 
   /**
@@ -44,7 +46,9 @@ export class Session {
     const records = [record, ...changes.map((change) => change.record)]
     if (!records.some(({ rotation }) => rotation.includes(device.rotation.multikey))) throw new Problem('error.passkey.unlisted')
     session.store.set('seen', session.store.get('seen') ?? session.#firstSeen())
-    new Store('settings').set('passport', device.id)
+    const settings = new Store('settings')
+    settings.set('passport', device.id)
+    if (settings.get('begun') === device.id) settings.remove('begun')
     return session
   }
 
@@ -121,21 +125,22 @@ export class Session {
   async #take(passport) {
     if (!this.offline && passport.seq < this.passport?.seq) return // a slow read that a change has overtaken
     let shown
-    if (!this.#listed || passport.head !== this.passport?.head) {
+    if (!this.strandsListed || passport.head !== this.passport?.head) {
       const registry = this.host.registry(passport.country)
       shown = await registry.privateStrands(this.id, passport.country, this.device.rotation, { consistency: 'linearizable' })
         .catch(() => undefined) // only those of her other devices are missing then, until the next look
-      this.#listed = shown !== undefined
+      this.strandsListed = shown !== undefined
     }
     const records = passport.changes.map((change) => /** @type {Passport['record']} */ (change.record))
     const signed = new Set(records.flatMap((record) => record.strands.map((s) => s['...'])))
     await this.#keep([...passport.disclosures, ...(shown ?? [])].filter((d) => signed.has(d.digest)))
     const keys = records.flatMap((record) => record.keys).filter((k) => k.use.includes('grant'))
     this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
+    const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed
     this.passport = passport
     this.offline = false
     this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys })
-    this.#changed()
+    if (changed) this.#events.dispatchEvent(new Event('change'))
   }
 
   /**
@@ -160,20 +165,29 @@ export class Session {
     const keys = [...this.grantKeys, ...(kept?.grantKeys ?? []), ...this.record.keys.filter((k) => k.use.includes('grant'))]
     this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
     await this.#keep([])
+    const changed = !this.offline
     this.offline = true
-    this.#changed()
+    if (changed) this.#events.dispatchEvent(new Event('change'))
   }
 
   /**
-   * Looks for changes while the page is open.
-   * @param {() => void} changed is called after each read of the passport
+   * @param {() => unknown} changed is called when the passport has changed, or the registry has gone or come back
+   * @param {AbortSignal} signal ends that
+   */
+  onChange(changed, signal) {
+    this.#events.addEventListener('change', changed, { signal })
+  }
+
+  /**
+   * Looks for changes until the session is closed.
+   * @param {() => unknown} changed as for onChange
    */
   watch(changed) {
-    this.#changed = changed
+    this.onChange(changed, this.#closed.signal)
     const look = async () => {
       const shown = await this.host.registry(this.passport.country).record(this.id).catch(() => undefined)
       const same = shown?.head === this.passport.head && (shown.status === 'moved') === this.passport.closed
-      if (!same || this.offline || (!this.#listed && this.state !== 'removed')) await this.refresh().catch(() => {})
+      if (!same || this.offline || (!this.strandsListed && this.state !== 'removed')) await this.refresh().catch(() => {})
     }
     const timer = setInterval(look, watchInterval)
     const { signal } = this.#closed
@@ -249,7 +263,7 @@ export class Session {
    */
   async #spare(digests) {
     const decoy = likelyDecoy(this.passport, digests.filter((digest) => !this.known.some((d) => d.digest === digest)))
-    if (!decoy || !this.#listed) return undefined
+    if (!decoy || !this.strandsListed) return undefined
     this.#complete ||= await this.#askComplete(this.strands)
     return this.#complete ? decoy : undefined
   }

@@ -54,6 +54,267 @@ export default {
   'complete.yes': 'Ja, das ist alles',
   'complete.no': 'Es fehlt etwas',
 
+  // A new passport
+  understood: 'Verstanden',
+  'begin.title': 'Ihren Pass anlegen',
+  'begin.lead': 'Das dauert etwa zwei Minuten. Sie brauchen keinen Namen, keine E-Mail-Adresse und kein Passwort.',
+  'begin.country': 'Welches Land soll ihn führen?',
+  'begin.operator': 'Betrieben von {operator}',
+  'begin.country.note': 'Das Land verzeichnet, wo Ihre Daten liegen, und sieht die Daten selbst nie. Sie können später umziehen.',
+  'begin.creating': 'Ihr Pass wird angelegt …',
+  'begin.earlier':
+    'Sie haben schon einmal begonnen und nicht abgeschlossen. Beginnen Sie hier neu und vernichten Sie das alte Notfallblatt. ' +
+    'Oder:',
+  'begin.earlier.link': 'Mit dem alten Blatt fortfahren',
+  'begin.sheet': 'Sichern Sie Ihr Notfallblatt',
+  'begin.sheet.lead':
+    'Ist Ihr Telefon verloren oder gestohlen, bringt nur dieses Blatt Ihren Pass zurück. Drucken oder schreiben Sie es ab: Es ' +
+    'wird nie wieder gezeigt.',
+  'begin.print': 'Drucken',
+  'begin.save': 'Als Datei speichern',
+  'begin.sheet.note':
+    'Bewahren Sie es nicht auf diesem Gerät auf. Ein Dieb, der hier ein Foto oder eine Datei davon findet, hat Ihren Pass für ' +
+    'immer.',
+  'begin.sheet.done': 'Ich habe mein Blatt',
+  'begin.words': 'Prüfen Sie Ihr Blatt',
+  'begin.words.lead': 'Tippen Sie drei Wörter von Ihrem Blatt ab, damit Sie wissen, dass es stimmt.',
+  'begin.word': 'Wort {place}',
+  'begin.words.back': 'Blatt noch einmal zeigen',
+  'sheet.title': 'Notfallblatt Ihres Datenpasses',
+  'sheet.number': 'Passnummer',
+  'sheet.code': 'QR-Code mit der Nummer und den Wörtern',
+  'sheet.warning':
+    'Bewahren Sie dieses Blatt sicher auf. Wer es hat, kann Ihren Pass übernehmen. Niemand kann es Ihnen ersetzen, und ' +
+    'niemand Ehrliches fragt Sie danach.',
+  'sheet.use': 'Ist Ihr Telefon weg, öffnen Sie sofort {address} und wählen Sie „Mein Telefon ist verloren“.',
+  'passkey.title': 'Mit einem Passkey schützen',
+  'passkey.lead': 'Von nun an öffnen Sie Ihren Pass so, wie Sie dieses Gerät entsperren.',
+  'passkey.how': 'Ein Passkey nutzt Fingerabdruck, Gesicht oder PIN anstelle eines Passworts.',
+  'passkey.stays': 'Fingerabdruck und Gesicht verlassen dieses Gerät nie.',
+  'passkey.asked': 'Er wird jedes Mal abgefragt, wenn Sie einem Unternehmen zustimmen.',
+  'passkey.create': 'Passkey erstellen',
+  'passkey.name': 'Datenpass …{end} ({date})',
+  'passkey.listing': 'Dieses Gerät wird in Ihren Pass eingetragen …',
+  'passkey.inBrowser': 'Ihr Pass öffnet sich nur in diesem Browser',
+  'passkey.inBrowser.note':
+    'Dieser Passkey kann Ihre Schlüssel nicht tragen; deshalb bewahrt dieser Browser sie auf. Werden seine Daten gelöscht, ' +
+    'was manche Browser nach einer Woche ohne Besuch tun, brauchen Sie Ihr Notfallblatt.',
+  'passkey.inBrowser.yes': 'In diesem Browser aufbewahren',
+  'error.chooseCountry': 'Wählen Sie zuerst ein Land.',
+  'error.noCountry': 'Diese Wallet kennt gerade kein Land, das Pässe ausstellt. Versuchen Sie es später noch einmal.',
+  'error.noTestCountry':
+    'Unter localhost bedient die Wallet nur Testländer, und es gibt keines. Öffnen Sie sie unter dcann-wallet.localhost.',
+
+  // The recovery sheet in use
+  'recover.title': 'Holen Sie Ihren Pass zurück',
+  'recover.lead': 'Ihr Notfallblatt ist stärker als jedes Telefon. Handeln Sie sofort, wenn ein Dieb Ihres haben könnte.',
+  'recover.devices': 'Alle anderen Geräte werden aus Ihrem Pass ausgesperrt.',
+  'recover.undo': 'Sie können rückgängig machen, was ein Dieb in den letzten Tagen geändert hat.',
+  'recover.grants': 'Ihre Freigaben ruhen, und Sie wählen, welche bleiben.',
+  'add-device.title': 'Notfallblatt verwenden',
+  'add-device.lead': 'Das Blatt zeigt, dass der Pass Ihnen gehört, damit dieses Gerät ihn öffnen kann.',
+  'add-device.devices': 'Ihre anderen Geräte funktionieren weiter.',
+  'add-device.passkey': 'Die Wörter bleiben auf diesem Gerät und werden danach vergessen.',
+  'add-device.done': 'Dieses Gerät kann Ihren Pass jetzt öffnen',
+  'recover.number.hint': 'Sie beginnt mit did:dcann.',
+  'recover.words': 'Die 24 Wörter',
+  'recover.words.hint':
+    'Die ersten vier Buchstaben genügen. Oder scannen Sie den QR-Code mit der Kamera und fügen Sie den Text hier ein.',
+  'recover.file': 'Oder wählen Sie die gespeicherte Datei',
+  'recover.checking': 'Ihr Blatt wird geprüft …',
+  'recover.changes': 'Waren das Ihre Änderungen?',
+  'recover.changes.lead':
+    'Ihr Pass wurde in den letzten Tagen geändert. Die Änderung, die Sie wählen, wird rückgängig gemacht, samt allen darunter.',
+  'recover.changes.first': 'Die erste Änderung, die wegfallen soll',
+  'recover.changes.none': 'Alle waren von mir',
+  'recover.changes.final': 'Sie werden endgültig',
+  'recover.changes.note': 'Schließen Sie vor dem {time} ab. Danach lässt sich nicht mehr alles rückgängig machen.',
+  'recover.fits': 'Ihr Blatt stimmt. Es fehlt noch ein Schritt.',
+  'recover.confirm': 'Mit Passkey bestätigen',
+  'recover.listed': 'Dieses Gerät behält seinen Passkey.',
+  'recover.undone': { one: 'Eine Änderung wird rückgängig gemacht.', other: '{count} Änderungen werden rückgängig gemacht.' },
+  'recover.undone.none': 'Keine Änderung wird rückgängig gemacht.',
+  'recover.done': 'Ihr Pass gehört wieder Ihnen',
+  'error.chooseChange': 'Wählen Sie die erste Änderung, die wegfallen soll, oder sagen Sie, dass alle von Ihnen waren.',
+  'error.sheet.removed':
+    'Dieses Blatt wurde aus dem Pass entfernt. Zeigt die Wallet diese Änderung an, machen Sie sie rückgängig; sonst brauchen ' +
+    'Sie das neuere Blatt.',
+  'error.sheet.deactivated':
+    'Dieser Pass ist stillgelegt. Zeigt die Wallet die Stilllegung an, machen Sie sie rückgängig; sonst ist sie endgültig, ' +
+    'und Sie können einen neuen Pass anlegen.',
+  'error.sheet.leaving':
+    'Während eines Umzugs nimmt ein Pass kein neues Gerät auf. Machen Sie den Umzug rückgängig oder kommen Sie nach der ' +
+    'Wartezeit wieder.',
+  'error.sheet.changed':
+    'Was sich rückgängig machen lässt, hat sich inzwischen geändert; es ist nichts geschehen. Laden Sie die Seite neu und ' +
+    'sehen Sie die Änderungen noch einmal durch.',
+
+  // Safety and history
+  'safety.fine': 'Es gibt keine Änderung an Ihrem Pass, die Sie prüfen müssen.',
+  'safety.news': 'Waren Sie das?',
+  'safety.removed': 'Dieses Gerät wurde aus Ihrem Pass entfernt',
+  'safety.left': 'Ihr Notfallblatt kann das noch {left} lang rückgängig machen, bis {time}.',
+  'safety.final':
+    'Das lässt sich nicht mehr rückgängig machen. Solange Ihr Notfallblatt im Pass steht, sperrt es weiterhin alle anderen ' +
+    'Geräte aus.',
+  'safety.notMine': 'Das war ich nicht',
+  'safety.mine': 'Das war ich',
+  'safety.mine.title': 'Haben Sie alle diese Änderungen gemacht?',
+  'safety.mine.body': 'Die Wallet wird Sie davor nicht noch einmal warnen.',
+  'safety.addAgain': 'Dieses Gerät wieder hinzufügen',
+  'safety.devices': 'Was Ihren Pass öffnen kann',
+  'safety.thisDevice': 'Dieses Gerät',
+  'safety.otherDevice': 'Ein anderes Gerät',
+  'safety.inUse': 'Aktiv',
+  'safety.added': 'Hinzugefügt am {time}',
+  'safety.sheet': 'Notfallblatt',
+  'safety.sheet.detail': 'Stärker als alle Geräte',
+  'safety.add': 'Gerät hinzufügen',
+  'safety.add.how':
+    'Öffnen Sie {address} auf dem anderen Gerät. Ist Ihr Passkey schon dort, wählen Sie „Meinen Pass öffnen“. Sonst wählen ' +
+    'Sie „Meinen Pass auch auf diesem Gerät nutzen“ und halten Ihr Notfallblatt bereit.',
+  'safety.remove': 'Entfernen',
+  'safety.remove.label': 'Entfernen: Gerät vom {time}',
+  'safety.remove.title': 'Dieses Gerät entfernen?',
+  'safety.remove.body':
+    'Es kann Ihren Pass dann nicht mehr öffnen. Freigaben, die dort erteilt wurden, ruhen; Sie wählen gleich, welche bleiben. ' +
+    'Wurde es gestohlen, nutzen Sie lieber Ihr Notfallblatt: Das kann ein Dieb nicht rückgängig machen.',
+  'safety.removing': 'Das Gerät wird entfernt …',
+  'safety.remove.done': 'Das Gerät wurde entfernt',
+  'safety.wrong': 'Wenn etwas nicht stimmt',
+  'safety.lost.detail': 'Mit dem Notfallblatt aussperren',
+  'safety.history.detail': 'Jede Änderung an Ihrem Pass',
+  'safety.watch':
+    'Die Wallet kann Sie nur warnen, solange sie geöffnet und entsperrt ist. Sie verschickt keine Nachrichten; schauen Sie ' +
+    'also alle ein bis zwei Tage herein.',
+  'safety.hook': 'Auch bei geschlossener Wallet gewarnt werden',
+  'safety.hook.how':
+    'Lassen Sie einen Computer diesen Befehl regelmäßig ausführen. Er braucht keinen Ihrer Schlüssel und startet ein ' +
+    'Programm, das Ihnen jede Änderung meldet.',
+  'safety.passport': 'Ihr Pass',
+  'safety.country': 'Land',
+  'history.title': 'Verlauf',
+  'history.more': 'Frühere Änderungen zeigen',
+  'history.undone': 'Rückgängig',
+  'history.note':
+    'Dieses Gerät hat die Signatur jeder Änderung geprüft. Freigaben gehören nicht zu diesem Verlauf: Das Register sieht sie ' +
+    'nie.',
+  'change.create': 'Pass angelegt',
+  'change.recover': 'Frühere Änderungen rückgängig gemacht',
+  'change.transfer': 'Umzug nach {country} begonnen',
+  'change.deactivate': 'Pass stillgelegt',
+  'change.sheet': 'Notfallblatt entfernt',
+  'change.device.added': { one: 'Gerät hinzugefügt', other: '{count} Geräte hinzugefügt' },
+  'change.device.removed': { one: 'Gerät entfernt', other: '{count} Geräte entfernt' },
+  'change.keys': 'Schlüssel geändert',
+  'change.strand.added': '„{name}“ hinzugefügt',
+  'change.strand.edited': '„{name}“ geändert',
+  'change.strand.removed': '„{name}“ entfernt',
+  'change.strands': 'Liste Ihrer Daten geändert',
+  'change.nothing': 'Nichts geändert',
+  'change.by.passkey': '{time}, mit Ihrem Passkey',
+  'change.by.sheet': '{time}, mit dem Notfallblatt',
+  'change.by.device': '{time}, auf einem anderen Gerät',
+
+  // Moving to another country
+  'move.title': 'In ein anderes Land umziehen',
+  'move.lead': 'Ihr Pass wird zurzeit hier geführt: {country}.',
+  'move.keeps': 'Passnummer, Daten und Freigaben bleiben, wie sie sind.',
+  'move.wait':
+    'Zuerst gilt eine Wartezeit: {wait}. So lange funktioniert Ihr Pass, aber Sie können keine Daten oder Geräte hinzufügen ' +
+    'oder entfernen.',
+  'move.finish':
+    'Danach kommen Sie wieder hierher und schließen den Umzug ab. Bis dahin erreichen weder Sie noch ein Unternehmen Ihre Daten.',
+  'move.left': { one: 'Ihr Pass kann noch einmal umziehen.', other: 'Ihr Pass kann noch {count}-mal umziehen.' },
+  'move.nowhere': 'Diese Wallet kennt kein anderes Land.',
+  'move.noMore': 'Ihr Pass ist viermal umgezogen und kann nicht noch einmal umziehen.',
+  'move.to': 'Umziehen nach',
+  'move.begin': 'Umzug beginnen',
+  'move.confirm': 'Nach {country} umziehen?',
+  'move.confirm.body': '{wait} lang kann Ihr Notfallblatt den Umzug absagen. Danach führt nur ein weiterer Umzug zurück.',
+  'move.beginning': 'Ihr Land wird benachrichtigt …',
+  'move.waiting': 'Umzug nach {country}',
+  'move.comeBack':
+    'Kommen Sie bald nach dem {time} wieder, um den Umzug abzuschließen. Von da an bis zum Abschluss erreicht niemand Ihre ' +
+    'Daten. Tragen Sie es in Ihren Kalender ein: Die Wallet kann Sie nicht erinnern.',
+  'move.works': 'Bis dahin gelten Ihre Freigaben wie bisher.',
+  'move.callOff': 'Bis dahin kann Ihr Notfallblatt den Umzug absagen.',
+  'move.callOff.link': 'Umzug absagen',
+  'move.end': 'Umzug abschließen',
+  'move.end.lead': 'Die Wartezeit ist um: {from} hat Ihren Pass freigegeben, und {to} kann ihn übernehmen.',
+  'move.end.tell': 'Ihr Pass ist in {to} angekommen. Nur {from} weiß das noch nicht und bewahrt seine Kopie noch auf.',
+  'move.end.paused': 'Bis zum Abschluss erreichen weder Sie noch ein Unternehmen Ihre Daten. Nichts geht verloren.',
+  'move.ending': 'Ihr Pass wird übergeben …',
+  'move.done': 'Ihr Pass ist in {to} angekommen',
+  'unfinished.move-country': 'Der Umzug Ihres Passes ist nicht abgeschlossen.',
+  'error.move.recipient':
+    'Dieses Land antwortet nicht oder nimmt gerade keine Pässe an; es ist nichts geschehen. Versuchen Sie es später noch einmal.',
+
+  // Leaving
+  'leave.title': 'Meinen Pass stilllegen',
+  'leave.lead': 'Das geschieht, in dieser Reihenfolge.',
+  'leave.deletes': 'Alle Ihre Freigaben enden, und Ihre Daten werden in jedem Tresor gelöscht.',
+  'leave.closes': 'Ihr Pass wird stillgelegt. {wait} lang kann Ihr Notfallblatt ihn zurückholen, ohne die Daten.',
+  'leave.erases': 'Danach können Sie wiederkommen und ihn endgültig aus dem Register löschen.',
+  'leave.copies': 'Was Unternehmen schon gelesen haben, bleibt so lange bei ihnen, wie sie es zugesagt haben.',
+  'leave.download': 'Laden Sie zuerst herunter, was Sie behalten wollen, unter',
+  'leave.close': 'Löschen und stilllegen',
+  'leave.confirm': 'Alle Daten löschen und den Pass stilllegen?',
+  'leave.confirm.body': 'Die Wallet kann Ihre Dateien und Freigaben nicht zurückholen.',
+  'leave.deleting': 'Ihre Daten werden gelöscht …',
+  'leave.closing': 'Ihr Pass wird stillgelegt …',
+  'leave.begun':
+    'Sie haben damit schon begonnen; ein Teil Ihrer Daten kann bereits gelöscht sein. Fahren Sie fort oder behalten Sie den ' +
+    'Pass mit dem, was übrig ist.',
+  'leave.stay': 'Pass behalten',
+  'leave.anyway': 'Nicht alle Daten wurden gelöscht',
+  'leave.anyway.body':
+    'Wenn Sie den Pass jetzt stilllegen, kann kein Unternehmen den Rest lesen, aber Sie können ihn nicht mehr selbst löschen.',
+  'leave.anyway.yes': 'Trotzdem stilllegen',
+  'leave.later': 'Später versuchen',
+  'leave.closed': 'Ihr Pass ist stillgelegt',
+  'leave.closed.lead': 'Kein Unternehmen kann mehr etwas darüber lesen.',
+  'leave.closed.undo':
+    'Bis {time} kann Ihr Notfallblatt ihn zurückholen. Wenn Sie ihn nicht selbst stillgelegt haben, tun Sie das jetzt.',
+  'leave.closed.later': 'Öffnen Sie die Wallet danach noch einmal, um ihn endgültig zu löschen.',
+  'leave.closed.back': 'Zurückholen',
+  'leave.erase': 'Ihren Pass löschen',
+  'leave.erase.lead': 'Er ist stillgelegt, und die Frist zum Zurückholen ist abgelaufen.',
+  'leave.erase.what': 'Das Register löscht seinen Verlauf, seine Schlüssel und wo Ihre Daten lagen.',
+  'leave.erase.stays': 'Es bleibt nur der Vermerk, dass diese Nummer gelöscht wurde.',
+  'leave.erase.button': 'Endgültig löschen',
+  'leave.erase.confirm': 'Ihren Pass endgültig löschen?',
+  'leave.erase.final': 'Niemand kann das rückgängig machen.',
+  'leave.erased': 'Ihr Pass ist gelöscht',
+  'leave.erased.lead': 'Sie können das Notfallblatt vernichten und den Passkey in den Einstellungen Ihres Geräts löschen.',
+  'leave.start': 'Zum Anfang',
+  'unfinished.leave': 'Sie haben begonnen, Ihren Pass stillzulegen, und nicht abgeschlossen.',
+
+  // The first vault, and permissions after a recovery
+  'firstVault.title': 'Wählen Sie Ihren Tresor',
+  'firstVault.lead': 'Ein Tresor verwahrt Ihre Daten und lässt nur herein, wem Sie zugestimmt haben.',
+  'firstVault.ready': 'Ihr Pass ist fertig.',
+  'firstVault.legend': 'Zugelassene Tresore',
+  'firstVault.note':
+    'Ein Tresor kann lesen, was er verwahrt; wählen Sie also einen, dem Sie vertrauen. Sie können jederzeit wechseln.',
+  'firstVault.none': 'Gerade ist kein Tresor zu finden. Sie können einen wählen, wenn Sie Daten hinzufügen.',
+  'firstVault.done': 'Diesen Tresor nutzen',
+  'firstVault.later': 'Später wählen',
+  'error.firstVault': 'Wählen Sie zuerst einen Tresor, oder wählen Sie ihn später.',
+  'review.title': 'Welche Freigaben behalten Sie?',
+  'review.lead':
+    'Diese wurden auf einem Gerät erteilt, das nicht mehr in Ihrem Pass steht; sie ruhen deshalb. Jede davon könnte ein Dieb ' +
+    'erteilt haben.',
+  'review.legend': 'Kreuzen Sie an, was Sie erteilt haben und behalten wollen',
+  'review.detail': '{data} · erteilt am {given} · bis {until}',
+  'review.note': 'Die angekreuzten gelten weiter wie bisher. Die anderen enden endgültig.',
+  'review.apply': 'Diese behalten, die anderen beenden',
+  'review.later': 'Später entscheiden',
+  'review.progress': 'Freigabe {at} von {of} …',
+  'review.done': 'Ihre Freigaben sind auf dem neuesten Stand',
+  'review.unreached': 'Ein Tresor antwortet nicht; seine Freigaben fehlen hier. Sie ruhen weiter; kommen Sie später wieder.',
+  'unfinished.review': 'Einige Freigaben ruhen womöglich und warten auf Ihre Entscheidung.',
+
   // Errors of the wallet and of registries
   'error.unexpected':
     'In der Wallet ist etwas schiefgegangen. Laden Sie die Seite neu; wenn es wieder passiert, sagen Sie es dem Betreiber ' +

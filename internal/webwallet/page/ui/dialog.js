@@ -7,7 +7,8 @@ import { t } from './text.js'
 
 /**
  * Asks a question. Escape, and a change of screen, mean no.
- * @param {{ title: string, body?: Child, yes: string, no?: string, danger?: boolean }} question
+ * @param {{ title: string, body?: Child, yes: string, no?: string | false, danger?: boolean }} question without no, it
+ *   only tells her something
  * @returns {Promise<boolean>}
  */
 export function confirm({ title, body, yes, no = t('cancel'), danger }) {
@@ -18,7 +19,7 @@ export function confirm({ title, body, yes, no = t('cancel'), danger }) {
     h('div', { id: `${id}-body`, class: 'stack' }, typeof body === 'string' ? h('p', null, body) : body),
     h('div', { class: 'actions' },
       h('button', { type: 'button', class: `button ${danger ? 'danger' : 'primary'}`, onclick: () => dialog.close('yes') }, yes),
-      h('button', { type: 'button', class: 'button secondary', autofocus: true, onclick: () => dialog.close() }, no)))
+      no && h('button', { type: 'button', class: 'button secondary', autofocus: true, onclick: () => dialog.close() }, no)))
   document.body.append(dialog)
   dialog.showModal()
   return new Promise((resolve) =>

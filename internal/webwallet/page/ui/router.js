@@ -99,6 +99,19 @@ export function enter(opened, first) {
   return first ? go(first, { replace: true }) : proceed()
 }
 
+/**
+ * Ends the session with a last page.
+ * @param {HTMLElement} screen
+ */
+export function exit(screen) {
+  shown.abort()
+  session?.close()
+  session = undefined
+  history.replaceState(null, '', '#/welcome')
+  app.frame(undefined, undefined)
+  show(screen)
+}
+
 /** @param {string} hash */
 const routeOf = (hash) => app.routes.find((route) => route.hash.test(hash))
 

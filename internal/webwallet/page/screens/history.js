@@ -1,0 +1,27 @@
+// All changes of the passport, newest first.
+import { Problem } from '../model/problem.js'
+import { actions, button } from '../ui/actions.js'
+import { badge, list, note, page, row } from '../ui/parts.js'
+import { t } from '../ui/text.js'
+import { whatChanged, whenAndBy } from './changes.js'
+
+const atOnce = 50
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function history({ session }) {
+  await session.refresh()
+  if (session.passport.changes.length === 0) throw new Problem('error.registry.unavailable')
+  const rest = session.passport.changes.toReversed()
+  const rows = list()
+  const more = actions(button(t('history.more'), add))
+  function add() {
+    rows.append(...rest.splice(0, atOnce).map((change) => row({
+      title: whatChanged(change, session.known),
+      detail: whenAndBy(change, session.device.rotation.multikey),
+      end: change.undone && badge(t('history.undone')),
+    })))
+    more.hidden = rest.length === 0
+  }
+  add()
+  return page({ title: t('history.title'), back: '#/safety' }, rows, more, note(t('history.note')))
+}

@@ -1,0 +1,95 @@
+// The steps by which a person gets a passport, opens it, and gets it back.
+import { check, secret } from '../lib/index.mjs';
+
+/** @import { Phone } from '../lib/phone.mjs' */
+
+/** @typedef {{id: string, words: string[]}} Sheet */
+
+/** @type {(p: Phone, name: string) => Promise<void>} */
+export const press = (p, name) => p.page.getByRole('button', { name, exact: true }).click();
+
+/** Answers the question that is open. @type {(p: Phone, name: string) => Promise<void>} */
+export const answer = (p, name) => p.page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+
+/** @type {(p: Phone, name: string | RegExp) => Promise<void>} */
+export const follow = (p, name) => p.page.getByRole('link', { name }).click();
+
+/** Waits for the screen with this title. @type {(p: Phone, name: string | RegExp) => Promise<void>} */
+export const shows = (p, name) => p.page.locator('main:not([inert])').getByRole('heading', { level: 1, name }).waitFor();
+
+/** Waits for an error. @type {(p: Phone, text: string | RegExp) => Promise<void>} */
+export const complains = (p, text) => p.page.getByRole('alert').filter({ hasText: text }).waitFor();
+
+/** Waits until a screen is shown to a person who is signed in. @param {Phone} p */
+export async function signedIn(p) {
+  await p.page.getByRole('button', { name: 'Lock' }).waitFor();
+  await p.page.locator('main:not([inert]) h1').waitFor();
+}
+
+/** Goes to a route without loading the page again. @type {(p: Phone, hash: string, title: string | RegExp) => Promise<void>} */
+export async function visit(p, hash, title) {
+  await p.page.evaluate((to) => { location.hash = to; }, hash);
+  await shows(p, title);
+}
+
+/** Reads the sheet that is shown. @type {(p: Phone) => Promise<Sheet>} */
+export async function readSheet(p) {
+  await shows(p, 'Keep your recovery sheet');
+  const words = (await p.page.locator('.sheet li').allInnerTexts()).map((line) => line.split(' ')[1]);
+  secret(words.join(' '), words.slice(0, 4).join(' '));
+  return { id: await p.page.locator('.sheet .code').innerText(), words };
+}
+
+/** @type {(p: Phone, words: string[]) => Promise<void>} */
+export async function typeWordsBack(p, words) {
+  await shows(p, 'Check your sheet');
+  for (const input of await p.page.getByRole('textbox').all()) {
+    await input.fill(words[Number((await input.getAttribute('name'))?.slice(1)) - 1]);
+  }
+  await press(p, 'Continue');
+}
+
+/**
+ * Gets a passport. The wallet is opened unless the phone shows it already, as after a company's link.
+ * @param {Phone} p
+ * @param {{country?: string, vault?: string, prf?: boolean, checked?: boolean}} [options] prf as for the phone; with
+ *   checked, each screen is checked
+ */
+export async function begin(p, { country = 'xz', vault = 'Vault One', prf = true, checked = false } = {}) {
+  const see = async (/** @type {string} */ name) => checked && check(p.page, name);
+  if (!p.page.url().includes('dcann-wallet')) await p.open();
+  await p.page.getByRole('link', { name: 'Get a passport' }).waitFor();
+  await see('welcome');
+  await follow(p, 'Get a passport');
+  await p.page.getByLabel(`Test country ${country.toUpperCase()}`).check();
+  await see('begin-country');
+  await press(p, 'Continue');
+  const sheet = await readSheet(p);
+  await see('begin-sheet');
+  await press(p, 'I have my sheet');
+  await see('begin-words');
+  await typeWordsBack(p, sheet.words);
+  await shows(p, 'Protect it with a passkey');
+  await see('begin-passkey');
+  await press(p, 'Create a passkey');
+  if (!prf) await answer(p, 'Keep them in this browser');
+  await p.page.getByLabel(vault).check();
+  await see('begin-vault');
+  await press(p, 'Use this vault');
+  await p.page.getByRole('heading', { name: 'Choose your vault' }).waitFor({ state: 'detached' });
+  await signedIn(p);
+  return sheet;
+}
+
+/** Opens the passport with the passkey, from the first screen. @param {Phone} p */
+export async function comeBack(p) {
+  await press(p, 'Open my passport');
+  await signedIn(p);
+}
+
+/** Types a sheet into the screen that asks for it. @type {(p: Phone, sheet: Sheet) => Promise<void>} */
+export async function typeSheet(p, { id, words }) {
+  await p.page.getByLabel('Passport number').fill(id);
+  await p.page.getByLabel('The 24 words').fill(words.join(' '));
+  await press(p, 'Continue');
+}
