@@ -11,6 +11,19 @@ export const tabs = [
 /** A route without a tab has no navigation, so that nothing distracts from it. @type {import('./ui/router.js').Route[]} */
 export const routes = [
   // Her data and permissions.
+  { hash: /^#\/data$/, tab: 'data', load: () => import('./screens/data.js') },
+  { hash: /^#\/add$/, tab: 'data', load: () => import('./screens/folder-form.js') },
+  { hash: /^#\/data\/([^/]+)$/, tab: 'data', load: () => import('./screens/folder.js') },
+  { hash: /^#\/data\/([^/]+)\/edit$/, tab: 'data', load: () => import('./screens/folder-form.js') },
+  { hash: /^#\/data\/([^/]+)\/publish$/, tab: 'data', load: () => import('./screens/publish.js') },
+  { hash: /^#\/data\/([^/]+)\/file\/(.+)$/, tab: 'data', load: () => import('./screens/file.js') },
+  { hash: /^#\/deleted$/, tab: 'data', load: () => import('./screens/deleted.js') },
+  { hash: /^#\/move-vault$/, tab: 'data', load: () => import('./screens/move-vault.js') },
+  { hash: /^#request=/, load: () => import('./screens/request.js') },
+  { hash: /^#\/request$/, tab: 'permissions', load: () => import('./screens/paste.js') },
+  { hash: /^#\/permissions$/, tab: 'permissions', load: () => import('./screens/permissions.js') },
+  { hash: /^#\/permissions\/(\w+)$/, tab: 'permissions', load: () => import('./screens/permission.js') },
+  { hash: /^#\/looked$/, tab: 'looked', load: () => import('./screens/looked.js') },
 
   // Her passport.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },

@@ -5,7 +5,7 @@ import { demand, isPath, plain, quote, Refusal } from './form.js'
 /** @typedef {{name: string, size: number, modified?: string}} Item A file, or a folder if its name ends in a slash. */
 
 /** Whether a text can name a file, such as 2026/march.json. No server or disk can read such a name as another path.
- * @param {unknown} name @returns {name is string} */
+ * @param {unknown} name */
 export function isFileName(name) {
   if (typeof name !== 'string' || utf8(name).length > 1024 || plain(name) !== name || /\\|%[0-9a-f]{2}|\p{Cs}/iu.test(name))
     return false
@@ -35,11 +35,11 @@ export class Files {
   }
 
   /** All files, also those in folders. omitted counts what a vault behind the gate has under names that the gate cannot pass
-   * on. Unless that is 0, a copy of the files is not whole. */
-  async list() {
+   * on. Unless that is 0, a copy of the files is not whole. @param {string} [within] a folder, such as 2026/ */
+  async list(within = '') {
     /** @type {Item[]} */
     const files = []
-    const folders = ['']
+    const folders = [within]
     let omitted = 0
     for (const folder of folders) {
       for (const page of await this.#session.pages(`${folder ? this.#route(folder.slice(0, -1)) : this.#path}/`, 'items')) {

@@ -48,12 +48,13 @@ export async function survey(session, from) {
 /**
  * Begins a move, or goes on with the unfinished one. It returns how many grants could not go on, and the conflicts.
  * @param {Session} session
- * @param {{ plan?: Plan, signer?: Signer, progress: Progress }} options signer is needed if the plan keeps grants
+ * @param {Plan} plan
+ * @param {{ signer?: Signer, progress: Progress }} options signer is needed if the plan keeps grants
  */
-export const move = (session, { plan: wanted, signer, progress }) =>
+export const move = (session, plan, { signer, progress }) =>
   session.exclusive(task, async () => {
-    const plan = wanted ?? unfinished(session)
-    if (!plan || (wanted && unfinished(session))) throw new Problem('error.folder.changed')
+    const { from, to } = unfinished(session) ?? plan
+    if (from !== plan.from || to !== plan.to) throw new Problem('error.folder.changed') // another tab has begun another move
     await session.refresh()
     const target = await activeGateOf(session, plan.to)
     /** @type {Transfer[]} */
@@ -82,6 +83,7 @@ export const move = (session, { plan: wanted, signer, progress }) =>
       await transfer.copyChanges()
       await source.deletePlace(transfer.old)
     }
+    session.store.set('vault', plan.to)
     forget(session, plan)
     return { dropped, conflicts: transfers.flatMap((t) => t.conflicts) }
   })

@@ -88,6 +88,7 @@ export class Ledger {
   constructor(session, each) {
     this.#session = session
     this.#each = each
+    this.opened = session.now()
   }
 
   /** Whether all receipts that came are among the entries. */

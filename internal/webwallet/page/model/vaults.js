@@ -133,7 +133,7 @@ export async function deleteAll(session) {
     const gate = await gateOf(session, provider)
     for (const place of (await gate.holder()).places) await gate.deletePlace(place)
   })
-  if (unreached.length > 0) throw new Problem('error.vault.undeleted', { vault: unreached[0].name }, { cause: unreached[0].error })
+  if (unreached.length > 0) throw new Problem('error.vault.undeleted', { vault: unreached[0].name })
 }
 
 /** @typedef {Partial<Deleted> & { provider: string, vault: string, place: string, path: string }} Gone no id if only taken out */

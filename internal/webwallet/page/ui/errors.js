@@ -1,5 +1,5 @@
 // Turns any error into words that say what happened and what to do.
-import { PassportFull, RegistryError, SheetError } from '../../../../registry/client/js/index.js'
+import { PassportFull, Refusal, RegistryError, SheetError } from '../../../../registry/client/js/index.js'
 import { Problem, isOutage } from '../model/problem.js'
 import { hasText, span, t } from './text.js'
 
@@ -15,6 +15,7 @@ export function explain(error) {
   const wait = span((error?.retryAfter || 60) * 1000)
   const key = error instanceof RegistryError ? `error.registry.${error.kind}` : `error.gate.${error?.reason}`
   if (hasText(key)) return t(key, { wait })
+  if (error instanceof Refusal) return t(error.temporary ? 'error.gate.unavailable' : 'error.gate.refused')
   if (isOutage(error)) return t('error.network')
   if (error instanceof RegistryError) return t('error.registry.refused')
   console.error(error)

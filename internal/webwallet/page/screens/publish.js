@@ -1,0 +1,35 @@
+// Opens a folder to everyone, under a licence.
+import { publish } from '../model/answer.js'
+import { party } from '../model/parties.js'
+import { form } from '../ui/actions.js'
+import { toast } from '../ui/dialog.js'
+import { h } from '../ui/dom.js'
+import { card, choices, facts, field, notice, page, select } from '../ui/parts.js'
+import { go } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { days, folderName, licences } from '../ui/words.js'
+import { named } from './folder.js'
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function publishing({ session, host, params: [id] }) {
+  const strand = named(session, id)
+  const [{ classes }, provider] = await Promise.all([host.file('vocabulary.json'), party(session, strand.provider)])
+  const head = { title: t('publish.title'), back: `#/data/${id}` }
+  if (!strand.class?.length) return page(head, notice('warning', t('error.form.kind')))
+  if (strand.class.some((iri) => classes[iri]?.special)) return page(head, notice('warning', t('error.form.special')))
+  const address = `${provider.record?.endpoints?.[0].url}${strand.path}/`
+  return page({ ...head, lead: t('publish.lead', { folder: folderName(id) }) },
+    notice('warning', t('publish.copies')),
+    form({ text: t('publish.yes'), icon: 'globe' }, async (data, say) => {
+      const signer = await session.grantSigner()
+      say(t('form.saving'))
+      await publish(session, named(session, id), { signer, licence: String(data.get('licence')), days: Number(data.get('days')) })
+      toast(t('publish.done'))
+      await go(head.back, { replace: true })
+    },
+    choices({ legend: t('publish.licence'), name: 'licence' }, Object.entries(licences).map(([name, value], i) =>
+      ({ value, label: t(`licence.${name}`), detail: t(`licence.${name}.name`), checked: i === 0 }))),
+    field({ label: t('terms.long') },
+      select([30, 90, 365].map((count) => ({ value: String(count), label: days(count) })), { name: 'days', value: '365' })),
+    card(facts([[t('publish.address'), h('code', null, address)]]))))
+}

@@ -1,0 +1,115 @@
+// A company's request. Nothing of it is shown, and she is sent nowhere, unless it has passed every check.
+import { GrantRequest, Refusal } from '../../../../registry/client/js/index.js'
+import { checkRequest, earlierYes, fitting, sayYes } from '../model/answer.js'
+import { nameOf } from '../model/parties.js'
+import { Problem } from '../model/problem.js'
+import { addStrand, strandOf } from '../model/vaults.js'
+import { actions, button, form, link } from '../ui/actions.js'
+import { h } from '../ui/dom.js'
+import { badge, choices, field, list, note, notice, page, row, select } from '../ui/parts.js'
+import { show } from '../ui/router.js'
+import { countryName, hasText, t } from '../ui/text.js'
+import { days, dotted, folderName, kindName, labelOf, listOf, terms } from '../ui/words.js'
+import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+
+/** @import { Grant } from '../../../../registry/client/js/grants.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function question({ session, host }) {
+  const vocabulary = host.file('vocabulary.json')
+  let request, company
+  try {
+    request = GrantRequest.fromLink(location.hash)
+    company = await checkRequest(session, request)
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return page({ title: t('request.refused') },
+      h('div', { role: 'alert' }, notice('danger', t(`error.request.${error.reason}`))),
+      note(t('request.refused.note')),
+      actions(link(t('request.home'), '#/data', { kind: 'primary' })))
+  }
+  const { name, domain } = company.record
+  const earlier = await earlierYes(session, request)
+  if (earlier) return answered(request, name, earlier)
+  return page({ title: t('request.title', { company: name }) },
+    list(row({
+      icon: 'building',
+      title: name,
+      detail: [h('div', null, domain),
+        h('span', { class: 'marks' },
+          badge(t('request.accredited', { country: countryName(company.id.split(':')[2]) }), 'good'))],
+    })),
+    terms(request.permission, {
+      company: name, classes: (await vocabulary).classes, howLong: t('request.long', { days: days(request.days) }),
+    }),
+    await answerForm(session, request, name))
+}
+
+/** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
+export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
+
+/** @param {Session} session @param {GrantRequest} request @param {string} company */
+async function answerForm(session, request, company) {
+  const strands = fitting(session, request)
+  const yes = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
+    const chosen = strands.filter((strand) => data.getAll('folder').includes(strand.id))
+    const provider = strands.length > 0 ? chosen[0]?.provider : chosenVault(data)
+    if (!provider) throw new Problem('error.request.noFolder')
+    if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.request.twoVaults')
+    const signer = await session.grantSigner()
+    say(t('request.sending'))
+    try {
+      if (chosen.length === 0) chosen.push(await newFolder(session, request, provider, invitationIn(data)))
+      const { grant, earlier } = await sayYes(session, request, { signer, strands: chosen, days: Number(data.get('days')) })
+      if (earlier) show(answered(request, company, grant))
+      else location.replace(request.approved(grant))
+    } catch (error) {
+      throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
+    }
+  }
+  const no = async () => {
+    const earlier = await earlierYes(session, request)
+    if (earlier) show(answered(request, company, earlier))
+    else location.replace(request.denied())
+  }
+  const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
+  const lives = [request.days, ...[365, 180, 90, 30, 7, 1].filter((count) => count < request.days)]
+  const element = form({ text: t('request.yes'), beside: [button(t('request.no'), no, { kind: 'primary' })] }, yes,
+    h('h2', null, t('request.answer')),
+    strands.length > 0
+      ? choices({ legend: t('request.folders'), name: 'folder', several: true }, strands.map((strand, i) => ({
+        value: strand.id, label: folderName(strand.id), checked: strands.length === 1,
+        detail: dotted(listOf((strand.class ?? []).map(kindName)), vaults[i]),
+      })))
+      : [notice('info', t('request.newFolder')), await vaultChoice(session, t('request.vault'))],
+    field({ label: t('request.days') },
+      select(lives.map((count) => ({ value: String(count), label: days(count) })), { name: 'days' })),
+    note(t('request.note')))
+  element.classList.add('answer')
+  return element
+}
+
+/**
+ * An empty folder for the first kind of data that a request names. An earlier try may have made it.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {string} provider
+ * @param {string} invitation
+ */
+async function newFolder(session, request, provider, invitation) {
+  const [kind] = request.permission.class
+  const name = labelOf(kindName(kind)).slice(0, 29).replace(/^(?![a-z])/, 'data')
+  for (let id = name, n = 2; ; id = `${name}-${n++}`) {
+    const old = strandOf(session, id)
+    if (!old || (old.provider === provider && old.visibility === 'granted' && !old.tags && old.class?.join() === kind))
+      return addStrand(session, { id, provider, class: [kind], visibility: 'granted' }, invitation)
+  }
+}
+
+/** @param {GrantRequest} request @param {string} company @param {Grant} grant */
+const answered = (request, company, grant) =>
+  page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
+    actions(
+      button(t('request.return', { company }), () => location.replace(request.approved(grant)), { kind: 'primary' }),
+      link(t('request.see'), `#/permissions/${grant.name}`)))
