@@ -23,7 +23,7 @@ import (
 )
 
 // devNode runs a registry of one node in this process until the test ends.
-func devNode(t *testing.T, change ...func(*node.Config)) (address, accreditation string) {
+func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string) {
 	t.Helper()
 	data := t.TempDir()
 	config := node.Config{Data: data, HTTP: "127.0.0.1:0", Admin: node.AdminOff, Dev: true, MinFree: 1 << 20}

@@ -6,21 +6,60 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/wire"
 )
 
+// resolveFlags are the flags that dcann resolve and dcann watch share.
+type resolveFlags struct {
+	listFlags
+	unverified bool
+	hint       string
+}
+
+func (r *resolveFlags) addTrust(a *app, f *pflag.FlagSet) {
+	f.BoolVar(&r.unverified, "unverified", false, "believe the node, although there is a trust file")
+	f.StringVar(&r.hint, "hint", "", "`country` to ask first for a passport whose old country has left the root zone")
+	a.zone.Add(f)
+}
+
+// proving returns errNoTrust if the node is to be believed.
+func (r *resolveFlags) proving(ctx context.Context, a *app, backoff bool) (*proving, error) {
+	var hint registry.Country
+	if r.hint != "" {
+		var err error
+		if hint, err = registry.ParseCountry(strings.ToLower(input.Token(r.hint))); err != nil {
+			return nil, cli.Usagef("--hint %q: expected the two letters of a country", r.hint)
+		}
+	}
+	if r.unverified {
+		return nil, errNoTrust
+	}
+	p, err := a.provingWith(ctx, backoff)
+	if err == nil {
+		p.hint = hint
+	}
+	return p, err
+}
+
 func newResolveCommand(a *app) *cobra.Command {
-	var document, unverified bool
+	var flags resolveFlags
+	var document, keepGoing bool
 	c := &cobra.Command{
-		Use:   "resolve DID…",
+		Use:   "resolve (DID… | FILE | -)",
 		Short: "find out where passports lead, one or a million",
-		Long: `Resolves passports and organisations. Several, or those on standard input (-), one a line,
-are asked in batches, and the answers come as they are found, in the order asked; with
--o json one answer a line, with the number of the line that it is for. What cannot be
-resolved is answered too, with the reason, and the others go on.
+		Long: `Resolves passports and organisations. Several, or those of a list, are answered in the order
+asked; with -o json one answer a line, with the number of the line that it is for. What cannot
+be resolved is answered too, with the reason, and the others go on.
+
+` + listHelp + `
+
+With -o csv, the rows come back with status, endpoints and grant keys in further columns. A cell
+that a spreadsheet would take for a formula gets an apostrophe before it. With --out, a run that
+was interrupted, or has met a registry that does not answer, goes on when it is typed again.
 
 With a trust file (--trust, DCANN_TRUST, or trust.txt in your wallet directory), every answer
 is verified against the registry's log, and says what was proved. The nodes are those of
@@ -35,60 +74,55 @@ may find more.`,
 		Example: `  dcann resolve did:dcann:xz:b…
   dcann resolve --trust trust.txt did:dcann:xz:b…
   dcann resolve --document did:dcann:xz:b…     the W3C DID Resolution result
-  dcann resolve - < identifiers.txt`,
-		Args: cobra.ArbitraryArgs,
-		RunE: func(c *cobra.Command, args []string) error {
-			switch {
-			case len(args) == 0:
-				return cli.Usagef("dcann resolve expects identifiers, or - to read them from standard input")
-			case document && (len(args) != 1 || args[0] == "-"):
-				return cli.Usagef("--document resolves one identifier")
-			case document && !strings.HasPrefix(args[0], "did:"):
-				return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
+  dcann resolve - < identifiers.txt
+  dcann resolve customers.csv -o csv --out resolved.csv`,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{printsCSV: "yes"},
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return cli.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
+		}
+		one := a.isOne(args, flags.listFlags)
+		switch {
+		case document && !one:
+			return cli.Usagef("--document resolves one identifier, and prints JSON to standard output")
+		case document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
+			return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
+		}
+		p, err := flags.proving(c.Context(), a, keepGoing)
+		switch {
+		case err == nil:
+			defer p.resolver.Close()
+			if one {
+				return p.show(c.Context(), args[0], document)
 			}
-			return a.resolve(c.Context(), args, document, unverified)
-		},
+			return a.resolveMany(c.Context(), args, flags.listFlags, p.each(keepGoing), true)
+		case !errors.Is(err, errNoTrust):
+			return err
+		case document:
+			return a.resolveDocument(c.Context(), args[0])
+		case one:
+			return a.showRecord(c.Context(), args[0])
+		}
+		node, err := a.Client()
+		if err != nil {
+			return err
+		}
+		defer node.Close()
+		return a.resolveMany(c.Context(), args, flags.listFlags, believing(node), false)
 	}
 	c.Flags().BoolVar(&document, "document", false, "the DID document with its metadata")
-	c.Flags().BoolVar(&unverified, "unverified", false, "believe the node, although there is a trust file")
-	a.zone.Add(c.Flags())
+	c.Flags().BoolVar(&keepGoing, "keep-going", false, "answer unavailable for a country that cannot be reached, and go on with the list")
+	flags.add(c.Flags())
+	flags.addTrust(a, c.Flags())
 	return c
 }
 
-func (a *app) resolve(ctx context.Context, args []string, document, unverified bool) error {
-	one := len(args) == 1 && args[0] != "-"
-	if !unverified {
-		p, err := a.newProving(ctx)
-		if err == nil {
-			defer p.resolver.Close()
-			if one {
-				return p.show(ctx, args[0], document)
-			}
-			return a.resolveMany(ctx, args, p.each)
-		}
-		if !errors.Is(err, errNoTrust) {
-			return err
-		}
-	}
-	switch {
-	case document:
-		return a.resolveDocument(ctx, args[0])
-	case one:
-		return a.showRecord(ctx, args[0])
-	}
-	c, err := a.Client()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return a.resolveMany(ctx, args, func(ctx context.Context, ids []registry.ID, report func(answer) error) error {
-		return c.Resolve(ctx, ids, func(l wire.ResolveLine) error {
-			return report(answer{ID: l.ID, Status: l.Status, Record: l.Record, Problem: l.Problem, shown: l.Record})
-		})
-	})
-}
-
 func (a *app) resolveDocument(ctx context.Context, did string) error {
+	if id, err := input.ID(did); err == nil { // the node judges all others, such as DID URLs
+		did = string(id)
+	}
 	c, err := a.Client()
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -32,15 +33,20 @@ type proving struct {
 	dir      resolver.Dir // empty without a wallet directory
 	waited   sync.Map     // by country: a function that waits once for the next checkpoint
 	saying   sync.Mutex
+
+	hint     registry.Country     // --hint
+	follower *federation.Follower // nil without a root zone
 }
 
 // resolverTrust returns errNoTrust if there is neither a root zone nor a trust file.
-func (a *app) resolverTrust(ctx context.Context) (resolver.Trust, error) {
+func (p *proving) resolverTrust(ctx context.Context) (resolver.Trust, error) {
+	a := p.app
 	file, err := a.trust("")
 	if err != nil && !errors.Is(err, errNoTrust) {
 		return nil, err
 	}
 	if zone, err := a.zone.Follow(ctx, a.Session); !errors.Is(err, cli.ErrNoZone) {
+		p.follower = zone
 		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
 	}
 	if err != nil {
@@ -58,12 +64,15 @@ func (a *app) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	return trust, nil
 }
 
-func (a *app) newProving(ctx context.Context) (p *proving, err error) {
+func (a *app) newProving(ctx context.Context) (*proving, error) { return a.provingWith(ctx, false) }
+
+// provingWith is newProving. With backoff, a country that does not answer is asked less and less often.
+func (a *app) provingWith(ctx context.Context, backoff bool) (p *proving, err error) {
 	p = &proving{app: a, dir: a.ResolverDir()}
-	if p.trust, err = a.resolverTrust(ctx); err != nil {
+	if p.trust, err = p.resolverTrust(ctx); err != nil {
 		return nil, err
 	}
-	o := resolver.Options{Refresh: -1, Timeout: a.Timeout, Now: a.Now}
+	o := resolver.Options{Refresh: -1, Backoff: backoff, Timeout: a.Timeout, Now: a.Now}
 	if o.Transport, err = a.Transport(); err != nil {
 		return nil, err
 	}
@@ -97,7 +106,7 @@ func (p *proving) awaitSeal(ctx context.Context, country registry.Country) bool 
 // resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
 func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
 	var current bool
-	q := resolver.Query{Miss: func(country registry.Country) error {
+	q := resolver.Query{Hint: p.hint, Miss: func(country registry.Country) error {
 		current = p.awaitSeal(ctx, country)
 		return nil
 	}}
@@ -176,32 +185,28 @@ func provedWords(p resolver.Proof) []string {
 // provingAtOnce is how many identifiers of a list are under way.
 const provingAtOnce = 16
 
-// each resolves a list, and reports the answers in its order. It ends if the registry cannot be reached.
-func (p *proving) each(ctx context.Context, ids []registry.ID, report func(answer) error) error {
-	for some := range slices.Chunk(ids, provingAtOnce) {
-		results, errs := make([]*resolver.Result, len(some)), make([]error, len(some))
-		var work sync.WaitGroup
-		for i, id := range some {
-			work.Go(func() { results[i], errs[i] = p.resolve(ctx, id, max(p.Retry, time.Second)) }) // nodes limit the rate
-		}
-		work.Wait()
-		for i, id := range some {
-			if cli.ExitCode(errs[i]) == cli.ExitUnavailable {
-				return errs[i]
-			}
-			var a answer
-			if errs[i] != nil {
-				a = refusedLine(string(id), errs[i])
-			} else {
-				a = answer{ID: string(id), Status: http.StatusOK, Record: results[i], shown: new(recordOf(results[i])),
-					proof: &results[i].Proof}
-			}
-			if err := report(a); err != nil {
-				return err
-			}
-		}
+// each is a listResolver. With keepGoing, it tries each identifier once, and an outage is its answer. Otherwise an outage
+// ends the list.
+func (p *proving) each(keepGoing bool) listResolver {
+	retry := max(p.Retry, time.Second) // nodes limit the rate
+	if keepGoing {
+		retry = p.Retry
 	}
-	return nil
+	one := func(ctx context.Context, it item) (answer, error) {
+		r, err := p.resolve(ctx, it.id, retry)
+		switch {
+		case ctx.Err() != nil, !keepGoing && cli.ExitCode(err) == cli.ExitUnavailable:
+			return answer{}, cmp.Or(ctx.Err(), err)
+		case err != nil:
+			return refusedLine(it.text, err), nil
+		}
+		shown := recordOf(r)
+		shown.Proof = &r.Proof
+		return answer{ID: it.text, Status: http.StatusOK, Record: r, shown: &shown}, nil
+	}
+	return func(ctx context.Context, items []item, report func(answer) error) error {
+		return inOrder(ctx, items, provingAtOnce, one, report)
+	}
 }
 
 // recordOf returns a result in the form that is printed for people.

@@ -83,7 +83,7 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		bench.NewCommand(a.Session),
 	)
 	addVersionFlag(root, a)
-	cli.Choices(root, "output", "text", "json")
+	cli.Choices(root, "output", "text", "json", "csv")
 	root.SetHelpCommand(newHelpCommand(root))
 	root.InitDefaultCompletionCmd()
 	for _, c := range root.Commands() {
@@ -103,7 +103,7 @@ func (a *app) addSharedFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&a.Insecure, "insecure", false,
 		"do not check the certificate of an https registry; for trials only (DCANN_INSECURE)")
 	flags.BoolVar(&a.ProxyAll, "proxy-all", false, cli.ProxyAllUsage+" (DCANN_PROXY_ALL)")
-	flags.StringVarP(&a.Output, "output", "o", "text", "text for people, json for programs (DCANN_OUTPUT)")
+	flags.StringVarP(&a.Output, "output", "o", "text", "text for people, json for programs; for lists also csv (DCANN_OUTPUT)")
 	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
 	flags.DurationVar(&a.Retry, "retry", 0, "how long to try again when the registry cannot answer now (DCANN_RETRY)")
 	flags.StringVar((*string)(&a.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
@@ -126,8 +126,8 @@ func (a *app) begin(c *cobra.Command) error {
 	if a.Wallet == "" {
 		a.Wallet = wallet.DefaultDir(func(name string) string { return a.Env[name] })
 	}
-	if a.Output != "text" && a.Output != "json" {
-		return cli.Usagef("--output %q: expected text or json", a.Output)
+	if err := a.checkOutput(c); err != nil {
+		return err
 	}
 	if a.Insecure && a.CA != "" {
 		return cli.Usagef("--ca is %q, and --insecure checks no certificate: leave one of them out, "+

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -56,24 +58,30 @@ func (a *app) findStrand(history *registry.Replay, w whichStrand) (registry.Disc
 
 func newStrandAcceptCommand(a *app) *cobra.Command {
 	return a.acceptanceCommand(&cobra.Command{
-		Use:   "accept --key FILE (--id NAME | --strand DIGEST --provider DID) DID",
+		Use:   "accept --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
 		Short: "confirm, as its provider, that a strand is with you",
 		Long: `Signs, with a key that the provider's record lists, that the provider holds this strand.
 From then on whoever resolves the passport is led to the provider's endpoint.
 
 If the passport lives in another country than the provider, --registry may be that of either.
-The statement goes to the passport's, with the proof of the provider's record.`,
+The statement goes to the passport's, with the proof of the provider's record.
+
+` + acceptListHelp,
 		Example: `  dcann strand accept --key vault.pem --id purchases did:dcann:xz:b…
-  dcann strand accept --key vault.pem --kid sign-1 --provider did:dcann:xz:b… --strand lJ8… did:dcann:xz:b…`,
+  dcann strand accept --key vault.pem --kid sign-1 --provider did:dcann:xz:b… --strand lJ8… did:dcann:xz:b…
+  dcann strand accept --key vault.pem --provider did:dcann:xz:b… customers.csv -o csv --out accepted.csv`,
 	}, true)
 }
 
 func newStrandWithdrawCommand(a *app) *cobra.Command {
 	return a.acceptanceCommand(&cobra.Command{
-		Use:     "withdraw --key FILE (--id NAME | --strand DIGEST --provider DID) DID",
-		Short:   "say, as its provider, that a strand is no longer with you",
-		Long:    `Takes an acceptance back: the strand leads nowhere until it is accepted again.`,
-		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…`,
+		Use:   "withdraw --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
+		Short: "say, as its provider, that a strand is no longer with you",
+		Long: `Takes an acceptance back: the strand leads nowhere until it is accepted again.
+
+` + acceptListHelp,
+		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…
+  dcann strand withdraw --key vault.pem --id purchases closed-accounts.txt`,
 	}, false)
 }
 
@@ -84,16 +92,29 @@ type acceptance struct {
 	accepted      bool
 }
 
+func (s acceptance) word() string {
+	if s.accepted {
+		return "accepted"
+	}
+	return "withdrawn"
+}
+
 func (a *app) acceptanceCommand(c *cobra.Command, accepted bool) *cobra.Command {
-	var keyFile string
+	var keyFile, strandColumn string
+	var flags listFlags
 	said := acceptance{accepted: accepted}
 	f := c.Flags()
 	f.StringVar(&keyFile, "key", "", "key file of a sign key of the provider")
 	f.StringVar(&said.kid, "kid", "", "id of that key in the provider's record (default: found there)")
 	f.StringVar(&said.provider, "provider", "", "identifier of the provider (default: the one the strand names)")
 	said.add(f)
-	c.Args = cli.Exactly("DID")
+	flags.add(f)
+	f.StringVar(&strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
+	c.Args, c.Annotations = cli.AtLeast("DID"), map[string]string{printsCSV: "yes"}
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if !a.isOne(args, flags) {
+			return a.acceptMany(c.Context(), args, flags, said, keyFile, strandColumn)
+		}
 		if err := said.check(); err != nil {
 			return err
 		}
@@ -106,15 +127,11 @@ func (a *app) acceptanceCommand(c *cobra.Command, accepted bool) *cobra.Command 
 			return err
 		}
 		sign := func(ctx context.Context, at desk) (wallet.Letter, error) { return said.sign(ctx, a, at, passport) }
-		sent, result, err := a.write(c.Context(), errand{key: key, about: passport, sign: sign, submit: submitAcceptance})
+		sent, result, err := a.write(c.Context(), errand{key: key, about: passport, sign: sign, submit: new(acceptanceSender).submit})
 		if err != nil {
 			return err
 		}
-		word := "withdrawn"
-		if accepted {
-			word = "accepted"
-		}
-		a.Say("%s: strand %s of %s", word, sent.Strand, passport)
+		a.Say("%s: strand %s of %s", said.word(), sent.Strand, passport)
 		return a.done(result, string(result.Op))
 	}
 	cli.Required(c, "key")
@@ -146,10 +163,14 @@ func (s acceptance) sign(ctx context.Context, a *app, at desk, passport registry
 			return wallet.Letter{}, err
 		}
 	}
-	statement, err := registry.AcceptanceContent{
+	return signAcceptance(registry.AcceptanceContent{
 		Iss: provider, Sub: passport, Strand: strand.Digest, Accepted: &s.accepted, Iat: at.iat,
-	}.Sign(at.key, s.kid)
-	return wallet.Letter{ID: passport, Op: registry.OpID(statement.Name()), Strand: strand.Digest, Object: statement.Compact()}, err
+	}, at.key, s.kid)
+}
+
+func signAcceptance(c registry.AcceptanceContent, key jws.PrivateKey, kid string) (wallet.Letter, error) {
+	statement, err := c.Sign(key, kid)
+	return wallet.Letter{ID: c.Sub, Op: registry.OpID(statement.Name()), Strand: c.Strand, Object: statement.Compact()}, err
 }
 
 // keyIDOf returns the id under which an organisation lists a key.
@@ -175,24 +196,45 @@ func replayAnywhere(ctx context.Context, c *client.Client, id registry.ID) (*reg
 	return history, err
 }
 
-// submitAcceptance sends a statement to the registry of its passport. If that does not know the provider, it
-// gets the provider's bundle too (DESIGN 14).
-func submitAcceptance(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
+// acceptanceSender sends statements to the registries of their passports. It is safe for concurrent use.
+type acceptanceSender struct {
+	bundles sync.Map // providerBundle, by provider and the registry that needs it
+}
+
+// providerBundle is the proof of a provider's record, for the registries of other countries.
+type providerBundle struct {
+	pages   []byte
+	fetched time.Time
+}
+
+// bundleLife is for how long the statements of a list share a bundle. A registry takes one of up to proof.MaxAge.
+const bundleLife = 30 * time.Second
+
+// submit sends a statement. If the registry does not know the provider, it gets the provider's bundle too (DESIGN 14).
+func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
 	result, refusal := c.Submit(ctx, statement)
 	if next := c.Follow(refusal); next != nil {
-		return submitAcceptance(next, ctx, statement)
+		return s.submit(next, ctx, statement)
 	}
 	said, err := registry.ParseAcceptance(statement)
 	if err != nil || !errors.Is(refusal, registry.NotFound) {
 		return result, refusal
 	}
-	home, err := c.Home(ctx, said.Iss)
-	if home == c && !errors.Is(err, registry.Unavailable) {
-		return result, refusal
+	key := string(said.Iss) + " " + c.Base()
+	kept, _ := s.bundles.Load(key)
+	bundle, _ := kept.(providerBundle)
+	if time.Since(bundle.fetched) > bundleLife {
+		home, err := c.Home(ctx, said.Iss)
+		if home == c && !errors.Is(err, registry.Unavailable) && !errors.Is(err, registry.Quota) {
+			return result, refusal
+		}
+		if err != nil && home == c {
+			return result, err
+		}
+		if _, bundle.pages, err = home.Bundle(ctx, said.Iss, proof.Query{}, true); err != nil {
+			return result, err
+		}
+		s.bundles.Store(key, providerBundle{bundle.pages, time.Now()})
 	}
-	_, pages, err := home.Bundle(ctx, said.Iss, proof.Query{}, true)
-	if err != nil {
-		return result, err
-	}
-	return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), pages)
+	return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), bundle.pages)
 }

@@ -13,11 +13,13 @@ func newWatchCommand(a *app) *cobra.Command {
 	var after string
 	var until, seals bool
 	c := &cobra.Command{
-		Use:   "watch [DID…]",
-		Short: "follow what changes in a registry",
-		Long: `Prints every change as it happens, in order, and takes up the stream again when it
-breaks. Passports appear by a key that takes the identifier to compute: with
-identifiers, only their changes are shown, by name.
+		Use:   "watch [DID… | FILE | -]",
+		Short: "follow what changes for your customers, or in a registry",
+		Long: watchAnswersHelp + `
+
+Otherwise it prints the journal of one registry, unverified: every change as it happens,
+in order. It takes up the stream again when it breaks. Passports appear by a key that takes
+the identifier to compute: with identifiers, only their own entries are shown, by name.
 
 To go on later, give --after the last cursor that was printed, the first column.
 
@@ -29,15 +31,26 @@ forget what was printed; what follows is in its place. With -o json a line
 
 If the registry has none of the changes up to --after, the command ends with an error: the
 cursor may be of another registry. If not, forget everything and begin with --after start.`,
-		Example: `  dcann watch
+		Example: `  dcann watch customers.csv
+  dcann watch --answers did:dcann:xz:b… -o json
+  dcann watch customers.csv --until-now        what has changed since the last run
+  dcann watch
   dcann watch --after 1795000000000.1200 -o json
   dcann watch did:dcann:xz:b…`,
 		Args: cobra.ArbitraryArgs,
 	}
 	c.Flags().StringVar(&after, "after", wire.CursorStart, "cursor after which to begin, as printed; start is the beginning of the journal")
-	c.Flags().BoolVar(&until, "until-now", false, "stop at the end of the journal instead of waiting for more")
+	c.Flags().BoolVar(&until, "until-now", false, "stop after one round of a list, or at the end of the journal")
 	c.Flags().BoolVar(&seals, "seals", false, "print the seals of the log, too: all changes before a seal are in its root")
+	var answers watchFlags
+	answers.add(a, c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if answers.wanted(c.Flags(), args) {
+			if len(args) == 0 || c.Flags().Changed("after") || seals {
+				return cli.Usagef("to watch answers, dcann watch expects identifiers or a list, and neither --after nor --seals")
+			}
+			return a.watchAnswers(c.Context(), args, answers, until)
+		}
 		known := map[wire.Subject]registry.ID{}
 		for _, arg := range args {
 			id, err := cli.ParseID(arg)
@@ -55,6 +68,10 @@ cursor may be of another registry. If not, forget everything and begin with --af
 			return err
 		}
 		defer reg.Close()
+		if len(known) > 0 && a.Output == "text" {
+			a.Say("these are only the record's own entries in one registry: " +
+				"add --answers to hear of vaults, providers and other countries")
+		}
 		follow := client.Follow{
 			After: from, Live: !until, Seals: seals,
 			Disconnected: func(err error) { a.Say("connection lost, trying again: %v", err) },

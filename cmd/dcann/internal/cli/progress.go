@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Progress shows on a terminal how far a long copy is. It overwrites the same line each time. If stderr is
+// Progress shows on a terminal how far a long copy or list is. It overwrites the same line each time. If stderr is
 // not a terminal, it writes nothing.
 type Progress struct {
 	w    io.Writer // nil: stderr is no terminal
@@ -40,6 +40,22 @@ func (p *Progress) At(done, total int64) {
 		fmt.Fprintf(p.w, "\r%s: %s \x1b[K", p.what, ByteCount(done))
 	}
 }
+
+// Count reports that done things are finished, which is a share of all, from 0 to 1. share is 0 if it is unknown.
+func (p *Progress) Count(done int, share float64) {
+	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
+		return
+	}
+	p.told = p.now()
+	if share > 0 {
+		fmt.Fprintf(p.w, "\r%d %s, about %.0f %% \x1b[K", done, p.what, 100*share)
+	} else {
+		fmt.Fprintf(p.w, "\r%d %s \x1b[K", done, p.what)
+	}
+}
+
+// Shown reports whether stderr is a terminal, so that the progress is shown.
+func (p *Progress) Shown() bool { return p.w != nil }
 
 // End clears the line.
 func (p *Progress) End() {

@@ -99,6 +99,9 @@ func (s *Session) PrintContent(content io.Reader) error {
 	}
 }
 
+// PrintsToTerminal reports whether stdout is a terminal.
+func (s *Session) PrintsToTerminal() bool { return isTerminal(s.Stdout) }
+
 func isTerminal(stream any) bool {
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))

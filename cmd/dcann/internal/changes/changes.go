@@ -1,0 +1,165 @@
+// Package changes tells how the answer for an identifier differs from the last one, and keeps the last answers in a
+// file. An outage is no change: it says nothing of the record.
+//
+// Start at Compare. store.go has the file.
+package changes
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Change is one difference between two answers.
+type Change struct {
+	What string `json:"what"`          // such as status, strand or key
+	Name string `json:"name,omitzero"` // of the strand or the key
+	Was  string `json:"was,omitzero"`  // empty for something new
+	Now  string `json:"now,omitzero"`  // empty for something that is gone
+}
+
+func (c Change) String() string {
+	what := strings.TrimSpace(c.What + " " + c.Name)
+	switch {
+	case c.Was == "":
+		return fmt.Sprintf("%s is new: %s", what, c.Now)
+	case c.Now == "":
+		return fmt.Sprintf("%s is gone: it was %s", what, c.Was)
+	}
+	return fmt.Sprintf("%s: %s -> %s", what, c.Was, c.Now)
+}
+
+// Facts are what an answer says, without what changes by itself, such as the time of its proof. A key is Change.What,
+// and after a space Change.Name.
+type Facts map[string]string
+
+// Status is the status of the record, or why there is none.
+func (f Facts) Status() string { return f["status"] }
+
+// unknown is the value of a fact that an outage hides.
+const unknown = "?"
+
+// Refused returns the facts of a refusal. They are nil if it says nothing of the record.
+func Refused(refusal *registry.Error) Facts {
+	switch refusal.Kind {
+	case registry.NotFound, registry.Gone:
+		return Facts{"status": string(refusal.Kind)}
+	case registry.InTransit:
+		return Facts{"status": string(registry.Moved), "moving-to": string(refusal.Country)}.present()
+	case registry.Suspended:
+		return Facts{"status": string(registry.CountrySuspended)}
+	case registry.Misdirected:
+		return Facts{"status": untrusted}
+	}
+	return nil
+}
+
+// untrusted is the status of a record in a country that the asker has no registry of.
+const untrusted = "country-untrusted"
+
+// Of returns the facts of a record. They are nil if it is an earlier answer that stands in during an outage.
+func Of(r *wire.Record) Facts {
+	f := Facts{"status": string(r.Status), "moving-to": string(r.To)}
+	if r.Proof != nil && r.Proof.Stale {
+		return nil
+	}
+	if r.Status != registry.Active {
+		return f.present()
+	}
+	if r.Proof != nil {
+		country, _ := proof.SplitOrigin(r.Proof.Origin)
+		f["country"] = string(country)
+	}
+	f["operation"] = fmt.Sprintf("%d (%s)", r.Seq, r.Head)
+	if o := r.Organisation; o != nil {
+		f["standing"], f["epoch"], f["accredited-uses"] = string(o.Status), fmt.Sprint(o.Epoch), usesText(r.AccreditedUses)
+	}
+	f.addContent(r.Record)
+	for _, s := range r.Strands {
+		f["strand "+s.ID] = strings.Join(s.Endpoint, " ")
+		if s.Withheld == registry.CountryUnreachable {
+			f["strand "+s.ID] = unknown
+		} else if s.Withheld != "" {
+			f["strand "+s.ID] = "withheld (" + string(s.Withheld) + ")"
+		}
+		f["strand-provider "+s.ID], f["strand-path "+s.ID] = string(s.Provider), s.Path
+		f["strand-classes "+s.ID], f["strand-tags "+s.ID] = strings.Join(s.Class, " "), strings.Join(s.Tags, " ")
+	}
+	return f.present()
+}
+
+// addContent adds the facts of a signed record.
+func (f Facts) addContent(signed []byte) {
+	var c struct {
+		Rotation     []string            `json:"rotation"`
+		Keys         []registry.Key      `json:"keys"`
+		Name         string              `json:"name"`
+		LEI          string              `json:"lei"`
+		Jurisdiction string              `json:"jurisdiction"`
+		Domain       string              `json:"domain"`
+		Roles        []string            `json:"roles"`
+		Endpoints    []registry.Endpoint `json:"endpoints"`
+	}
+	_ = wire.Decode(signed, &c) // a change of an unreadable part shows as an operation
+	f["rotation-keys"], f["roles"] = strings.Join(c.Rotation, " "), strings.Join(c.Roles, " ")
+	f["name"], f["lei"], f["jurisdiction"], f["domain"] = c.Name, c.LEI, c.Jurisdiction, c.Domain
+	for _, e := range c.Endpoints {
+		f["endpoints"] = strings.TrimSpace(f["endpoints"] + " " + e.URL)
+	}
+	for _, k := range c.Keys {
+		if f["key "+k.ID] = fmt.Sprintf("%s %s", k.Key, k.Use); k.Retired != nil {
+			f["key "+k.ID] += " retired"
+		}
+	}
+}
+
+func usesText(uses []registry.Purpose) string {
+	if len(uses) == 0 {
+		return ""
+	}
+	text, _ := wire.Encode(uses) // they were decoded
+	return string(text)
+}
+
+func (f Facts) present() Facts {
+	maps.DeleteFunc(f, func(_, value string) bool { return value == "" })
+	return f
+}
+
+// Compare returns the changes between two answers, and the facts to compare the next answer with. was is nil for the
+// first answer, which has no changes.
+//
+// Without a record, only the status changes. The other facts are kept if the record may come back as it was, so that
+// a passport that has moved is not all new.
+func Compare(was, now Facts) (changes []Change, keep Facts) {
+	keep = maps.Clone(now)
+	if was == nil {
+		return nil, keep
+	}
+	status := now.Status()
+	mayReturn := status == string(registry.Moved) || status == string(registry.CountrySuspended) || status == untrusted
+	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now))
+	slices.Sort(names)
+	for _, fact := range slices.Compact(names) {
+		before, after := was[fact], now[fact]
+		switch {
+		case after == unknown && before != "", after == "" && mayReturn && fact != "moving-to":
+			keep[fact] = before
+		case after == unknown: // a new strand: its endpoint is told once it is known
+			delete(keep, fact)
+		case before == after, before == unknown, status != string(registry.Active) && after == "":
+		default:
+			what, name, _ := strings.Cut(fact, " ")
+			changes = append(changes, Change{what, name, before, after})
+		}
+	}
+	if len(changes) > 1 { // the others say what the operation did
+		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.What == "operation" })
+	}
+	return changes, keep
+}

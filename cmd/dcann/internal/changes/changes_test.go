@@ -1,0 +1,128 @@
+package changes
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// passport returns the facts of a passport with one strand, after edits.
+func passport(edits ...func(*wire.Record)) Facts {
+	r := &wire.Record{Status: registry.Active, Head: "h", Proof: &wire.Proof{Origin: "a.example/xa"},
+		Record:  []byte(`{"keys":[{"id":"g","key":"z1","use":["grant"]}]}`),
+		Strands: []wire.Strand{{ID: "s", Provider: "p", Endpoint: []string{"https://a/"}}}}
+	for _, edit := range edits {
+		edit(r)
+	}
+	return Of(r)
+}
+
+func withheld(why registry.Withheld) func(*wire.Record) {
+	return func(r *wire.Record) { r.Strands[0].Endpoint, r.Strands[0].Withheld = nil, why }
+}
+
+func TestChanges(t *testing.T) {
+	refused := func(kind registry.Kind) Facts { return Refused(&registry.Error{Kind: kind, Country: "xb"}) }
+	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
+	moved := func(r *wire.Record) { r.Strands[0].Endpoint[0] = "https://b/" }
+	noStrand := func(r *wire.Record) { r.Strands = nil }
+	usual, away := passport(), passport(withheld(registry.CountryUnreachable))
+	for name, tt := range map[string]struct {
+		answers []Facts
+		want    string // the changes of each answer after the first
+	}{
+		"a later proof":   {[]Facts{usual, passport(func(r *wire.Record) { r.Proof.Origin, r.Proof.Size = "a.example/xa/2", 9 })}, "[]"},
+		"the vault moves": {[]Facts{usual, passport(moved), passport(moved)}, "[strand s: https://a/ -> https://b/][]"},
+		"it withdraws":    {[]Facts{usual, passport(withheld(registry.Withdrawn))}, "[strand s: https://a/ -> withheld (withdrawn)]"},
+		"its country is away": {[]Facts{usual, away, usual, away, passport(moved)},
+			"[][][][strand s: https://a/ -> https://b/]"},
+		"it is away at first":  {[]Facts{away, away, usual, passport(moved)}, "[][][strand s: https://a/ -> https://b/]"},
+		"a new strand, unseen": {[]Facts{passport(noStrand), away, usual}, "[strand-provider s is new: p][strand s is new: https://a/]"},
+		"a strand goes": {[]Facts{usual, passport(noStrand, operation)},
+			"[strand s is gone: it was https://a/ strand-provider s is gone: it was p]"},
+		"something hidden": {[]Facts{usual, passport(operation)}, "[operation: 0 (h) -> 1 (i)]"},
+		"a key is retired": {[]Facts{usual, passport(operation, func(r *wire.Record) {
+			r.Record = []byte(`{"keys":[{"id":"g","key":"z1","use":["grant"],"retired":5}]}`)
+		})}, "[key g: z1 [grant] -> z1 [grant] retired]"},
+		"she moves": {[]Facts{usual, refused(registry.InTransit), passport(func(r *wire.Record) { r.Proof.Origin = "b.example/xb" })},
+			"[moving-to is new: xb status: active -> moved][country: xa -> xb moving-to is gone: it was xb status: moved -> active]"},
+		"her country is suspended": {[]Facts{usual, refused(registry.Suspended), usual},
+			"[status: active -> country-suspended][status: country-suspended -> active]"},
+		"she is not where we look": {[]Facts{usual, refused(registry.Misdirected)}, "[status: active -> country-untrusted]"},
+		"she ends it": {[]Facts{usual, Of(&wire.Record{Status: registry.Deactivated}), Of(&wire.Record{Status: registry.Erased})},
+			"[status: active -> deactivated][status: deactivated -> erased]"},
+	} {
+		var last Facts
+		var got strings.Builder
+		for _, now := range tt.answers {
+			var changes []Change
+			changes, last = Compare(last, now)
+			fmt.Fprint(&got, changes)
+		}
+		if got.String() != "[]"+tt.want {
+			t.Errorf("%s: %s: expected []%s", name, &got, tt.want)
+		}
+		if last.Status() == string(registry.Erased) && len(last) != 1 {
+			t.Errorf("%s: %v is kept of an erased passport", name, last)
+		}
+	}
+}
+
+func TestAnOutageHasNoFacts(t *testing.T) {
+	for _, kind := range []registry.Kind{registry.Unavailable, registry.Stale, registry.Unverifiable, registry.Internal, registry.Quota} {
+		if facts := Refused(&registry.Error{Kind: kind}); facts != nil {
+			t.Errorf("%s: %v", kind, facts)
+		}
+	}
+	if facts := passport(func(r *wire.Record) { r.Proof.Stale = true }); facts != nil {
+		t.Errorf("a stale answer: %v", facts)
+	}
+}
+
+func TestAChangeThatWasNotToldIsNotLost(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "new", "state")
+	run := func(status string, failure error) (told string) {
+		s, err := Open(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		err = s.Update([]Seen{{"id", Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
+			told = fmt.Sprint(first, changes)
+			return failure
+		})
+		if !errors.Is(err, failure) {
+			t.Fatal(err)
+		}
+		return told
+	}
+	got := []string{run("a", nil), run("a", nil), run("b", errors.New("broken pipe")), run("b", nil), run("b", nil)}
+	if want := "true [],,false [status: a -> b],false [status: a -> b],"; strings.Join(got, ",") != want {
+		t.Errorf("told %q: expected %s", got, want)
+	}
+}
+
+func TestAStateThatCannotBeUsed(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "state")
+	s, err := Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(path); err == nil || !strings.Contains(err.Error(), "another dcann") {
+		t.Errorf("opened twice: %v", err)
+	}
+	err = s.db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucket).Put(versionKey, []byte("2")) })
+	if err := errors.Join(err, s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(path); err == nil || !strings.Contains(err.Error(), "newer release") {
+		t.Errorf("version 2: %v", err)
+	}
+}

@@ -1,0 +1,150 @@
+package table
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/newer"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// Output is the file with the results for the rows of a table. It appears only when it is whole. Until then the
+// results are in PATH.partial, and PATH.resume says how far they go, so that a later run goes on from there.
+type Output struct {
+	Progress
+	path string
+	file *os.File
+	sum  hash.Hash
+}
+
+// Progress is the content of PATH.resume.
+type Progress struct {
+	V      int            `json:"v"`
+	Began  time.Time      `json:"began"`
+	Rows   int            `json:"rows"`   // that have a result
+	Sum    []byte         `json:"sum"`    // of the task and these rows
+	Bytes  int64          `json:"bytes"`  // of their results
+	Counts map[string]int `json:"counts"` // the caller's
+}
+
+const progressVersion = 1
+
+// Create opens the output at path. task describes all that the results depend on, apart from the rows. If an earlier
+// run has results, Create takes their rows from next, and checks that task and rows are the same.
+func Create(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a plain file: expected the name of one", path)
+	}
+	file, err := os.OpenFile(path+".partial", os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	o := &Output{Progress{V: progressVersion, Began: now}, path, file, sha256.New()}
+	fmt.Fprintf(o.sum, "%q\n", task)
+	if err := o.resume(next); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return o, nil
+}
+
+func (o *Output) resume(next func() (Row, error)) error {
+	if err := syscall.Flock(int(o.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+		return fmt.Errorf("another dcann is writing %s", o.path)
+	}
+	size, err := o.file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
+	text, err := os.ReadFile(o.path + ".resume")
+	switch {
+	case size == 0 || errors.Is(err, fs.ErrNotExist):
+		if err := os.Remove(o.path + ".resume"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	case err != nil:
+		return err
+	default:
+		if err := o.skip(text, size, next); err != nil {
+			return err
+		}
+	}
+	if _, err := o.file.Seek(o.Bytes, io.SeekStart); err != nil {
+		return err
+	}
+	return o.file.Truncate(o.Bytes)
+}
+
+// skip reads the progress of an earlier run, and the rows that it has results for.
+func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
+	if err := newer.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
+		return err
+	}
+	if json.Unmarshal(text, &o.Progress) != nil || o.Bytes > size {
+		return fmt.Errorf("the results in %[1]s.partial do not fit %[1]s.resume: delete both to begin anew", o.path)
+	}
+	for range o.Rows {
+		row, err := next()
+		if err == io.EOF {
+			break
+		} else if err != nil {
+			return err
+		}
+		o.add(row)
+	}
+	if !bytes.Equal(o.sum.Sum(nil), o.Sum) {
+		return fmt.Errorf("%s.partial has the results of another list, or of other flags: "+
+			"type that command again to finish it, or delete the file to begin anew", o.path)
+	}
+	return nil
+}
+
+func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cells) }
+
+func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
+
+// Save notes on disk that all results of these further rows are written.
+func (o *Output) Save(rows []Row, counts map[string]int) (err error) {
+	for _, row := range rows {
+		o.add(row)
+	}
+	o.Rows, o.Sum, o.Counts = o.Rows+len(rows), o.sum.Sum(nil), counts
+	if o.Bytes, err = o.file.Seek(0, io.SeekCurrent); err != nil || o.Rows == 0 {
+		return err
+	}
+	if err := o.file.Sync(); err != nil {
+		return err
+	}
+	text, err := json.Marshal(o.Progress)
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(o.path+".resume", text, 0o600)
+}
+
+// Close ends the run. If the results are whole, they take the place of the file at path.
+func (o *Output) Close(whole bool) (err error) {
+	defer func() { err = errors.Join(err, o.file.Close()) }() // last, because it releases the lock
+	switch {
+	case whole:
+		if err := o.file.Sync(); err != nil {
+			return err
+		}
+		if err := durable.Rename(o.file.Name(), o.path); err != nil || o.Rows == 0 {
+			return err
+		}
+		return os.Remove(o.path + ".resume")
+	case o.Rows == 0:
+		return os.Remove(o.file.Name())
+	}
+	return nil
+}

@@ -1,0 +1,179 @@
+package table
+
+import (
+	"bytes"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// filled puts two identifiers in place of $A and $B, and a digest in place of $D.
+var filled = strings.NewReplacer(
+	"$A", string(registry.NewID("xz", registry.OpIDOf([32]byte{1}))),
+	"$B", string(registry.NewID("xz", registry.OpIDOf([32]byte{2}))),
+	"$D", "-"+strings.Repeat("A", 42),
+).Replace
+
+// keys returns the line and the key of each row, as "2:$A 3:$B".
+func keys(text, told string) (string, error) {
+	t, err := Open(strings.NewReader(filled(text)), Identifiers(told))
+	var all []string
+	for err == nil {
+		var row Row
+		if row, err = t.Next(); err == nil {
+			all = append(all, fmt.Sprintf("%d:%s", row.Line, row.Cell(t.Key)))
+		}
+	}
+	if err == io.EOF {
+		err = nil
+	}
+	return strings.Join(all, " "), err
+}
+
+func TestLayouts(t *testing.T) {
+	for name, tt := range map[string]struct{ text, told, want string }{
+		"empty":                      {"", "", ""},
+		"blank":                      {"\ufeff\r\n \r\n", "", ""},
+		"only a header":              {"customer,passport\n", "", ""},
+		"a list":                     {"$A\n\n$B", "", "1:$A 3:$B"},
+		"a list with wrong lines":    {"x\na, b\n$A\n$B y\n$B\n", "", "1:x 2:a, b 3:$A 4:$B y 5:$B"},
+		"a list with a header":       {"Our passports\n\nPassport\n$A\n", "", "4:$A"},
+		"a list with a told header":  {"Kunde\n$A\n", "kunde", "2:$A"},
+		"a cut identifier is a row":  {"did:dcann:xz:b\n$A\n", "", "1:did:dcann:xz:b 2:$A"},
+		"commas":                     {"n,name,passport\n1,\"Doe, J\",$A\n2,Roe,$B\n", "", "2:$A 3:$B"},
+		"semicolons, decimal commas": {"sum;who\r\n1,5;$A\r\n2,5;$B\r\n", "", "2:$A 3:$B"},
+		"tabs, and CR":               {"name\tdid\rDoe, J\t$A\r", "", "2:$A"},
+		"bars":                       {"a|b\n$A|x\n", "", "2:$A"},
+		"spaces":                     {"$A   $D\n$B $D\n", "", "1:$A 2:$B"},
+		"the hint for Excel":         {"sep=^\r\na^b\r\nx^$A\r\n", "", "3:$A"},
+		"all in quotes":              {`"a";"b"` + "\n" + `"x ""y"";z"; "$A" `, "", "2:$A"},
+		"quotes in a cell":           {"a,b\n\"Big\" Joe,$A\n5\" disk,$B\n", "", "2:$A 3:$B"},
+		"lines in a cell":            {"a,b\n\"x\n\ny\",$A\nz,$B\n", "", "2:$A 5:$B"},
+		"a title":                    {"Passport list;;\nmade;today;\n;;\nwho;name;city\n$A;x;y\n;;\n", "", "5:$A"},
+		"a title and no header":      {"Customers,\n1,$A\n", "", "2:$A"},
+		"an identifier in the title": {"Vault,$B,\nn,name,passport\n1,x,$A\n", "", "3:$A"},
+		"first rows without one":     {",name,who\n1,x,\n2,y,no passport\n3,z,$A\n", "", "2: 3:no passport 4:$A"},
+		"the same without a header":  {"1,x,n/a\n2,y,$A\n", "", "1:n/a 2:$A"},
+		"none, but a name":           {"n,Passport ID\n1,\n", "", "2:"},
+		"content before a name":      {"passport,key\nC01X00T47,$A\n", "", "2:$A"},
+		"two, one with a name":       {"provider,customerPassport\n$B,$A\n", "", "2:$A"},
+		"told by name":               {"List,\nbuyer,seller\n$A,$B\n", " Seller", "3:$B"},
+		"told by number":             {"buyer,seller\n$A,$B\n", "2", "2:$B"},
+		"told by letter":             {"$A,$B\n", "b", "1:$B"},
+		"short and long rows":        {"a,passport\nx\ny,$A,z\n", "", "2: 3:$A"},
+	} {
+		if got, err := keys(tt.text, tt.told); got != filled(tt.want) || err != nil {
+			t.Errorf("%s: %s, %v: expected %s", name, got, err, tt.want)
+		}
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	for name, tt := range map[string]struct{ text, told, want string }{
+		"a workbook":       {"PK\x03\x04\x14\x00", "", "it is a workbook"},
+		"two columns":      {"buyer,seller\n$A,$B\n", "", "may be in the columns 1 (buyer), 2 (seller): name one with --column"},
+		"no column":        {"a,b\n1,2\n", "", "no column has identifiers up to line 2"},
+		"an unknown name":  {"a,who\n1,$A\n", "whom", "expected one of 1 (a), 2 (who)"},
+		"too far right":    {"a,who\n1,$A\n", "3", "there is no such column"},
+		"a name twice":     {"who,who\n$A,$B\n", "who", "several columns have this name"},
+		"an open quote":    {"a,b\n1,$A\n\"x,$B\n3,$A\n", "", `line 3: a cell begins with a quote (") that is not closed`},
+		"in the first row": {"a,b\n\"x,$B\n3,$A\n", "", "line 2: a cell begins with a quote"},
+		"two stray quotes": {"a,b\n1,$A\n\"x,$B\n\"y,$A\n", "", "line 3: a cell begins with a quote"},
+		"an endless cell":  {"a,b\n1,$A\n\"" + strings.Repeat(strings.Repeat("x", 999)+"\n", 1100) + "\",$B\n", "", "line 3: a cell"},
+		"an endless line":  {"a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), "", "line 3 is too long"},
+	} {
+		if _, err := keys(tt.text, tt.told); err == nil || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: %v: expected %s", name, err, tt.want)
+		}
+	}
+}
+
+func TestRowsBeyondTheBeginning(t *testing.T) {
+	const rows = sampleBytes/4000 + 5
+	got, err := keys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
+	if strings.Count(got, filled("$A")) != rows || !strings.HasSuffix(got, filled(fmt.Sprintf(" %d:$A", 2*rows))) || err != nil {
+		t.Errorf("%s, %v: expected %d rows of two lines", got, err, rows)
+	}
+}
+
+func TestTheColumnOfStrands(t *testing.T) {
+	for _, tt := range []struct {
+		text, told string
+		want       int
+	}{
+		{"$A,$D\n", "", 1},
+		{"strand,did,x\npurchases,$A,'$D\n", "", 2},
+		{"did,Strand name\n$A,purchases\n", "", 1},
+		{"did,name,what\n$A,Ann,purchases\n", "what", 2},
+		{"did,name\n$A,Ann\n", "", -1},
+	} {
+		table, err := Open(strings.NewReader(filled(tt.text)), Identifiers(""))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := table.Find(Strands(tt.told)); got != tt.want || err != nil {
+			t.Errorf("%q: column %d, %v: expected %d", tt.text, got, err, tt.want)
+		}
+	}
+}
+
+func TestWriter(t *testing.T) {
+	var out bytes.Buffer
+	w := NewWriter(&out, ";", []string{"=a", "status", "b"}, []string{"status"})
+	_ = w.WriteHeader()
+	for _, cells := range [][]string{{"=1+1", "old", " @x"}, {"-1,5"}, {"+49 30", "", "-2+3", "a;b"}, {"\t=x", "", "＝1"}} {
+		_ = w.Write(cells, []string{"-new"})
+	}
+	const want = "'=a;b;status\n'=1+1;' @x;'-new\n-1,5;;'-new\n'+49 30;'-2+3;'-new;\"a;b\"\n'\t=x;'＝1;'-new\n"
+	if err := w.Flush(); out.String() != want || err != nil {
+		t.Errorf("wrote %q, %v: expected %q", &out, err, want)
+	}
+}
+
+// FuzzTable checks that the rows of any table come in order, and that encoding/csv reads what is written of them.
+func FuzzTable(f *testing.F) {
+	for _, seed := range []string{"$A\n", "t;;\na;passport\n\"x\n\"\"y\";$A\n", "sep=|\n$A|\"a\" b", "1\t$A\r=2\t$B", "$A $D"} {
+		f.Add(filled(seed), "")
+	}
+	f.Add(filled("a,b\n$A,$B"), "b")
+	f.Fuzz(func(t *testing.T, text, told string) {
+		table, err := Open(strings.NewReader(text), Identifiers(told))
+		if err != nil {
+			return
+		}
+		_, _ = table.Find(Strands(told))
+		names := table.Names("passport")
+		for line := 0; ; {
+			row, err := table.Next()
+			if err != nil {
+				return
+			}
+			if row.Line <= line {
+				t.Fatalf("line %d after %d", row.Line, line)
+			}
+			line = row.Line
+			var out bytes.Buffer
+			w := NewWriter(&out, table.Separator(), make([]string, len(names)), []string{"added"})
+			if err := w.Write(row.Cells, []string{"here"}); err != nil || w.Flush() != nil {
+				t.Fatal(err)
+			}
+			r := csv.NewReader(&out)
+			r.Comma = w.csv.Comma
+			back, err := r.Read()
+			if err != nil || back[len(names)] != "here" {
+				t.Fatalf("%q came back as %q, %v", row.Cells, back, err)
+			}
+			back = slices.Delete(back, len(names), len(names)+1)
+			for i, cell := range row.Cells {
+				if back[i] != cell && back[i] != "'"+cell || strings.HasPrefix(back[i], "=") {
+					t.Fatalf("%q came back as %q", cell, back[i])
+				}
+			}
+		}
+	})
+}

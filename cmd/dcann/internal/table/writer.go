@@ -1,0 +1,73 @@
+package table
+
+import (
+	"encoding/csv"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Mark is the byte order mark. Excel reads a CSV file as UTF-8 only if it begins with this.
+const Mark = "\ufeff"
+
+// Writer writes the rows of a table as CSV, with added columns.
+type Writer struct {
+	// Escape is applied to each cell. It may be nil.
+	Escape func(string) string
+
+	csv   *csv.Writer
+	names []string // of the table's columns
+	added []string
+}
+
+// NewWriter returns a Writer for rows with this header and separator. It leaves out the columns that have the name of
+// an added one, because they are the result of an earlier run.
+func NewWriter(w io.Writer, separator string, header, added []string) *Writer {
+	out := csv.NewWriter(w)
+	if separator != "" && separator != " " {
+		out.Comma, _ = utf8.DecodeRuneInString(separator)
+	}
+	return &Writer{csv: out, names: header, added: added}
+}
+
+// WriteHeader writes the first row.
+func (w *Writer) WriteHeader() error { return w.Write(w.names, w.added) }
+
+// Write writes a row. Each added cell stands below its name, however long the row is: cells beyond the header come last.
+func (w *Writer) Write(cells, added []string) error {
+	row := make([]string, 0, max(len(cells), len(w.names))+len(added))
+	for i, name := range w.names {
+		switch {
+		case slices.Contains(w.added, name):
+		case i < len(cells):
+			row = append(row, cells[i])
+		default:
+			row = append(row, "")
+		}
+	}
+	row = append(append(row, added...), cells[min(len(cells), len(w.names)):]...)
+	for i, cell := range row {
+		if w.Escape != nil {
+			cell = w.Escape(cell)
+		}
+		row[i] = asText(cell)
+	}
+	return w.csv.Write(row)
+}
+
+// Flush writes what is buffered.
+func (w *Writer) Flush() error {
+	w.csv.Flush()
+	return w.csv.Error()
+}
+
+// asText puts an apostrophe before a cell that a spreadsheet would take for a formula. A negative number stays.
+func asText(cell string) string {
+	start := strings.TrimLeftFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsGraphic(r) })
+	if first, _ := utf8.DecodeRuneInString(start); strings.ContainsRune("=+-@＝＋－＠", first) && !number.MatchString(start) {
+		return "'" + cell
+	}
+	return cell
+}

@@ -1,0 +1,200 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/table"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const acceptListHelp = `Name a public strand by --id, and any strand by --strand and --provider.
+
+` + listHelp + `
+
+The strand of a row is that of --id, or else the digest or name in a column of the list; digests
+need --provider. Each row is answered as by dcann resolve, also with -o csv and --out, and one
+that is refused stops no other. For a list, nothing is kept beside the key: typing it again only
+repeats its statements.`
+
+const (
+	acceptingAtOnce = 64                              // statements of a list that are under way
+	historiesAtOnce = wire.MaxPagesPerAddress * 3 / 4 // a node refuses more than its limit
+	longestQuota    = time.Minute                     // how long a statement waits for a node's limit on requests
+)
+
+// accepting signs and sends the statements for a list. It is safe for concurrent use.
+type accepting struct {
+	*app
+	said      acceptance
+	provider  registry.ID // empty: the one that each strand names
+	column    int         // that names the strands; -1 if --id does
+	key       jws.PrivateKey
+	client    *client.Client
+	sender    acceptanceSender
+	histories chan struct{} // has a value for each history that is being fetched
+	keyIDs    sync.Map      // by provider
+}
+
+func (a *app) acceptMany(ctx context.Context, args []string, flags listFlags, said acceptance, keyFile, column string) error {
+	if said.digest != "" || said.id != "" && column != "" {
+		return cli.Usagef("for a list, name the strands either by --id or in a column; --strand is the digest of one strand")
+	}
+	key, err := a.Key(keyFile)
+	if err != nil {
+		return err
+	}
+	s := &accepting{app: a, said: said, column: -1, key: key.PrivateKey, histories: make(chan struct{}, historiesAtOnce)}
+	l, err := a.openList(args, flags)
+	if err != nil {
+		return err
+	}
+	defer l.close()
+	if err := s.findColumn(l, column); err != nil {
+		return err
+	}
+	if s.client, err = a.ClientThatReads(wire.Linearizable); err != nil {
+		return err
+	}
+	defer s.client.Close()
+	if said.provider != "" {
+		if s.provider, err = cli.ParseID(said.provider); err != nil {
+			return err
+		}
+		if _, err := s.keyID(ctx, s.provider); err != nil { // a wrong key would fail in every row
+			return err
+		}
+	}
+	return a.runList(ctx, l, flags.out, listJob{
+		answer: func(ctx context.Context, items []item, report func(answer) error) error {
+			return inOrder(ctx, items, acceptingAtOnce, s.answer, report)
+		},
+		task: fmt.Sprintf("%q %q %d", said.id, s.provider, s.column), outcome: said.word(),
+		columns: []string{"dcann_strand", "dcann_statement"},
+		cells:   func(found answer) []string { return []string{said.word(), string(found.Strand), string(found.Op), ""} },
+		lines: func(found answer) []string {
+			return []string{fmt.Sprintf("%s  %s %s", found.ID, said.word(), found.Strand)}
+		},
+	})
+}
+
+func (s *accepting) findColumn(l *itemList, told string) (err error) {
+	if s.said.id != "" {
+		return nil
+	}
+	if l.table == nil || len(l.args) > 0 {
+		return cli.Usagef("name the strands by --id, or give one list that has them in a column")
+	}
+	if l.table.Empty() {
+		return nil
+	}
+	if s.column, err = l.table.Find(table.Strands(told)); err != nil {
+		return cli.Usagef("%s: %v", l.name, err)
+	}
+	if s.column < 0 {
+		return cli.Usagef("%s has no column with strands: name one with --strand-column, or the strand of all rows with --id", l.name)
+	}
+	s.Say("%s: the strands are in column %s", l.name, table.Describe(l.table.Header, s.column))
+	return nil
+}
+
+var errNoProvider = cli.Usagef("a digest does not say whose the strand is: add --provider")
+
+// answer makes the statement for one item. Its error ends the list: a refusal is an answer.
+func (s *accepting) answer(ctx context.Context, it item) (answer, error) {
+	sent, err := s.send(ctx, it)
+	for end := time.Now().Add(longestQuota); errors.Is(err, registry.Quota) && ctx.Err() == nil && time.Now().Before(end); {
+		limited, _ := errors.AsType[*registry.Error](err)
+		select {
+		case <-time.After(min(max(limited.RetryAfter, time.Second), longestQuota)):
+		case <-ctx.Done():
+		}
+		sent, err = s.send(ctx, it)
+	}
+	if errors.Is(err, registry.Conflict) { // a second row for the strand may have overtaken this one
+		sent, err = s.send(ctx, it)
+	}
+	_, unknown := errors.AsType[wallet.Unanswered](err)
+	switch {
+	case err == nil:
+		return answer{ID: it.text, Status: http.StatusOK, Strand: sent.Strand, Op: sent.Op}, nil
+	case errors.Is(err, registry.Quota):
+		return answer{}, registry.Errorf(registry.Unavailable, "%v", err)
+	case unknown, ctx.Err() != nil, errors.Is(err, errNoProvider), cli.ExitCode(err) == cli.ExitUnavailable:
+		return answer{}, err
+	case cli.ExitCode(err) == cli.ExitUsage: // the strand is with a provider that does not list the key
+		err = registry.Errorf(registry.Forbidden, "%v", err)
+	}
+	return refusedLine(it.text, err), nil
+}
+
+func (s *accepting) send(ctx context.Context, it item) (wallet.Letter, error) {
+	content := registry.AcceptanceContent{Sub: it.id, Accepted: &s.said.accepted}
+	var err error
+	if content.Strand, content.Iss, err = s.strandOf(ctx, it); err != nil {
+		return wallet.Letter{}, err
+	}
+	kid, err := s.keyID(ctx, content.Iss)
+	if err != nil {
+		return wallet.Letter{}, err
+	}
+	sign := func(_ context.Context, iat time.Time) (wallet.Letter, error) {
+		content.Iat = iat.Unix()
+		return signAcceptance(content, s.key, kid)
+	}
+	sent, _, err := (&wallet.Wallet{Now: s.Now}).Send(ctx, s.client, wallet.Submission{Sign: sign, Submit: s.sender.submit})
+	return sent, err
+}
+
+// strandOf returns the digest and the provider of an item's strand.
+func (s *accepting) strandOf(ctx context.Context, it item) (registry.Digest, registry.ID, error) {
+	name := cmp.Or(s.said.id, input.Trim(it.Cell(s.column)))
+	digest, err := registry.ParseDigest(name)
+	switch isDigest := err == nil && s.column >= 0; {
+	case name == "":
+		return "", "", registry.Errorf(registry.Invalid, "there is no strand: the cell is empty")
+	case isDigest && s.provider == "":
+		return "", "", errNoProvider
+	case isDigest:
+		return digest, s.provider, nil
+	}
+	s.histories <- struct{}{}
+	history, err := replayAnywhere(ctx, s.client, it.id)
+	<-s.histories
+	if err != nil {
+		return "", "", err
+	}
+	if status := history.Lineage().Status; status != registry.Active {
+		return "", "", registry.Errorf(registry.Gone, "%s is %s", it.id, status)
+	}
+	found, err := s.findStrand(history, whichStrand{id: name})
+	return found.Digest, cmp.Or(s.provider, found.Strand.Provider), err
+}
+
+// keyID returns the id under which a provider lists the key.
+func (s *accepting) keyID(ctx context.Context, provider registry.ID) (string, error) {
+	if s.said.kid != "" {
+		return s.said.kid, nil
+	}
+	s.histories <- struct{}{}
+	defer func() { <-s.histories }()
+	if known, ok := s.keyIDs.Load(provider); ok {
+		return known.(string), nil
+	}
+	kid, err := keyIDOf(ctx, s.client, provider, s.key.Public().Multikey())
+	if err == nil {
+		s.keyIDs.Store(provider, kid)
+	}
+	return kid, err
+}
