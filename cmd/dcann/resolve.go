@@ -22,7 +22,7 @@ type resolveFlags struct {
 
 func (r *resolveFlags) addTrust(a *app, f *pflag.FlagSet) {
 	f.BoolVar(&r.unverified, "unverified", false, "believe the node, although there is a trust file")
-	f.StringVar(&r.hint, "hint", "", "`country` to ask first for a passport whose old country has left the root zone")
+	f.StringVar(&r.hint, "hint", "", "with --zone: `country` to ask first for a passport whose old country has left the zone")
 	a.zone.Add(f)
 }
 

@@ -71,6 +71,9 @@ func (r *rows) read() (Row, error) {
 		if cut {
 			text = strings.ToValidUTF8(text, "") + "…"
 		}
+		if len(text) > 1 && text[0] == '"' && text[len(text)-1] == '"' {
+			text = strings.ReplaceAll(text[1:len(text)-1], `""`, `"`)
+		}
 		return Row{r.line, []string{text}}, err
 	}
 	rest, cut, err := r.readLine(maxRow)

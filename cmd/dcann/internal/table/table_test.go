@@ -41,6 +41,7 @@ func TestLayouts(t *testing.T) {
 		"blank":                      {"\ufeff\r\n \r\n", "", ""},
 		"only a header":              {"customer,passport\n", "", ""},
 		"a list":                     {"$A\n\n$B", "", "1:$A 3:$B"},
+		"a list in quotes":           {"\"passport\"\n\"$A\"\n", "", "2:$A"},
 		"a list with wrong lines":    {"x\na, b\n$A\n$B y\n$B\n", "", "1:x 2:a, b 3:$A 4:$B y 5:$B"},
 		"a list with a header":       {"Our passports\n\nPassport\n$A\n", "", "4:$A"},
 		"a list with a told header":  {"Kunde\n$A\n", "kunde", "2:$A"},
