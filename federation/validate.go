@@ -14,6 +14,7 @@ import (
 
 	"github.com/mr-tron/base58"
 
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -90,8 +91,10 @@ func (v validator) words(c *Country) error {
 }
 
 func checkText(name, text string) error {
-	if strings.TrimSpace(text) == "" || len(text) > maxText ||
-		strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsPrint(c) }) {
+	if stray := input.Stray(text, func(c rune) bool { return !unicode.IsPrint(c) }); stray != "" {
+		return fmt.Errorf("%s %.40q has %s: expected a line of plain text", name, text, stray)
+	}
+	if strings.TrimSpace(text) == "" || len(text) > maxText {
 		return fmt.Errorf("%s %.40q: expected a line of 1 to %d bytes", name, text, maxText)
 	}
 	return nil

@@ -3,7 +3,8 @@ package node
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"os"
+
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 // clientTLS returns the settings for connections to the zone's hosts and to witnesses. The error's kind is Invalid.
@@ -11,7 +12,7 @@ func (c Config) clientTLS() (*tls.Config, error) {
 	if c.CA == "" {
 		return new(tls.Config), nil
 	}
-	text, err := os.ReadFile(c.CA)
+	text, err := pemfile.Read(c.CA)
 	if err != nil {
 		return nil, invalid("ca: %v", err)
 	}

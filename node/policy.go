@@ -4,16 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -23,16 +22,9 @@ const AccreditationFile = "accreditation.pem"
 
 // readPolicy reads the signed first policy from a file.
 func readPolicy(path string) (raw []byte, p *registry.Policy, err error) {
-	f, err := os.Open(path)
-	if err != nil {
+	if raw, err = input.Statement(path); err != nil {
 		return nil, nil, invalid("policy: %v", err)
 	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, registry.MaxStatement+2))
-	if err != nil {
-		return nil, nil, invalid("policy: %v", err)
-	}
-	raw = []byte(strings.TrimSpace(string(text)))
 	if p, err = registry.ParsePolicy(raw, nil); err != nil {
 		return nil, nil, fmt.Errorf("policy %s: %w", path, err)
 	}

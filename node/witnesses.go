@@ -2,15 +2,14 @@ package node
 
 import (
 	"context"
-	"io"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -47,16 +46,11 @@ func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTr
 
 // readWitnesses reads the file of Config.Witnesses. The error's kind is Invalid.
 func readWitnesses(c Config) (*proof.Trust, error) {
-	f, err := os.Open(c.Witnesses)
+	text, err := input.TrustFile(c.Witnesses)
 	if err != nil {
 		return nil, invalid("witnesses: %v", err)
 	}
-	defer f.Close()
-	var trust *proof.Trust
-	text, err := io.ReadAll(io.LimitReader(f, proof.MaxTrust+1))
-	if err == nil {
-		trust, err = proof.ParseTrust(text)
-	}
+	trust, err := proof.ParseTrust(text)
 	if err == nil {
 		err = notary.CheckWitnesses(trust, c.logHost())
 	}

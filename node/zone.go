@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/registry"
@@ -64,7 +64,7 @@ func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.
 
 // newFollower reads the trusted root. The error's kind is Invalid.
 func newFollower(c Config, authorities *tls.Config) (f *federation.Follower, _ error) {
-	root, err := os.ReadFile(c.ZoneRoot)
+	root, err := input.JSONFile(c.ZoneRoot, federation.MaxRole)
 	if err == nil {
 		f, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
 			Sources: c.Zone, TLS: authorities, ProxyAll: c.ProxyAll})

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,13 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 func (a *app) run(ctx context.Context) error {
 	root := newRootCommand(a)
 	root.SetArgs(a.args)
-	err := root.ExecuteContext(ctx)
+	if c, _, err := root.Find(a.args); err == nil {
+		cli.TakeTyped(c)
+	}
+	c, err := root.ExecuteContextC(ctx)
+	if cli.ExitCode(err) == cli.ExitUsage {
+		err = cmp.Or(cli.WrongDashes(c, a.args), err)
+	}
 	a.closeOutbox(err == nil)
 	return err
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
 )
 
 // sameCommand returns a hash that is equal for equal commands: the same command, arguments and flags, apart
@@ -72,7 +74,7 @@ func commandLine(args []string) string {
 // neverEmpty matches the names of the flags that must not be empty. Most of them name a key, a file or a
 // directory.
 var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|replace|stolen|strand|service|` +
-	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version)$`)
+	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version|.*passphrase-file)$`)
 
 // checkEmpty refuses an empty value for the flags of neverEmpty. Such a value usually comes from a shell
 // variable that is not set. If it counted as "not given", recover would leave a stolen key in place. dcann
@@ -92,4 +94,26 @@ func (a *app) checkEmpty(c *cobra.Command) (err error) {
 		return err
 	})
 	return err
+}
+
+// checkTyped cleans the identifiers among the arguments of c, in place, and warns of a doubtful country.
+func (a *app) checkTyped(c *cobra.Command, args []string) error {
+	if strings.Contains(c.Use, "DID") {
+		for i, arg := range args {
+			args[i] = cli.CleanID(arg)
+		}
+	}
+	for _, name := range []string{"country", "jurisdiction"} {
+		f := c.Flags().Lookup(name)
+		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" || c.Name() == "serve" { // serve knows when it founds
+			continue
+		}
+		country := registry.Country(f.Value.String())
+		if c.CommandPath() == "dcann policy new" || c.CommandPath() == "dcann cluster init" {
+			return a.ConfirmCountry(c.Context(), country)
+		} else if doubt := input.Doubt(country); doubt != "" {
+			a.Say("WARNING: --%s: %s", name, doubt)
+		}
+	}
+	return nil
 }

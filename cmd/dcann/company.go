@@ -96,10 +96,11 @@ func signKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
 
 // withGrant calls run with the newest grant in a file, and its grantee. A successor is added to the file.
 func (a *asCompany) withGrant(ctx context.Context, file string, run func(*company.Company, *grant.Grant) error) error {
-	text, err := readGrants(file)
+	saved, err := cli.ReadText(file, 1<<20)
 	if err != nil {
 		return err
 	}
+	text := string(saved)
 	all := signedText.FindAllString(text, -1)
 	if all == nil {
 		return cli.Usagef("%s has no grant: expected what dcann fetch grant has printed", file)
@@ -134,13 +135,6 @@ func (a *asCompany) withAccess(ctx context.Context, file string, run func(*compa
 
 // signedText finds a compact JWS, also in quotes or in the output of -o json.
 var signedText = regexp.MustCompile(`[\w-]{20,}\.[\w-]{20,}\.[\w-]*`)
-
-// readGrants reads a file with grants. They are ASCII, so UTF-16 only adds zeros and a mark.
-func readGrants(file string) (string, error) {
-	raw, err := cli.ReadAtMost(file, 1<<20)
-	text := strings.ReplaceAll(string(raw), "\x00", "")
-	return strings.TrimPrefix(strings.TrimPrefix(text, "\xff\xfe"), "\xfe\xff"), err
-}
 
 // rewrite replaces the content of a regular file.
 func rewrite(file, text string) error {

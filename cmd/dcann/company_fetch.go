@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/company"
@@ -40,7 +41,7 @@ signed it, and it says what was asked. If she said no, the exit code is 1.`,
 		if err != nil {
 			return cli.Usagef("LINK: %v", err)
 		}
-		answer, err := url.Parse(strings.Trim(strings.Join(strings.Fields(args[1]), ""), "\ufeff\"'<>"))
+		answer, err := url.Parse(input.Link(args[1]))
 		if err != nil || answer.RawQuery == "" {
 			return cli.Usagef("ANSWER: expected the whole URL at which the person came back, in quotes")
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
@@ -107,7 +108,8 @@ func (r *requestFlags) ask(f *pflag.FlagSet) (grant.Ask, error) {
 	case f.Changed("pay") && len(pay) != 3:
 		return ask, cli.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
 	case f.Changed("pay"):
-		ask.Consideration = &grant.Consideration{Kind: "money", Amount: pay[0], Currency: pay[1], Per: pay[2]}
+		ask.Consideration = &grant.Consideration{Kind: "money", Amount: input.Amount(pay[0]),
+			Currency: strings.ToUpper(input.Trim(pay[1])), Per: input.Days(strings.ToLower(pay[2]))}
 	case f.Changed("discount"):
 		ask.Consideration = &grant.Consideration{Kind: "discount", Percent: r.discount}
 	}

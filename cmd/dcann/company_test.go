@@ -117,13 +117,13 @@ func TestMistakesOfAShop(t *testing.T) {
 	m := newMarket(t)
 	shop := m.office
 	for text, flags := range map[string][]string{
-		`--life "90": expected`:      {"--life", "90"},
+		`--life "3M": expected`:      {"--life", "3M"},
 		"expected P1D to P397D":      {"--life", "P398D"},
 		"AMOUNT/CURRENCY/PER":        {"--pay", "2.50"},
 		"not both":                   {"--pay", "1/EUR/once", "--discount", "5"},
 		"--terms and --terms-file":   {"--terms", "https://shop.example/terms"},
 		"expected read or append":    {"--action", "write"},
-		"lists under Terms":          {"--purpose", "Fun"},
+		"no such purpose":            {"--purpose", "Fun"},
 		"expected 1s to 720h":        {"--valid", "721h"},
 		`--wallet-url "wallet.test"`: {"--wallet-url", "wallet.test"},
 	} {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -46,9 +47,9 @@ func (a *app) readRequest(ctx context.Context, parts []string) (*grant.Request, 
 		if err != nil {
 			return nil, err
 		}
-		link = strings.ToValidUTF8(strings.ReplaceAll(string(text), "\x00", ""), "") // a link is ASCII, also in UTF-16
+		link = string(text)
 	}
-	r, err := grant.ParseLink(link)
+	r, err := grant.ParseLink(input.Link(link))
 	if err != nil {
 		return nil, cli.Usage(err)
 	}

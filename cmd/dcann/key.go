@@ -1,40 +1,46 @@
 package main
 
 import (
+	"cmp"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
 func newKeyCommand(a *app) *cobra.Command {
 	return cli.Group("key", "make keys and look at them",
-		`A key is a file: PKCS#8 in PEM, mode 0600, for Ed25519 or ECDSA P-256. Its public
-half is written as a Multikey, z6Mk… or zDn…, and is what a passport lists.
+		`A key is a file, for Ed25519 or ECDSA P-256. Its public half is written as a Multikey,
+z6Mk… or zDn…, and is what a passport lists. dcann writes PKCS#8 in PEM, with mode 0600. It also
+reads SEC1, DER, JWK and the keys of OpenSSH. Where a key is only listed, its public half is enough.
 
 A key file can be anywhere. A key with a name is a file in your wallet directory (--wallet):
 other commands take the name where they take a file, unless a file of that name is there.`,
-		newKeyNewCommand(a), newKeyShowCommand(a), newKeyListCommand(a))
+		newKeyNewCommand(a), newKeyShowCommand(a), newKeyListCommand(a), newKeySealCommand(a), newKeyUnsealCommand(a))
 }
 
 type keyView struct {
 	Key       jws.Multikey  `json:"key"`
 	Algorithm jws.Algorithm `json:"algorithm"`
 	File      string        `json:"file"`
+	Sealed    bool          `json:"sealed,omitzero"` // key list leaves Key and Algorithm empty then
 }
 
 func newKeyNewCommand(a *app) *cobra.Command {
 	var alg, out, name string
+	var seal bool
 	c := &cobra.Command{
 		Use:   "new (--out FILE | --name NAME)",
 		Short: "make a key; prints its public half",
 		Long: `Makes a private key, writes it to a file that only you can read, and prints the
 public half. An existing file is never written over.`,
 		Example: `  dcann key new --out alice.pem
-  dcann key new --alg ES256 --name phone`,
+  dcann key new --alg ES256 --name phone
+  dcann key new --seal --out safe.pem`,
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error {
 			if alg != string(jws.Ed25519) && alg != string(jws.ES256) {
@@ -47,7 +53,9 @@ public half. An existing file is never written over.`,
 			if err != nil {
 				return err
 			}
-			if name != "" {
+			if seal {
+				out, err = a.createSealed(out, name, key)
+			} else if name != "" {
 				out, err = a.Wallet.CreateKey(name, key)
 			} else {
 				err = wallet.CreateKey(out, key)
@@ -56,12 +64,13 @@ public half. An existing file is never written over.`,
 				return cli.Usage(err)
 			}
 			a.Say("wrote the private key to %s: keep it, nobody can give it back to you", out)
-			return a.showKey(key, out)
+			return a.showKey(cli.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: out, Sealed: seal})
 		},
 	}
 	c.Flags().StringVar(&alg, "alg", string(jws.Ed25519), "Ed25519, or ES256 (ECDSA P-256)")
 	c.Flags().StringVar(&out, "out", "", "file to write the private key to")
 	c.Flags().StringVar(&name, "name", "", "name to keep the key under in your wallet directory, instead of --out")
+	c.Flags().BoolVar(&seal, "seal", false, "seal the key with a passphrase, as dcann key seal does")
 	cli.Choices(c, "alg", string(jws.Ed25519), string(jws.ES256))
 	return c
 }
@@ -73,11 +82,15 @@ func newKeyShowCommand(a *app) *cobra.Command {
 		Example: `  dcann key show alice.pem`,
 		Args:    cli.Exactly("KEY"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			key, err := a.Key(args[0])
-			if err != nil {
-				return err
+			file, _ := a.KeyPath(args[0])
+			key, err := cli.PeekKey(file)
+			if err == nil && key.Public.Multikey() == "" {
+				key, err = a.Unsealed(key)
 			}
-			return a.showKey(key.PrivateKey, key.File)
+			if err != nil {
+				return cli.Usage(err)
+			}
+			return a.showKey(key)
 		},
 	}
 }
@@ -95,28 +108,27 @@ func newKeyListCommand(a *app) *cobra.Command {
 			}
 			views := make(map[string]keyView, len(names))
 			for _, name := range names {
-				key, err := a.Wallet.Key(name)
+				file, _ := a.Wallet.KeyFile(name)
+				key, err := cli.PeekKey(file)
 				if err != nil {
 					return cli.Usage(err)
 				}
-				file, _ := a.Wallet.KeyFile(name)
-				views[name] = viewOf(key, file)
+				views[name] = viewOf(key)
 			}
 			return a.Show(views, func(w io.Writer) {
 				for _, name := range names {
-					_ = cli.PrintLine(w, "%-12s %s", name, views[name].Key)
+					_ = cli.PrintLine(w, "%-12s %s", name, cmp.Or(views[name].Key, "sealed: dcann key show opens it"))
 				}
 			})
 		},
 	}
 }
 
-func viewOf(key jws.PrivateKey, file string) keyView {
-	public := key.Public()
-	return keyView{Key: public.Multikey(), Algorithm: public.Algorithm(), File: file}
+func viewOf(k cli.KeyFile) keyView {
+	return keyView{Key: k.Public.Multikey(), Algorithm: k.Public.Algorithm(), File: k.Path, Sealed: k.Sealed}
 }
 
-func (a *app) showKey(key jws.PrivateKey, file string) error {
-	v := viewOf(key, file)
+func (a *app) showKey(k cli.KeyFile) error {
+	v := viewOf(k)
 	return a.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Key) })
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 )
@@ -18,9 +19,13 @@ func parseUse(s string) (registry.Purpose, error) {
 		return registry.Purpose{}, cli.Usagef(
 			"--use %q: expected PURPOSE:CLASS, such as ServicePersonalisation:PurchasesAndSpendingHabit", s)
 	}
-	use := registry.Purpose{
-		Purpose: expand(dpv.PurposePrefix, strings.Split(purposes, "+")),
-		Class:   expand(dpv.PersonalDataPrefix, strings.Split(classes, "+")),
+	var use registry.Purpose
+	var err error
+	if use.Purpose, err = termsOfUse(input.Purposes, dpv.PurposePrefix, purposes); err != nil {
+		return use, err
+	}
+	if use.Class, err = termsOfUse(input.Classes, dpv.PersonalDataPrefix, classes); err != nil {
+		return use, err
 	}
 	if len(parts) == 1 {
 		return use, nil
@@ -31,6 +36,9 @@ func parseUse(s string) (registry.Purpose, error) {
 	}
 	for _, part := range parts[1:] {
 		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		if name, value = strings.ToLower(input.Trim(name)), input.Days(value); name == "frequency" {
+			value = input.Frequency(value)
+		}
 		bound, ok := unset[name]
 		if !ok {
 			return use, cli.Usagef("--use %q: after a comma, expected life=, frequency= or retention=, each once; "+
@@ -42,6 +50,18 @@ func parseUse(s string) (registry.Purpose, error) {
 		}
 	}
 	return use, nil
+}
+
+// termsOfUse returns the IRIs of TERM+TERM….
+func termsOfUse(v input.Vocabulary, base, typed string) (names []string, _ error) {
+	for word := range strings.SplitSeq(typed, "+") {
+		name, err := v.Term(word)
+		if err != nil {
+			return nil, cli.Usagef("--use: %q: %v", word, err)
+		}
+		names = append(names, name)
+	}
+	return expand(base, names), nil
 }
 
 // formatUse returns a use as --use takes it.

@@ -112,7 +112,7 @@ func (a *app) withHolder(ctx context.Context, run func(*holder.Holder) error) (e
 			return err
 		}
 	}
-	h := &holder.Holder{Wallet: a.wallet(), Send: a.send, Patience: a.Timeout, StallLimit: a.Timeout}
+	h := &holder.Holder{Wallet: a.wallet(), Send: a.send, ReadKey: a.ReadKey, Patience: a.Timeout, StallLimit: a.Timeout}
 	if a.Timeout == defaultTimeout { // a gate may need longer to store a large file
 		h.StallLimit = time.Minute
 	}

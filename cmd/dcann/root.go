@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"strings"
 	"time"
 
@@ -45,9 +44,14 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
 	root.SetIn(a.Stdin)
-	root.SetFlagErrorFunc(flagError)
+	root.SetFlagErrorFunc(cli.FlagError)
 	a.addSharedFlags(root.PersistentFlags())
-	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return a.begin(c) }
+	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
+		if err := a.begin(c); err != nil {
+			return err
+		}
+		return a.checkTyped(c, args)
+	}
 	root.AddCommand(
 		demo.NewCommand(a.Session, a.again),
 		serve.NewCommand(a.Session),
@@ -59,6 +63,7 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		newGrantCommand(a),
 		newReceiptsCommand(a),
 		newKeyCommand(a),
+		newVocabularyCommand(a),
 		newPassportCommand(a),
 		newStrandCommand(a),
 		newOrgCommand(a),
@@ -109,6 +114,7 @@ func (a *app) addSharedFlags(flags *pflag.FlagSet) {
 	flags.StringVar((*string)(&a.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
 	flags.StringVar(&a.outboxDir, "outbox", "", "where what is signed is kept until it is answered (DCANN_OUTBOX; default: beside the key)")
 	flags.StringVar(&a.trustFile, "trust", "", "`file` that says whose signatures a proof needs (DCANN_TRUST; default: trust.txt in your wallet directory)")
+	flags.StringVar(&a.PassphraseFile, "passphrase-file", "", cli.PassphraseUsage)
 	flags.DurationVar(&a.proofWait, "proof-wait", defaultProofWait, "how long an operation waits for its proof; 0 keeps none (DCANN_PROOF_WAIT)")
 }
 
@@ -142,15 +148,6 @@ func (a *app) begin(c *cobra.Command) error {
 	return nil
 }
 
-// flagError says what is wrong with a flag, and where its help is.
-func flagError(c *cobra.Command, err error) error {
-	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
-		f := wrong.GetFlag()
-		return cli.Usagef("--%s %q: %v: see %s --help", f.Name, wrong.GetValue(), cli.Expected(f, wrong.Unwrap()), c.CommandPath())
-	}
-	return cli.Usagef("%v: see %s --help", err, c.CommandPath())
-}
-
 // newHelpCommand replaces cobra's help command, which reports no error for an unknown command.
 func newHelpCommand(root *cobra.Command) *cobra.Command {
 	return &cobra.Command{
@@ -159,7 +156,8 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
 			if err != nil || len(rest) > 0 {
-				return cli.Usagef("there is no command %q: see dcann --help", strings.Join(args, " "))
+				return cli.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "),
+					cli.NearCommand(c, strings.Join(rest[:min(len(rest), 1)], "")))
 			}
 			c.InitDefaultHelpFlag()
 			return c.Help()

@@ -106,18 +106,22 @@ func (a *app) trustText() (text []byte, path string, err error) {
 	if path = a.trustFile; path == "" && a.Wallet != "" {
 		path = a.Wallet.TrustFile()
 	}
-	if text, err = cli.ReadAtMost(path, proof.MaxTrust); a.trustFile == "" && errors.Is(err, fs.ErrNotExist) {
+	if text, err = cli.ReadTrust(path); a.trustFile == "" && errors.Is(err, fs.ErrNotExist) {
 		err = errNoTrust
 	}
 	return text, path, err
 }
 
 func readTrust(path string) (wallet.Trusted, error) {
-	t, err := wallet.ReadTrust(path)
+	text, err := cli.ReadTrust(path)
 	if err != nil {
-		return t, cli.Usage(err)
+		return wallet.Trusted{}, err
 	}
-	return t, nil
+	trust, err := proof.ParseTrust(text)
+	if err != nil {
+		return wallet.Trusted{}, cli.Usagef("%s: %w", path, err)
+	}
+	return wallet.Trusted{Trust: trust, Text: text, From: path}, nil
 }
 
 // demandedTrust returns what the user wants a bundle to be checked against: --trust, or else the root zone, or

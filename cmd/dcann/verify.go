@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -167,12 +168,15 @@ func checkAgreement(a, b verified) error {
 func (a *app) readBundle(file string) (_ *proof.Bundle, err error) {
 	var pages []byte
 	if file == "-" {
-		pages, err = cli.ReadLimited(a.Stdin, "standard input", proof.MaxPagesBytes)
+		pages, err = a.ReadStdin(a.command.Context(), "standard input", proof.MaxPagesBytes)
 	} else {
-		pages, err = cli.ReadAtMost(file, proof.MaxPagesBytes)
+		pages, err = cli.ReadText(file, proof.MaxPagesBytes)
 	}
 	if err != nil {
 		return nil, err
+	}
+	if plain, err := input.JSON(pages); err == nil { // otherwise the parser says what is wrong
+		pages = plain
 	}
 	return proof.ParsePages(pages)
 }

@@ -32,12 +32,15 @@ func list(values []string) string {
 	return strings.Join(values, "")
 }
 
-// DidYouMean returns the end of a message, such as ": did you mean resolve?", or "" if Nearest finds nothing.
-func DidYouMean(typed string, valid []string) string {
-	if near := Nearest(typed, valid); len(near) > 0 {
-		return ": did you mean " + list(near) + "?"
+// DidYouMean is Suggest for what Nearest finds.
+func DidYouMean(typed string, valid []string) string { return Suggest(Nearest(typed, valid)) }
+
+// Suggest returns the end of a message, such as ": did you mean resolve?", or "" without values.
+func Suggest(values []string) string {
+	if len(values) == 0 {
+		return ""
 	}
-	return ""
+	return ": did you mean " + list(values) + "?"
 }
 
 // Nearest returns up to three valid values that typed may be a slip for, or a part of. They are equally near.

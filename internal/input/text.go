@@ -41,3 +41,13 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	}
 	return trimmed, nil
 }
+
+// PEM returns text without the indentation and the empty lines that PEM gets in a mail or in a configuration.
+func PEM(text []byte) (blocks []byte) {
+	for line := range bytes.Lines(text) {
+		if line = bytes.TrimSpace(PlainSpaces(line)); len(line) > 0 {
+			blocks = append(append(blocks, line...), '\n')
+		}
+	}
+	return blocks
+}

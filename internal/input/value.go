@@ -14,21 +14,34 @@ func isBlank(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, 
 
 const quotes = "\"'`“”„‘’‚«»‹›"
 
-// Trim removes the blanks and the quotes around a value.
+// Trim removes the blanks and the pairs of quotes around a value.
 func Trim(typed string) string {
-	return strings.TrimFunc(typed, func(r rune) bool { return isBlank(r) || strings.ContainsRune(quotes, r) })
+	for {
+		typed = strings.TrimFunc(typed, isBlank)
+		first, opening := utf8.DecodeRuneInString(typed)
+		last, closing := utf8.DecodeLastRuneInString(typed[opening:])
+		if !strings.ContainsRune(quotes, first) || !strings.ContainsRune(quotes, last) {
+			return typed
+		}
+		typed = typed[opening : len(typed)-closing]
+	}
 }
 
-// Token returns a value that has no blanks, such as an identifier or a link, as it was before it was pasted into a
+// Token returns a value that has no blanks, such as an identifier or a key, as it was before it was pasted into a
 // sentence. It removes all blanks, also those of a broken line, and the quotes, brackets and punctuation around it.
 func Token(typed string) string {
+	return strings.TrimRight(strings.TrimLeft(Link(typed), quotes+"<([*"), quotes+">)]*.,;:!?")
+}
+
+// Link is Token for a URL, which may end with punctuation of its own.
+func Link(typed string) string {
 	joined := strings.Map(func(r rune) rune {
 		if isBlank(r) {
 			return -1
 		}
 		return r
 	}, typed)
-	return strings.TrimRight(strings.TrimLeft(joined, quotes+"<([*"), quotes+">)]*.,;:!?")
+	return strings.Trim(joined, quotes+"<>")
 }
 
 // lower changes only ASCII letters, so that no other character becomes one.

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/dcann/dcann/internal/input"
 )
 
 // MaxBytes is the size of the largest file that is read, in bytes.
 const MaxBytes = 1 << 20
 
-// Read reads a file of at most MaxBytes.
+// Read reads a file of at most MaxBytes, however it was saved, and returns it as PEM.
 func Read(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -30,7 +32,7 @@ func readCapped(f *os.File) ([]byte, error) {
 	if n > MaxBytes {
 		return nil, fmt.Errorf("%s: expected at most %d bytes", f.Name(), MaxBytes)
 	}
-	return b.Bytes(), nil
+	return input.Certificates(b.Bytes(), f.Name())
 }
 
 // readKey reads a private key, and refuses a file that everybody can access. It checks the mode of the open

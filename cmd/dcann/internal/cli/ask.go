@@ -6,14 +6,16 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"github.com/dcann/dcann/internal/input"
 )
 
 // Interactive reports whether standard input is a terminal, where a person can be asked.
 func (s *Session) Interactive() bool { return isTerminal(s.Stdin) }
 
-// ReadStdin is ReadLimited for standard input. An interrupt ends it.
+// ReadStdin is ReadText for standard input. An interrupt ends it.
 func (s *Session) ReadStdin(ctx context.Context, name string, limit int) ([]byte, error) {
-	return unlessDone(ctx, func() ([]byte, error) { return ReadLimited(s.Stdin, name, limit) })
+	return unlessDone(ctx, func() ([]byte, error) { return usage(input.NewReader(s.Stdin).ReadAll(name, limit)) })
 }
 
 // unlessDone returns when read does, or when ctx is done. Nothing interrupts a read of a terminal, so read then ends

@@ -20,7 +20,7 @@ func Group(use, short, long string, commands ...*cobra.Command) *cobra.Command {
 // OnlyHolds is the RunE function of a group.
 func OnlyHolds(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return Usagef("%s has no command %q: see %s --help", c.CommandPath(), args[0], c.CommandPath())
+		return noCommand(c, args[0])
 	}
 	return c.Help()
 }

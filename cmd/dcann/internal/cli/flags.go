@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,27 +22,16 @@ func (s *Session) FromEnv(f *pflag.Flag) error {
 	if f.Changed || !ok {
 		return nil
 	}
-	if err := f.Value.Set(value); err != nil {
-		return Usagef("%s=%q: %v", name, value, Expected(f, err))
+	if err := Set(f, value); err != nil {
+		return Usagef("%s=%q: %v", name, value, err)
 	}
 	f.Changed = true
 	return nil
 }
 
-// Expected describes the values that f accepts. err is returned for types that need no description.
-func Expected(f *pflag.Flag, err error) error {
-	switch f.Value.Type() {
-	case "bool":
-		return errors.New("expected true or false")
-	case "int", "uint64":
-		return errors.New("expected a whole number")
-	case "duration":
-		return errors.New("expected a duration such as 90s or 1h30m")
-	}
-	return err
-}
+const choicesAnnotation = "dcann_choices"
 
-// Choices gives the shell completion the values that a flag takes.
+// Choices names the values that a flag takes, for the shell completion and for Set.
 func Choices(c *cobra.Command, flag string, values ...string) {
 	complete := func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return values, cobra.ShellCompDirectiveNoFileComp
@@ -51,9 +39,15 @@ func Choices(c *cobra.Command, flag string, values ...string) {
 	if err := c.RegisterFlagCompletionFunc(flag, complete); err != nil {
 		panic("completion of --" + flag + ": " + err.Error()) // a bug: there is no such flag
 	}
+	f := c.Flag(flag)
+	if f.Annotations == nil {
+		f.Annotations = map[string][]string{}
+	}
+	f.Annotations[choicesAnnotation] = values
 }
 
 // SharedFlags returns the flags that all commands share. Each also has an environment variable.
 func SharedFlags() []string {
-	return []string{"registry", "ca", "insecure", "proxy-all", "output", "timeout", "retry", "wallet", "outbox", "trust", "proof-wait"}
+	return []string{"registry", "ca", "insecure", "proxy-all", "output", "timeout", "retry", "wallet", "outbox", "trust", "proof-wait",
+		"passphrase-file"}
 }

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"strings"
 
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/wallet"
 )
 
 // Signer is a private key and the name of its file. Pass it on instead of reading the file again, because the
@@ -20,16 +22,18 @@ type Signer struct {
 // Key reads the private key that a flag names: a key file or, if there is no such file, the name of a key in
 // the wallet directory. Its errors are usage errors.
 func (s *Session) Key(name string) (Signer, error) {
-	file, kept := s.keyFile(name)
-	key, err := wallet.ReadKey(file)
-	if err != nil {
+	file, kept := s.KeyPath(name)
+	key, err := s.ReadKey(file)
+	if err != nil && !exists(file) {
+		return Signer{}, Usagef("%w%s", err, s.nearKey(name))
+	} else if err != nil {
 		return Signer{}, Usage(err)
 	}
 	return Signer{key, file, kept}, nil
 }
 
-// keyFile returns the file of the key that a flag names.
-func (s *Session) keyFile(name string) (file string, kept bool) {
+// KeyPath returns the file of the key that a flag names.
+func (s *Session) KeyPath(name string) (file string, kept bool) {
 	if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
 		return name, false
 	}
@@ -43,22 +47,46 @@ func (s *Session) keyFile(name string) (file string, kept bool) {
 	return file, true
 }
 
-// PublicKey returns the key that a flag names: a Multikey, or the public half of a private key that Key
-// finds. private is nil for a Multikey.
+// PublicKey returns the key that a flag names: a Multikey, or the public key in a file that Key would find. private
+// is nil unless that file has the private key.
 func (s *Session) PublicKey(arg string) (public jws.Multikey, private *Signer, err error) {
 	if key, err := jws.ParseMultikey(arg); err == nil {
 		return key.Multikey(), nil, nil
 	}
-	if file, _ := s.keyFile(arg); file == arg {
-		if _, err := os.Stat(arg); errors.Is(err, fs.ErrNotExist) {
-			return "", nil, Usagef("key %q: expected a key file, or a Multikey (z6Mk… or zDn…), or the name of a key in your wallet directory", arg)
-		}
+	file, kept := s.KeyPath(arg)
+	k, err := s.OpenKey(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && !exists(file):
+		return s.typedKey(arg)
+	case err != nil:
+		return "", nil, Usage(err)
+	case k.Private != nil:
+		private = &Signer{*k.Private, file, kept}
 	}
-	key, err := s.Key(arg)
-	if err != nil {
-		return "", nil, err
+	return k.Public.Multikey(), private, nil
+}
+
+func exists(file string) bool {
+	_, err := os.Stat(file)
+	return err == nil
+}
+
+// typedKey is PublicKey for an argument that names no file.
+func (s *Session) typedKey(arg string) (jws.Multikey, *Signer, error) {
+	key, err := keyfile.ParseMultikey(arg)
+	if text := input.Token(arg); err != nil && len(text) > 40 && text[0] == 'z' && !strings.ContainsAny(text, "/.") {
+		return "", nil, Usagef("key %q is mistyped: %v", arg, err)
+	} else if err != nil {
+		return "", nil, Usagef("key %q: expected a key file, or a Multikey (z6Mk… or zDn…), or the name of a key in your "+
+			"wallet directory%s", arg, s.nearKey(arg))
 	}
-	return key.Public().Multikey(), &key, nil
+	return key.Multikey(), nil, nil
+}
+
+// nearKey returns the end of a message that names a key of the wallet directory that name may mean.
+func (s *Session) nearKey(name string) string {
+	names, _ := s.Wallet.Keys()
+	return input.DidYouMean(name, names)
 }
 
 // Rotation reads the keys of --rotation, strongest first. Each is a key file, or the Multikey of a key that

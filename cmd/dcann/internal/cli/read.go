@@ -9,12 +9,43 @@ import (
 )
 
 // ReadText reads a text file that a person may have saved, as input.ReadFile does. Its errors are usage errors.
-func ReadText(path string, limit int) ([]byte, error) {
-	text, err := input.ReadFile(path, limit)
+func ReadText(path string, limit int) ([]byte, error) { return usage(input.ReadFile(path, limit)) }
+
+// ReadJSON is ReadText for JSON, as input.JSONFile reads it.
+func ReadJSON(path string, limit int) ([]byte, error) { return usage(input.JSONFile(path, limit)) }
+
+// ReadTrust is ReadText for a trust file.
+func ReadTrust(path string) ([]byte, error) { return usage(input.TrustFile(path)) }
+
+// ReadStatement is ReadText for a signed statement.
+func ReadStatement(path string) ([]byte, error) { return usage(input.Statement(path)) }
+
+func usage(text []byte, err error) ([]byte, error) {
 	if err != nil {
 		return nil, Usage(err)
 	}
 	return text, nil
+}
+
+// ReadWritten decodes a JSON file that a person has written, and that is not signed yet. Its errors are usage errors.
+func (s *Session) ReadWritten(path string, limit int, v any) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return Usage(err)
+	}
+	defer f.Close()
+	saved := input.NewReader(f)
+	text, err := saved.ReadAll(path, limit)
+	if err != nil {
+		return Usage(err)
+	}
+	if line := saved.Guessed(); line > 0 {
+		s.Say("WARNING: line %d of %s is not UTF-8, and is read as Windows-1252: check its letters", line, path)
+	}
+	if err := input.Unmarshal(input.PlainSpaces(text), v); err != nil {
+		return Usagef("%s: %w", path, err)
+	}
+	return nil
 }
 
 // ReadAtMost reads a file whose exact bytes count. Its errors are usage errors.

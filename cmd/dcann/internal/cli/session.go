@@ -39,6 +39,10 @@ type Session struct {
 	Output   string        // --output: text or json
 	Wallet   wallet.Dir    // --wallet; empty if there is none
 
+	PassphraseFile string               // --passphrase-file
+	passphrase     string               // the one that was given, or typed last
+	unsealed       map[string]unsealing // by the content of the file
+
 	tls     *tls.Config    // the result of TLS; nil before its first call
 	answers *bufio.Scanner // reads Stdin for Ask
 }

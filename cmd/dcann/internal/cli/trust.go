@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/pemfile"
 )
 
 // TLS returns the settings for an https registry. It trusts the authorities in --ca, or else those
@@ -24,7 +24,7 @@ func (s *Session) TLS() (*tls.Config, error) {
 			"Anybody on the way can answer in its place. For trials only.")
 	}
 	if s.CA != "" {
-		text, err := os.ReadFile(s.CA)
+		text, err := pemfile.Read(s.CA)
 		if err != nil {
 			return nil, Usage(fmt.Errorf("--ca: %w", err))
 		}

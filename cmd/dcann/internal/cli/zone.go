@@ -50,7 +50,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	}
 	c.Sources, c.Now, c.Timeout = z.places, s.Now, min(s.Timeout, federation.DefaultTimeout)
 	c.ProxyAll = s.ProxyAll
-	if c.Root, err = ReadAtMost(z.root, federation.MaxRole); err == nil {
+	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err == nil {
 		c.TLS, err = s.TLS()
 	}
 	return c, err

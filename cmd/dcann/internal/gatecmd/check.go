@@ -24,7 +24,7 @@ func Gate() process.Kind {
 			if err := s.check(); err != nil {
 				return []error{err}
 			}
-			_, key := s.gateConfig()
+			_, key := s.gateConfig(a)
 			errs := []error{key, s.CheckLog(), process.CheckCertificate(s.service.TLSCert, s.service.TLSKey, a.Now()), s.checkTrust(a)}
 			if s.stores.upstream != "" { // the other stores cannot be opened without a write or a connection
 				errs = append(errs, s.stores.openFiles(context.Background(), "", new(stores)))

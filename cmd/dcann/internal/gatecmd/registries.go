@@ -109,7 +109,7 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *registries)
 	signers := new(proof.Trust)
 	if s.trust != "" {
 		var err error
-		if text, err = cli.ReadAtMost(s.trust, proof.MaxTrust); err == nil {
+		if text, err = cli.ReadTrust(s.trust); err == nil {
 			signers, err = proof.ParseTrust(text)
 		}
 		if err != nil {

@@ -109,7 +109,7 @@ func (s *settings) run(ctx context.Context, a *cli.Session, log *slog.Logger) (e
 
 // open opens all parts. After an error, close closes those that are open.
 func (v *server) open(ctx context.Context, a *cli.Session, s *settings) error {
-	config, err := s.gateConfig()
+	config, err := s.gateConfig(a)
 	if err != nil {
 		return err
 	}

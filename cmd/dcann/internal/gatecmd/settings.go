@@ -13,9 +13,9 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -58,6 +58,7 @@ func newSettings(c *cobra.Command, names ...string) *settings {
 
 func (s *settings) add(f *pflag.FlagSet) {
 	s.Flags.Add(f)
+	process.AddPassphrase(f)
 	s.stores.add(f)
 	s.registries.add(f)
 	s.addLimits(f)
@@ -108,7 +109,7 @@ func (s *settings) check() (err error) {
 			return cli.Usagef("expected --%s (%s): see dcann gate --help", name, f.Usage)
 		}
 	}
-	if _, err := registry.ParseID(s.provider); err != nil {
+	if _, err := input.ID(s.provider); err != nil {
 		return cli.Usagef("--provider: %v", err)
 	}
 	if _, _, err := net.SplitHostPort(s.monitor); s.monitor != "" && err != nil {
@@ -161,12 +162,12 @@ func (s *settings) revocationsPath() string {
 }
 
 // gateConfig returns the part of the handler's configuration that needs no store and no registry.
-func (s *settings) gateConfig() (gate.Config, error) {
+func (s *settings) gateConfig(a *cli.Session) (gate.Config, error) {
 	id, file, named := strings.Cut(s.signKey, "=")
 	if !named {
 		id, file = "", s.signKey
 	}
-	key, err := wallet.ReadKey(file)
+	key, err := a.ReadKey(file)
 	if err != nil {
 		return gate.Config{}, cli.Usage(fmt.Errorf("--sign-key: %w", err))
 	}

@@ -109,7 +109,7 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 	case s.upstream != "":
 		var credential []byte
 		if s.upstreamAuth != "" {
-			if credential, err = cli.ReadAtMost(s.upstreamAuth, maxCredential); err != nil {
+			if credential, err = cli.ReadText(s.upstreamAuth, maxCredential); err != nil {
 				return fmt.Errorf("--upstream-auth-file: %w", err)
 			}
 		}

@@ -35,6 +35,9 @@ type Holder struct {
 	// Confirm shows lines to the person, and asks a question. It fails if it cannot ask.
 	Confirm func(lines []string, question string) (bool, error)
 
+	// ReadKey reads a key file, which may be sealed.
+	ReadKey func(path string) (jws.PrivateKey, error)
+
 	// Patience is how long a gate may take to see a change that the registry has published.
 	Patience time.Duration
 
@@ -65,7 +68,7 @@ func (h *Holder) Open(ctx context.Context) (err error) {
 			"or see dcann wallet recover --help",
 			h.Wallet.Dir)
 	}
-	if h.keys, err = h.Owner.Keys.read(h.Wallet.Dir); err != nil {
+	if h.keys, err = h.readKeys(h.Owner.Keys); err != nil {
 		return err
 	}
 	if err = h.load(ctx); err == nil {

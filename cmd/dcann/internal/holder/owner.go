@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -56,9 +57,12 @@ func (o Owner) Write(dir wallet.Dir) error {
 
 type keys struct{ rotation, grant, auth jws.PrivateKey }
 
-func (n KeyNames) read(dir wallet.Dir) (k keys, err error) {
+func (h *Holder) readKeys(n KeyNames) (k keys, err error) {
 	for key, name := range map[*jws.PrivateKey]string{&k.rotation: n.Rotation, &k.grant: n.Grant, &k.auth: n.Auth} {
-		if *key, err = dir.Key(name); err != nil {
+		file, _ := h.Wallet.Dir.KeyFile(name)
+		if *key, err = h.ReadKey(file); errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
+			return k, invalid("%v", err)
+		} else if err != nil {
 			return k, invalid("%v: put back a copy, or get new keys with dcann wallet recover", err)
 		}
 	}
@@ -109,7 +113,7 @@ func (h *Holder) begin(command string) (k keys, err error) {
 			return k, err
 		}
 	}
-	return h.Owner.NewKeys.read(h.Wallet.Dir)
+	return h.readKeys(h.Owner.NewKeys)
 }
 
 // finish makes the new keys those of the wallet.

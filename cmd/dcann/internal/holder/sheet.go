@@ -1,7 +1,6 @@
 package holder
 
 import (
-	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -15,6 +14,7 @@ import (
 	bip39 "github.com/blinklabs-io/go-bip39"
 	"rsc.io/qr"
 
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -104,25 +104,14 @@ var halfBlocks = map[[2]bool]rune{{false, false}: ' ', {true, false}: '▀', {fa
 var (
 	sheetNote  = regexp.MustCompile(`#[^\r\n]*`)
 	sheetToken = regexp.MustCompile(sheetMark + `\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+`)
-	notText    = map[string]string{"%PDF": "a PDF file", "PK\x03\x04": "the file of a word processor", `{\rtf`: "an RTF file",
-		"\x89PNG": "a picture", "\xff\xd8\xff": "a picture"}
 )
 
-// ParseSheet reads a sheet as it was saved, typed or scanned. All that counts in it is ASCII, so the encoding
-// does not matter. It does not check that the words belong together: Key does. The error's kind is Invalid.
+// ParseSheet reads a sheet as it was saved, typed or scanned. It does not check that the words belong
+// together: Key does. The error's kind is Invalid.
 func ParseSheet(text []byte) (s Sheet, err error) {
-	for start, what := range notText {
-		if bytes.HasPrefix(text, []byte(start)) {
-			return s, invalid("the sheet is %s: expected plain text; type its identifier and its words", what)
-		}
-	}
-	plain := make([]byte, 0, len(text))
-	for _, c := range text {
-		if c != 0 && c < 0x80 { // UTF-16 has a 0 beside each character
-			plain = append(plain, c)
-		} else if c != 0 {
-			plain = append(plain, ' ')
-		}
+	plain, err := input.Text(text, "the sheet")
+	if err != nil {
+		return s, invalid("%v", err)
 	}
 	words, next := map[int]string{}, 1
 	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {

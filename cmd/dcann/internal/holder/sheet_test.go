@@ -98,7 +98,7 @@ func TestTheFaultOfASheetIsNamed(t *testing.T) {
 		"has no identifier":              strings.Join(example.Words, " "),
 		"identifier on the sheet is mis": with(":xz:b", ":xz:"),
 		"dcann-recovery-2: this dcann":   with("recovery-1", "recovery-2"),
-		"is a PDF file":                  "%PDF-1.7\n",
+		"it is a PDF":                    "%PDF-1.7\n",
 		"from another sheet":             other.line(),
 	} {
 		s, err := ParseSheet([]byte(saved))

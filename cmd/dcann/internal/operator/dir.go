@@ -16,12 +16,14 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/peer"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -46,11 +48,11 @@ func (d clusterDir) logKey() (string, error) {
 	if d.LogHost == "" {
 		return "", errors.New("the registry signs no log: give --log-host your host name")
 	}
-	key, err := jws.ParsePrivateKey(d.checkpointKey)
+	key, err := keyfile.Parse(d.checkpointKey)
 	if err != nil {
 		return "", err
 	}
-	return notary.VerifierKey(proof.Origin(d.LogHost, d.Country, 0), key.Public())
+	return notary.VerifierKey(proof.Origin(d.LogHost, d.Country, 0), key.Public)
 }
 
 // publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.
@@ -156,7 +158,7 @@ type member struct {
 func openClusterDir(dir string) (clusterDir, []member, error) {
 	d := newClusterDir(layout{Dir: dir})
 	var err error
-	if d.trusted, err = os.ReadFile(filepath.Join(dir, authorityCertFile)); err != nil {
+	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {
 		return d, nil, cli.Usagef("%v: expected a directory that dcann cluster init made", err)
 	}
 	key, err := wallet.ReadSecret(filepath.Join(dir, authorityKeyFile))
@@ -204,8 +206,8 @@ func (d *clusterDir) agree(members []member) error {
 		if m.config.Policy == "" {
 			continue // it has begun, and needs no first policy
 		}
-		text, err := os.ReadFile(m.config.Policy)
-		switch {
+		text, err := input.Statement(m.config.Policy)
+		switch text = append(text, '\n'); {
 		case err != nil:
 			return cli.Usage(fmt.Errorf("%s: policy: %w", m.file, err))
 		case policy == "":

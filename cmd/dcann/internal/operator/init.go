@@ -189,7 +189,7 @@ func founders(plan []plannedNode) []calls.Peer {
 // accreditation key signs it.
 func (d *clusterDir) found(a *cli.Session, country, policyFile string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
-		if d.policy, err = readStatement(policyFile); err != nil {
+		if d.policy, err = cli.ReadStatement(policyFile); err != nil {
 			return err
 		}
 		p, err := registry.ParsePolicy(d.policy, nil)

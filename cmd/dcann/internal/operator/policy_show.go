@@ -1,11 +1,9 @@
 package operator
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"time"
 
@@ -16,20 +14,6 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// readStatement reads a file that holds a signed statement.
-func readStatement(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, cli.Usage(err)
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, registry.MaxStatement+2))
-	if err != nil {
-		return nil, cli.Usage(err)
-	}
-	return bytes.TrimSpace(text), nil
-}
 
 func newPolicyShowCommand(a *cli.Session) *cobra.Command {
 	return &cobra.Command{
@@ -42,7 +26,7 @@ the registry's to say.`,
 		Example: `  dcann policy show fr.jwt`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			text, err := readStatement(args[0])
+			text, err := cli.ReadStatement(args[0])
 			if err != nil {
 				return err
 			}

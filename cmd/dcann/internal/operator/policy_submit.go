@@ -21,7 +21,7 @@ would refuse the whole country. It says what to ask the board for.`,
   dcann cluster policy --config D/n1/node.yaml xa-2.jwt`,
 		Args: cli.Exactly("POLICY"),
 		RunE: func(c *cobra.Command, args []string) error {
-			text, err := readStatement(args[0])
+			text, err := cli.ReadStatement(args[0])
 			if err != nil {
 				return err
 			}

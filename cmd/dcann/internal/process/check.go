@@ -45,7 +45,8 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 	best := -2
 	for _, kind := range kinds {
 		// The file alone counts, and its settings must not reach the next file.
-		flags, own := kind.New(&cli.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output})
+		flags, own := kind.New(&cli.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output,
+			PassphraseFile: a.PassphraseFile, Env: map[string]string{cli.PassphraseVariable: a.Env[cli.PassphraseVariable]}})
 		_ = flags.Set("config", path) // any text is valid
 		fit := 0
 		for name := range values {
@@ -68,7 +69,7 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 	return result
 }
 
-func readFile(path string) (map[string]string, error) {
+func readFile(path string) (map[string]setting, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -1,8 +1,6 @@
 package process
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -12,13 +10,10 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 )
-
-// maxConfigFile is the largest size of a configuration file, in bytes.
-const maxConfigFile = 1 << 20
 
 // Configure sets the flags that the command line did not set: first from the environment, then from the YAML
 // file of --config or DCANN_CONFIG. An unknown name in the file is an error. An unknown DCANN_ variable is
@@ -34,11 +29,13 @@ func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 		return err
 	}
 	warnOfUnknown(a, flags)
-	path := flags.Lookup("config").Value.String()
-	if path == "" {
-		return nil
+	if path := flags.Lookup("config").Value.String(); path != "" {
+		err = SetFromFile(flags, path)
 	}
-	return SetFromFile(flags, path)
+	if f := flags.Lookup("passphrase-file"); f != nil && f.Value.String() != "" { // see AddPassphrase
+		a.PassphraseFile = f.Value.String()
+	}
+	return err
 }
 
 // SetFromFile sets the flags that have no value yet from a YAML file.
@@ -58,20 +55,23 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	if err != nil {
 		return err
 	}
-	for name, value := range values {
-		f := flags.Lookup(name)
-		if f == nil || name == "config" || name == "help" {
-			return cli.Usagef("%s: there is no setting %q: the names are those of the command's flags", path, name)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		f, value, line := flags.Lookup(name), values[name].text, values[name].line
+		if f == nil || isNoSetting(name) {
+			return cli.Usagef("%s: there is no setting %q (line %d): the names are those of the command's flags%s",
+				path, name, line, input.DidYouMean(name, slices.DeleteFunc(cli.FlagNames(flags), isNoSetting)))
 		}
 		if f.Changed {
 			continue
 		}
-		if err := f.Value.Set(located(f, filepath.Dir(path), value)); err != nil {
-			return cli.Usagef("%s: %s: %q: %v", path, name, value, cli.Expected(f, err))
+		if err := cli.Set(f, located(f, filepath.Dir(path), value)); err != nil {
+			return cli.Usagef("%s: %s: %q: %v (line %d)", path, name, value, err, line)
 		}
 	}
 	return nil
 }
+
+func isNoSetting(flag string) bool { return flag == "config" || flag == "help" }
 
 // IsPath marks a flag whose value is a path. IsSocket marks a flag whose value may be unix:PATH, and IsKey
 // one whose value is [ID=]PATH.
@@ -124,48 +124,9 @@ func pathFrom(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// readConfig reads a flat YAML mapping. A list becomes the text that a flag with several values takes.
-func readConfig(text io.Reader, path string) (map[string]string, error) {
-	all, err := io.ReadAll(io.LimitReader(text, maxConfigFile+1))
-	if err != nil {
-		return nil, cli.Usage(fmt.Errorf("--config %s: %w", path, err))
-	}
-	if len(all) > maxConfigFile {
-		return nil, cli.Usagef("--config %s: expected at most %d bytes", path, maxConfigFile)
-	}
-	var nodes map[string]yaml.Node
-	documents := yaml.NewDecoder(bytes.NewReader(all))
-	err = documents.Decode(&nodes)
-	if errors.Is(err, io.EOF) {
-		return nil, nil // an empty file sets nothing
-	}
-	if err != nil {
-		return nil, cli.Usage(fmt.Errorf("--config %s: %w", path, err))
-	}
-	if err := documents.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, cli.Usagef("--config %s: a second YAML document begins after a line ---: expected one; put all settings above that line, and remove it", path)
-	}
-	values := make(map[string]string, len(nodes))
-	for name, n := range nodes {
-		switch {
-		case n.Kind == yaml.ScalarNode && n.Tag != "!!null":
-			values[name] = n.Value
-		case n.Kind == yaml.SequenceNode:
-			var items []string
-			if err := n.Decode(&items); err != nil {
-				return nil, cli.Usage(fmt.Errorf("--config %s: %s: %w", path, name, err))
-			}
-			values[name] = strings.Join(items, ",")
-		default:
-			return nil, cli.Usagef("--config %s: %s: expected a value or a list of values", path, name)
-		}
-	}
-	return values, nil
-}
-
 // warnOfUnknown warns of DCANN_ variables that set nothing, and suggests a similar name.
 func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
-	var known []string
+	known := []string{cli.PassphraseVariable}
 	flags.VisitAll(func(f *pflag.Flag) { known = append(known, cli.Variable(f.Name)) })
 	for _, name := range cli.SharedFlags() {
 		known = append(known, cli.Variable(name))
@@ -174,33 +135,14 @@ func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
 		if !strings.HasPrefix(name, cli.VariablePrefix) || slices.Contains(known, name) {
 			continue
 		}
-		hint := ""
-		nearest := slices.MinFunc(known, func(x, y string) int { return distance(name, x) - distance(name, y) })
-		if distance(name, nearest) <= 3 {
-			hint = ": did you mean " + nearest + "?"
+		var short []string // the prefix would make all names look alike
+		for _, variable := range known {
+			short = append(short, strings.TrimPrefix(variable, cli.VariablePrefix))
 		}
-		a.Say("dcann: %s in the environment sets nothing%s", name, hint)
-	}
-}
-
-// distance returns the Levenshtein distance: how many bytes must be inserted, removed or replaced to turn a
-// into b.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		above := row[0] // the value above and to the left
-		row[0] = i + 1
-		for j := range len(b) {
-			replaced := above
-			if a[i] != b[j] {
-				replaced++
-			}
-			above = row[j+1]
-			row[j+1] = min(replaced, above+1, row[j]+1)
+		near := input.Nearest(strings.TrimPrefix(name, cli.VariablePrefix), short)
+		for i := range near {
+			near[i] = cli.VariablePrefix + near[i]
 		}
+		a.Say("dcann: %s in the environment sets nothing%s", name, input.Suggest(near))
 	}
-	return row[len(b)]
 }

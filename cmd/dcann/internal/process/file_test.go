@@ -12,13 +12,15 @@ import (
 func TestSettingsAreOneDocument(t *testing.T) {
 	t.Parallel()
 	for text, says := range map[string]string{
-		"name: n1\nhttp: :80\n":              "",
-		"---\nname: n1\n":                    "",
-		"# nothing\n":                        "",
-		"name: n1\n---\nhttp: :80\n":         "second YAML document",
-		"name: n1\n---\n":                    "second YAML document",
-		"name: n1\n...\n: {\n":               "second YAML document",
-		strings.Repeat("#\n", maxConfigFile): "expected at most",
+		"name: n1\nhttp: :80\n":                  "",
+		"---\nname: n1\n":                        "",
+		"\ufeffname:\u00a0n1\r\u00a0\rhttp: :80": "",
+		"node:\n\t- a\n":                         "line 2 is indented with a tab",
+		"# nothing\n":                            "",
+		"name: n1\n---\nhttp: :80\n":             "second YAML document",
+		"name: n1\n---\n":                        "second YAML document",
+		"name: n1\n...\n: {\n":                   "second YAML document",
+		strings.Repeat("#\n", maxConfigFile):     "expected at most",
 	} {
 		_, err := readConfig(strings.NewReader(text), "node.yaml")
 		var usage cli.UsageError

@@ -34,3 +34,9 @@ func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
 	}
 	return networks, nil
 }
+
+// AddPassphrase adds --passphrase-file as a setting of a server that has a key. It takes the place of the shared flag.
+func AddPassphrase(f *pflag.FlagSet) {
+	f.String("passphrase-file", "", cli.PassphraseUsage)
+	Mark(f, IsPath, "passphrase-file")
+}

@@ -1,10 +1,9 @@
 package process
 
 import (
-	"fmt"
-	"math"
 	"strconv"
-	"strings"
+
+	"github.com/dcann/dcann/internal/input"
 )
 
 // Size is the value of a flag that takes a number of bytes, such as 512MiB.
@@ -17,18 +16,11 @@ var sizeUnits = []struct {
 
 // Set implements pflag.Value.
 func (s Size[T]) Set(text string) error {
-	digits, shift := text, 0
-	for _, unit := range sizeUnits {
-		if before, ok := strings.CutSuffix(text, unit.suffix); ok {
-			digits, shift = strings.TrimSpace(before), unit.shift
-		}
+	n, err := input.Size(text)
+	if err == nil {
+		*s.Bytes = T(n)
 	}
-	n, err := strconv.ParseUint(digits, 10, 63)
-	if err != nil || n > math.MaxInt64>>shift {
-		return fmt.Errorf("expected a number of bytes, or one with KiB, MiB, GiB or TiB, such as 512MiB")
-	}
-	*s.Bytes = T(n) << shift
-	return nil
+	return err
 }
 
 // String implements pflag.Value.

@@ -19,22 +19,10 @@ func TestSizes(t *testing.T) {
 			t.Errorf("%q: %d, shown as %q, %v: expected %d, %q", tt.text, n, s, err, tt.want, tt.shown)
 		}
 	}
-	for _, text := range []string{"", "-5", "1MB", "1.5GiB", "MiB", "9000000000TiB", "9223372036854775808"} {
+	for _, text := range []string{"", "-5", "1XB", "1,5GiB", "MiB", "9000000000TiB", "9223372036854775808"} {
 		n := int64(7)
 		if err := (Size[int64]{&n}).Set(text); err == nil || n != 7 || !strings.Contains(err.Error(), "such as 512MiB") {
 			t.Errorf("%q: %d, %v: expected to be told what a size is", text, n, err)
-		}
-	}
-}
-
-func TestDistance(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct {
-		a, b string
-		want int
-	}{{"", "", 0}, {"abc", "", 3}, {"", "abc", 3}, {"DCANN_HTPT", "DCANN_HTTP", 2}, {"kitten", "sitting", 3}} {
-		if got := distance(tt.a, tt.b); got != tt.want {
-			t.Errorf("%s, %s: %d, expected %d", tt.a, tt.b, got, tt.want)
 		}
 	}
 }

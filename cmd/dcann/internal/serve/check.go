@@ -23,7 +23,11 @@ func Node() process.Kind {
 			if err != nil {
 				return []error{err}
 			}
-			return append(c.CheckFiles(), s.CheckLog(), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
+			key := readCheckpointKey(a, &c)
+			if key != nil {
+				c.CheckpointKey = "" // or it is reported twice
+			}
+			return append(c.CheckFiles(), key, s.CheckLog(), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}
 }

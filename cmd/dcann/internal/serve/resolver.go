@@ -95,7 +95,7 @@ func (s *resolverSettings) readTrust(a *cli.Session) (err error) {
 	c := &s.server
 	var text []byte
 	if s.trust != "" {
-		if text, err = cli.ReadAtMost(s.trust, proof.MaxTrust); err == nil {
+		if text, err = cli.ReadTrust(s.trust); err == nil {
 			c.Trust, err = proof.ParseTrust(text)
 		}
 		if err != nil {

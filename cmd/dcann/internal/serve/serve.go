@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -33,6 +34,7 @@ type serveFlags struct {
 func (s *serveFlags) add(f *pflag.FlagSet) {
 	c := &s.config
 	s.Flags.Add(f)
+	process.AddPassphrase(f)
 	f.StringVar(&c.Data, "data", "", "directory that holds the registry; one process at a time")
 	f.StringVar(&c.Name, "name", node.DefaultName, "name of this node, for ever")
 	f.StringVar(&c.HTTP, "http", node.DefaultHTTP, "public address, host:port; port 0 picks a free one")
@@ -105,6 +107,9 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		if err != nil {
 			return err
 		}
+		if err := prepare(c.Context(), a, &config); err != nil {
+			return err
+		}
 		log, err := s.Logger(lines)
 		if err != nil {
 			return err
@@ -113,6 +118,26 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c
+}
+
+// prepare does what may need a person at the terminal. Its errors are usage errors.
+func prepare(ctx context.Context, a *cli.Session, c *node.Config) error {
+	if _, err := os.Stat(filepath.Join(c.Data, node.AccreditationFile)); err != nil && c.Dev && c.Country != "" {
+		if err := a.ConfirmCountry(ctx, c.Country); err != nil {
+			return err
+		}
+	}
+	return readCheckpointKey(a, c)
+}
+
+// readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.
+func readCheckpointKey(a *cli.Session, c *node.Config) (err error) {
+	if c.CheckpointKey != "" {
+		if c.CheckpointSigner, err = a.ReadKey(c.CheckpointKey); err != nil {
+			return cli.Usagef("checkpoint-key: %w", err)
+		}
+	}
+	return nil
 }
 
 // nodeConfig returns the validated Config that the flags describe. Its errors are usage errors.

@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -40,7 +42,7 @@ The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
 			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {
 				s.Say("replaying %s of leaves", cli.ByteCount(info.Size()))
 			}
-			lie, err := audit.Check(f, trust)
+			lie, err := audit.Check(asWritten(f), trust)
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
@@ -48,4 +50,14 @@ The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
 			return s.Show(proved, func(w io.Writer) { _ = cli.PrintLine(w, "proved: %s", lie.Detail) })
 		},
 	}
+}
+
+// asWritten undoes what an editor or a shell has done to evidence. Evidence that begins as it was written is left alone,
+// because leaves may follow, which are not text.
+func asWritten(file io.Reader) io.Reader {
+	r := bufio.NewReader(file)
+	if start, _ := r.Peek(2); string(start) == `{"` {
+		return r
+	}
+	return input.NewReader(r)
 }

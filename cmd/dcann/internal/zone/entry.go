@@ -1,7 +1,6 @@
 package zone
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -107,8 +106,8 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 	if successor == "" && voter.Policy == "" {
 		return cli.Usagef("node %s has no setting policy: if you take the country over, add --successor", voter.Name)
 	} else if successor == "" {
-		text, err := cli.ReadAtMost(voter.Policy, registry.MaxStatement+2)
-		policy, wrong := registry.ParsePolicy(bytes.TrimSpace(text), nil)
+		text, err := cli.ReadStatement(voter.Policy)
+		policy, wrong := registry.ParsePolicy(text, nil)
 		if err = cmp.Or(err, wrong); err != nil {
 			return fmt.Errorf("the setting policy of node %s: %w", voter.Name, err)
 		}

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -196,17 +196,13 @@ func (c *changes) changeCountries(p *board.Proposal) error {
 	c.why.Since = c.Now().UTC().Truncate(time.Second)
 	for _, path := range c.countries {
 		var country federation.Country
-		text, err := cli.ReadAtMost(path, federation.MaxRole)
-		if err == nil {
-			err = json.Unmarshal(text, &country, json.RejectUnknownMembers(true))
-		}
-		if err != nil {
-			return fmt.Errorf("--country %s: %w: see dcann zone propose --help", path, err)
+		if err := c.ReadWritten(path, federation.MaxRole, &country); err != nil {
+			return fmt.Errorf("--country (see dcann zone propose --help): %w", err)
 		}
 		p.SetCountry(country, c.why)
 	}
 	for _, text := range c.statuses {
-		code, status, _ := strings.Cut(text, "=")
+		code, status, _ := strings.Cut(strings.ToLower(input.Token(text)), "=")
 		c.why.Status = federation.Status(status)
 		if err := p.SetStatus(registry.Country(code), c.why); err != nil {
 			return fmt.Errorf("--status: %w", err)

@@ -115,7 +115,7 @@ func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 	if dir == "" || rootFile == "" {
 		return nil, cli.Usagef("to show what the proposal changes, dcann zone sign needs --dir and --zone-root: see dcann zone sign --help")
 	}
-	root, err := cli.ReadAtMost(rootFile, federation.MaxRole)
+	root, err := cli.ReadJSON(rootFile, federation.MaxRole)
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +200,7 @@ func readCopies(paths []string) (p *board.Proposal, err error) {
 }
 
 func readProposal(path string) (*board.Proposal, error) {
-	text, err := cli.ReadAtMost(path, board.MaxProposal)
+	text, err := cli.ReadJSON(path, board.MaxProposal)
 	if err != nil {
 		return nil, err
 	}

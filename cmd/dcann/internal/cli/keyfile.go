@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// KeyFile is a key file that has been read.
+type KeyFile struct {
+	keyfile.Key
+	Path   string
+	Plain  []byte // the file without its seal; nil until it is unsealed
+	Sealed bool
+	saved  []byte
+}
+
+// PeekKey reads a key file, and asks for no passphrase. Like ssh, it refuses a private key without a seal to which
+// other users have access. The error is fs.ErrNotExist if there is no file.
+func PeekKey(path string) (KeyFile, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return KeyFile{}, fmt.Errorf("key file: %w", err)
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return KeyFile{}, fmt.Errorf("key file: %w", err)
+	}
+	k := KeyFile{Path: path}
+	if k.saved, err = ReadLimited(f, path, keyfile.MaxBytes); err != nil {
+		return KeyFile{}, fmt.Errorf("key file: %w", err)
+	}
+	switch k.Key, err = keyfile.Parse(k.saved); {
+	case errors.Is(err, keyfile.ErrSealed):
+		k.Sealed = true
+	case err != nil:
+		return KeyFile{}, fmt.Errorf("key file %s: %w", path, err)
+	case k.Private != nil && info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0:
+		return KeyFile{}, fmt.Errorf("key file %s has mode %04o: others can read it; expected 0600 (chmod 600 %[1]s)",
+			path, info.Mode().Perm())
+	default:
+		k.Plain = k.saved
+	}
+	return k, nil
+}
+
+// OpenKey is PeekKey that also unseals. A run unseals each key once. It is not safe for concurrent use.
+func (s *Session) OpenKey(path string) (KeyFile, error) {
+	k, err := PeekKey(path)
+	if err != nil {
+		return k, err
+	}
+	return s.Unsealed(k)
+}
+
+// Unsealed is the second half of OpenKey.
+func (s *Session) Unsealed(k KeyFile) (KeyFile, error) {
+	if k.Plain != nil {
+		return k, nil
+	}
+	opened, known := s.unsealed[string(k.saved)]
+	if !known {
+		if opened.plain, opened.err = s.Unseal(k.Path, k.saved); s.unsealed == nil {
+			s.unsealed = map[string]unsealing{}
+		}
+		s.unsealed[string(k.saved)] = opened
+	}
+	err := opened.err
+	if k.Plain = opened.plain; err == nil {
+		k.Key, err = keyfile.Parse(k.Plain)
+	}
+	if err != nil {
+		return KeyFile{}, fmt.Errorf("key file %s: %w", k.Path, err)
+	}
+	return k, nil
+}
+
+// unsealing is the result of Session.Unseal.
+type unsealing struct {
+	plain []byte
+	err   error
+}
+
+// ReadKey is OpenKey for a key that is to sign.
+func (s *Session) ReadKey(path string) (jws.PrivateKey, error) {
+	k, err := s.OpenKey(path)
+	switch {
+	case err != nil:
+		return jws.PrivateKey{}, err
+	case k.Private == nil:
+		return jws.PrivateKey{}, fmt.Errorf("key file %s has only a public key: expected the private key, to sign with", path)
+	}
+	return *k.Private, nil
+}

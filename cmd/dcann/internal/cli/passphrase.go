@@ -1,0 +1,154 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"golang.org/x/term"
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/keyfile"
+)
+
+// PassphraseVariable holds the passphrase of sealed keys. No flag does: other users can see a command line.
+const PassphraseVariable = VariablePrefix + "PASSPHRASE"
+
+// PassphraseUsage is the help of --passphrase-file.
+const PassphraseUsage = "`file` whose first line is the passphrase of sealed keys (default: " + PassphraseVariable + ", or ask)"
+
+var errNoPassphrase = errors.New("there is no terminal to ask for the passphrase: give --passphrase-file, or set " +
+	PassphraseVariable)
+
+// Unseal is keyfile.Unseal for the file at path. It tries the passphrase that is known, and asks only if none was given.
+func (s *Session) Unseal(path string, file []byte) (plain []byte, err error) {
+	given, err := s.givenPassphrase()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", keyfile.ErrSealed, err)
+	}
+	if s.passphrase != "" {
+		if plain, err = unsealTyped(file, s.passphrase); given || !errors.Is(err, keyfile.ErrPassphrase) {
+			return plain, err
+		}
+	}
+	for tries := 3; ; tries-- {
+		typed, err := s.askSecret("Passphrase of " + path)
+		if err != nil {
+			return nil, fmt.Errorf("%w, and %w", keyfile.ErrSealed, err)
+		}
+		if plain, err = unsealTyped(file, typed); tries == 1 || !errors.Is(err, keyfile.ErrPassphrase) {
+			s.passphrase = typed
+			return plain, err
+		}
+		s.Say("%v", err)
+	}
+}
+
+// unsealTyped also tries the composed form of the letters, since keyboards and files differ in how they write é.
+func unsealTyped(file []byte, passphrase string) ([]byte, error) {
+	plain, err := keyfile.Unseal(file, passphrase)
+	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
+		if errors.Is(err, keyfile.ErrPassphrase) && !form.IsNormalString(passphrase) {
+			plain, err = keyfile.Unseal(file, form.String(passphrase))
+		}
+	}
+	return plain, err
+}
+
+// givenPassphrase takes the passphrase from --passphrase-file or the environment, if there is one.
+func (s *Session) givenPassphrase() (given bool, err error) {
+	if s.passphrase == "" && s.PassphraseFile != "" {
+		s.passphrase, err = readPassphrase(s.PassphraseFile)
+	} else if s.passphrase == "" {
+		s.passphrase = s.Env[PassphraseVariable]
+	}
+	return s.PassphraseFile != "" || s.Env[PassphraseVariable] != "", err
+}
+
+// readPassphrase returns the first line of a file. Its spaces count.
+func readPassphrase(path string) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", fmt.Errorf("the passphrase: %w", err)
+	}
+	defer f.Close()
+	text, err := ReadLimited(input.NewReader(f), "it", keyfile.MaxBytes)
+	line, _, _ := strings.Cut(string(text), "\n")
+	if err == nil && line == "" {
+		err = errors.New("its first line is empty")
+	}
+	if err != nil {
+		return "", fmt.Errorf("the passphrase in %s: %w", path, err)
+	}
+	return line, nil
+}
+
+// NewPassphrase returns the passphrase to seal a key with: that of file if it is not empty, else the given one unless
+// ask is set, else one that is typed twice. Its errors are usage errors.
+func (s *Session) NewPassphrase(file string, ask bool) (passphrase string, err error) {
+	given := false
+	if file != "" {
+		passphrase, err = readPassphrase(file)
+	} else if given, err = s.givenPassphrase(); given && !ask {
+		passphrase = s.passphrase
+	} else if err == nil {
+		passphrase, err = s.askTwice()
+	}
+	if ask && errors.Is(err, errNoPassphrase) {
+		err = errors.New("it is sealed already: to change its passphrase, give --new-passphrase-file")
+	}
+	if err != nil {
+		return "", Usage(err)
+	}
+	return passphrase, nil
+}
+
+func (s *Session) askTwice() (string, error) {
+	first, err := s.askSecret("New passphrase")
+	if err != nil {
+		return "", err
+	}
+	if first == "" {
+		return "", errors.New("the passphrase is empty: nothing was done")
+	}
+	second, err := s.askSecret("The same again")
+	if err == nil && second != first {
+		err = errors.New("the two passphrases differ: nothing was done")
+	}
+	return first, err
+}
+
+// askSecret reads a line from the terminal without showing it. If standard input is a pipe, a person who sees standard
+// error is asked all the same.
+func (s *Session) askSecret(prompt string) (string, error) {
+	terminal, _ := s.Stdin.(*os.File)
+	if !s.Interactive() {
+		var err error
+		if !isTerminal(s.Stderr) {
+			return "", errNoPassphrase
+		} else if terminal, err = os.Open("/dev/tty"); err != nil {
+			return "", errNoPassphrase
+		}
+		defer terminal.Close()
+	}
+	fd := int(terminal.Fd())
+	before, err := term.GetState(fd)
+	if err != nil {
+		return "", err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	fmt.Fprintf(s.Stderr, "%s: ", Visible(prompt))
+	typed, err := unlessDone(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
+	fmt.Fprintln(s.Stderr)
+	if err != nil {
+		_ = term.Restore(fd, before) // an interrupted read has left the echo off
+		return "", errors.New("no passphrase was typed")
+	}
+	return string(typed), nil
+}

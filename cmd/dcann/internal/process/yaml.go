@@ -1,0 +1,80 @@
+package process
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
+)
+
+// maxConfigFile is the largest size of a configuration file, in bytes.
+const maxConfigFile = 1 << 20
+
+// setting is a value in a configuration file.
+type setting struct {
+	text string
+	line int
+}
+
+var (
+	beforeValue = regexp.MustCompile(`(?m)^[\w\p{Zs}\p{Cf}-]*(:[\p{Zs}\p{Cf}]*)?`)
+	indentedTab = regexp.MustCompile(`(?m)^ *\t`)
+	unspaced    = regexp.MustCompile(`(?m)^[a-z-]+(:[^\s]| *=)`)
+	typographic = regexp.MustCompile(`^[“„‘‚«].*[”“’‘»]$`)
+)
+
+// readConfig reads a flat YAML mapping. A list becomes the text that a flag with several values takes.
+func readConfig(text io.Reader, path string) (map[string]setting, error) {
+	all, err := input.NewReader(text).ReadAll("--config "+path, maxConfigFile)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	all = beforeValue.ReplaceAllFunc(all, input.PlainSpaces)
+	var nodes map[string]yaml.Node
+	documents := yaml.NewDecoder(bytes.NewReader(all))
+	err = documents.Decode(&nodes)
+	if errors.Is(err, io.EOF) {
+		return nil, nil // an empty file sets nothing
+	}
+	if err != nil {
+		return nil, syntaxError(all, path, err)
+	}
+	if err := documents.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
+		return nil, cli.Usagef("--config %s: a second YAML document begins after a line ---: expected one; "+
+			"put all settings above that line, and remove it", path)
+	}
+	values := make(map[string]setting, len(nodes))
+	for name, n := range nodes {
+		var items []string
+		switch {
+		case n.Kind == yaml.ScalarNode && n.Style == 0 && typographic.MatchString(n.Value):
+			return nil, cli.Usagef(`--config %s: %s: its quotes are typographic: expected straight ones, " (line %d)`,
+				path, name, n.Line)
+		case n.Kind == yaml.ScalarNode && n.Tag != "!!null":
+			values[name] = setting{n.Value, n.Line}
+		case n.Kind == yaml.SequenceNode && n.Decode(&items) == nil:
+			values[name] = setting{strings.Join(items, ","), n.Line}
+		default:
+			return nil, cli.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, n.Line)
+		}
+	}
+	return values, nil
+}
+
+// syntaxError names the usual mistakes, for which the parser blames something else or another line.
+func syntaxError(text []byte, path string, err error) error {
+	line := func(at []int) int { return 1 + bytes.Count(text[:at[0]], []byte("\n")) }
+	if at := indentedTab.FindIndex(text); at != nil {
+		return cli.Usagef("--config %s: line %d is indented with a tab: YAML takes only spaces", path, line(at))
+	}
+	if at := unspaced.FindIndex(text); at != nil {
+		return cli.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))
+	}
+	return cli.Usagef("--config %s: %w", path, err)
+}

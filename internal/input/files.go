@@ -1,0 +1,46 @@
+package input
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// TrustFile reads a trust file, and does not parse it. Its words have no blanks, so all blanks are plain.
+func TrustFile(path string) ([]byte, error) {
+	text, err := ReadFile(path, proof.MaxTrust)
+	return PlainSpaces(text), err
+}
+
+// Statement reads a file with one signed statement, which may have been broken into lines or put in quotes.
+func Statement(path string) ([]byte, error) {
+	text, err := ReadFile(path, 2*registry.MaxStatement)
+	return []byte(Token(string(text))), err
+}
+
+// JSONFile reads a file as JSON does. What is signed in it stays as it is.
+func JSONFile(path string, limit int) ([]byte, error) {
+	text, err := ReadFile(path, limit)
+	if err != nil {
+		return nil, err
+	}
+	if text, err = JSON(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return text, nil
+}
+
+// Certificates returns a file of certificates or keys as PEM. It also takes certificates as DER, which Windows exports.
+func Certificates(saved []byte, name string) (blocks []byte, err error) {
+	if certificates, err := x509.ParseCertificates(saved); err == nil {
+		for _, c := range certificates {
+			blocks = append(blocks, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
+		}
+		return blocks, nil
+	}
+	text, err := Text(saved, name)
+	return PEM(text), err
+}

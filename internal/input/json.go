@@ -1,0 +1,132 @@
+package input
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// PlainSpaces returns text with an ordinary space for each unusual one, and without invisible marks. Both come with
+// text that is copied from a web page or a document.
+func PlainSpaces(text []byte) []byte { return bytes.Map(plainSpace, text) }
+
+func plainSpace(r rune) rune {
+	switch {
+	case r < utf8.RuneSelf || !isBlank(r):
+		return r
+	case unicode.IsSpace(r):
+		return ' '
+	}
+	return -1
+}
+
+// JSON returns one or more JSON values with PlainSpaces outside their strings, so the values stay as they are. If the
+// syntax is wrong, the error names the line and the cause.
+func JSON(text []byte) ([]byte, error) {
+	var inString, escaped bool
+	text = bytes.Map(func(r rune) rune {
+		if r == '"' && !escaped {
+			inString = !inString
+		}
+		if escaped = inString && !escaped && r == '\\'; inString {
+			return r
+		}
+		return plainSpace(r)
+	}, text)
+	if len(bytes.TrimSpace(text)) == 0 {
+		return nil, errors.New("it is empty: expected JSON")
+	}
+	for values := jsontext.NewDecoder(bytes.NewBuffer(text)); ; {
+		if _, err := values.ReadValue(); err == io.EOF {
+			return text, nil
+		} else if err != nil {
+			return nil, explain(text, err)
+		}
+	}
+}
+
+// Unmarshal decodes JSON into the struct that v points to, and refuses unknown members. The error names the line.
+func Unmarshal(text []byte, v any) error {
+	text, err := JSON(text)
+	if err != nil {
+		return err
+	}
+	err = json.Unmarshal(text, v, json.RejectUnknownMembers(true))
+	wrong, ok := errors.AsType[*json.SemanticError](err)
+	if !ok {
+		return explain(text, err)
+	}
+	line, member := lineAt(text, wrong.ByteOffset), strings.TrimPrefix(string(wrong.JSONPointer), "/")
+	switch {
+	case errors.Is(err, json.ErrUnknownName):
+		return fmt.Errorf("line %d: unknown member %.60q%s", line, member,
+			DidYouMean(wrong.JSONPointer.LastToken(), members(wrong.GoType)))
+	case wrong.Err != nil:
+		return fmt.Errorf("line %d: %.60q: %w", line, member, wrong.Err)
+	}
+	return fmt.Errorf("line %d: %.60q: expected %s", line, member, kindOf(wrong.GoType))
+}
+
+// explain adds the line to an error of syntax, and names the mistakes that editors and other languages lead to.
+func explain(text []byte, err error) error {
+	wrong, ok := errors.AsType[*jsontext.SyntacticError](err)
+	if !ok {
+		return err
+	}
+	at := min(wrong.ByteOffset, int64(len(text)))
+	r, _ := utf8.DecodeRune(text[at:])
+	cause := fmt.Sprint(wrong.Err)
+	switch {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		cause = "the text ends too early"
+	case r != '"' && strings.ContainsRune(quotes, r):
+		cause = describe(r) + ` stands where a straight " belongs`
+	case r == '/', r == '#':
+		cause = "it has no comments"
+	case r == ',' && bytes.IndexAny(bytes.TrimSpace(text[at+1:]), "]}") == 0,
+		(r == ']' || r == '}') && bytes.HasSuffix(bytes.TrimSpace(text[:at]), []byte(",")):
+		cause = "no comma follows the last item"
+	}
+	return fmt.Errorf("line %d: expected JSON: %s", lineAt(text, at), cause)
+}
+
+func lineAt(text []byte, offset int64) int {
+	return 1 + bytes.Count(text[:min(offset, int64(len(text)))], []byte("\n"))
+}
+
+// members returns the names that a struct has in JSON.
+func members(t reflect.Type) (names []string) {
+	if t == nil || t.Kind() != reflect.Struct {
+		return nil
+	}
+	for _, field := range reflect.VisibleFields(t) {
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" && name != "-" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func kindOf(t reflect.Type) string {
+	switch {
+	case t == nil:
+		return "another kind of value"
+	case t.Kind() == reflect.String:
+		return "text in quotes"
+	case t.Kind() == reflect.Slice:
+		return "a list in [ ]"
+	case t.Kind() == reflect.Bool:
+		return "true or false, without quotes"
+	case t.Kind() < reflect.Complex64:
+		return "a number, without quotes"
+	}
+	return "an object in { }"
+}

@@ -1,0 +1,125 @@
+package input
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
+)
+
+func TestEveryWayToSaveGivesTheSameText(t *testing.T) {
+	t.Parallel()
+	want := strings.Repeat("name;price\n\nRené’s café;3 €\n", 300) // longer than the buffers
+	for name, saved := range map[string]encoding.Encoding{
+		"UTF-8": unicode.UTF8, "UTF-8 with mark": unicode.UTF8BOM, "Windows-1252": charmap.Windows1252,
+		"UTF-16LE with mark": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+		"UTF-16BE with mark": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
+		"UTF-16LE":           unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
+		"UTF-16BE":           unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
+		"UTF-32LE with mark": utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
+	} {
+		for _, end := range []string{"\n", "\r\n", "\r", " \t\u00a0\r\n"} {
+			file, err := saved.NewEncoder().String(strings.ReplaceAll(want, "\n", end))
+			if err != nil {
+				t.Fatal(err)
+			}
+			r := NewReader(iotest.HalfReader(strings.NewReader(file)))
+			got, err := r.ReadAll("f", 1<<20)
+			if string(got) != want || err != nil {
+				t.Errorf("%s, %q: %.40q, %v", name, end, got, err)
+			}
+			if guessed := map[bool]int{true: 3}[name == "Windows-1252"]; len(end) <= 2 && r.Guessed() != guessed {
+				t.Errorf("%s: guessed at line %d, expected %d", name, r.Guessed(), guessed)
+			}
+		}
+	}
+}
+
+func TestText(t *testing.T) {
+	t.Parallel()
+	for saved, want := range map[string]string{
+		"": "", "a": "a", "\xef\xbb\xbf": "", "\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb", "a\xe9": "aé",
+		"PK\x03\x04…": "f: it is a workbook", "%PDF-1.7": "f: it is a PDF", `{\rtf1`: "f: it is rich text",
+		"a line of ordinary length\nb\x00\x00\x00\x00": "f: line 2 has a zero byte",
+	} {
+		got, err := Text([]byte(saved), "f")
+		if _, named := errors.AsType[NotText](err); string(got) != want && !(named && strings.HasPrefix(err.Error(), want)) {
+			t.Errorf("%q: %q, %v: expected %q", saved, got, err, want)
+		}
+	}
+}
+
+func TestEndlessTextIsRefused(t *testing.T) {
+	t.Parallel()
+	endless, w := io.Pipe()
+	defer endless.Close()
+	go func() {
+		for err := error(nil); err == nil; {
+			_, err = io.WriteString(w, "more\r\n")
+		}
+	}()
+	if _, err := NewReader(endless).ReadAll("f", 100); err == nil || err.Error() != "f is too long: expected at most 100 bytes" {
+		t.Error(err)
+	}
+}
+
+func TestALineOfAPipeArrivesAtOnce(t *testing.T) {
+	t.Parallel()
+	r, w := io.Pipe()
+	defer w.Close()
+	go io.WriteString(w, "a\r")
+	line := make([]byte, 10)
+	if n, err := NewReader(r).Read(line); string(line[:n]) != "a\n" || err != nil {
+		t.Errorf("%q, %v", line[:n], err)
+	}
+}
+
+func TestJSONErrorsNameLineAndCause(t *testing.T) {
+	t.Parallel()
+	type entry struct {
+		Operator string   `json:"operator"`
+		URLs     []string `json:"urls"`
+	}
+	var e entry
+	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\"}"), &e); err != nil || e.Operator != "a\"\u00a0b" {
+		t.Errorf("%q, %v: expected the string as it is", e.Operator, err)
+	}
+	for text, want := range map[string]string{
+		" ":                         "it is empty",
+		"{\n“operator”: 1}":         "line 2: expected JSON: the typographic quote “ (U+201C)",
+		"{\n\"urls\": [\"a\", ]}":   "line 2: expected JSON: no comma follows the last item",
+		"{\n\n// ours\n}":           "line 3: expected JSON: it has no comments",
+		"{\n\"urls\": [":            "line 2: expected JSON: the text ends too early",
+		"{\n\"Operator\": \"a\"}":   `line 2: unknown member "Operator": did you mean operator?`,
+		"{\n\"urls\": \"https:/\"}": `line 2: "urls": expected a list`,
+	} {
+		if err := Unmarshal([]byte(text), new(entry)); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%q: %v: expected %s", text, err, want)
+		}
+	}
+}
+
+func FuzzText(f *testing.F) {
+	for _, seed := range []string{"a \r\nb", "\xff\xfea\x00\r\x00", "\x00a\x00b", "caf\xe9", "{\"a\":\u00a0[1,]}", "\ufeff\ufeffa"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, saved []byte) {
+		text, err := Text(saved, "f")
+		if _, named := errors.AsType[NotText](err); err != nil && !named {
+			t.Fatal(err)
+		}
+		if !utf8.Valid(text) || bytes.ContainsAny(text, "\r\x00") || bytes.Contains(text, []byte(" \n")) {
+			t.Fatalf("%q", text)
+		}
+		_ = Unmarshal(text, new(struct{ A []int }))
+		_, _ = Certificates(saved, "f")
+	})
+}

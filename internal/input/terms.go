@@ -1,0 +1,85 @@
+package input
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry/dpv"
+)
+
+// Vocabulary is the classes of personal data, or the purposes.
+type Vocabulary string
+
+// The two vocabularies.
+const (
+	Classes  Vocabulary = "class"
+	Purposes Vocabulary = "purpose"
+)
+
+// Terms returns all terms, sorted by name.
+func (v Vocabulary) Terms() []dpv.Term {
+	terms, purposes := dpv.All()
+	if v == Purposes {
+		terms = purposes
+	}
+	slices.SortFunc(terms, func(a, b dpv.Term) int { return strings.Compare(a.IRI, b.IRI) })
+	return terms
+}
+
+// Name returns a term as it is typed: its IRI without the address of the vocabulary.
+func Name(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
+
+// Term returns the name of the term that typed is: by its name or its label, in any case, with or without pd: or dpv:.
+// An IRI comes back as it is. The error names the nearest terms. It does not quote typed.
+func (v Vocabulary) Term(typed string) (string, error) {
+	word := Trim(typed)
+	if prefix, rest, ok := strings.Cut(word, ":"); ok && (lower(prefix) == "pd" || lower(prefix) == "dpv") {
+		word = rest
+	} else if ok {
+		return word, nil
+	}
+	name, all := v.find(word)
+	if name != "" {
+		return name, nil
+	}
+	other := Classes
+	if v == Classes {
+		other = Purposes
+	}
+	if name, _ := other.find(word); name != "" {
+		return "", fmt.Errorf("%s is a %s: expected a %s (dcann vocabulary lists them)", name, other, v)
+	}
+	return "", fmt.Errorf("there is no such %s (dcann vocabulary WORD searches them)%s", v, DidYouMean(word, all))
+}
+
+// find returns the name of the term that word is or, if there is none, all names.
+func (v Vocabulary) find(word string) (name string, all []string) {
+	word = fold(word)
+	for _, term := range v.Terms() {
+		switch all = append(all, Name(term.IRI)); word {
+		case fold(Name(term.IRI)):
+			return Name(term.IRI), nil
+		case fold(term.Label):
+			name = Name(term.IRI)
+		}
+	}
+	return name, all
+}
+
+// Search returns the terms that have each of the words in their name or label, and then those that have them in the
+// name of a broader term.
+func (v Vocabulary) Search(words ...string) []dpv.Term {
+	has := func(text string) bool {
+		return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(fold(text), fold(word)) })
+	}
+	var named, narrower []dpv.Term
+	for _, term := range v.Terms() {
+		if has(Name(term.IRI)) || has(term.Label) {
+			named = append(named, term)
+		} else if slices.ContainsFunc(term.Broader, func(iri string) bool { return has(Name(iri)) }) {
+			narrower = append(narrower, term)
+		}
+	}
+	return append(named, narrower...)
+}

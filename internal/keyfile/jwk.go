@@ -1,0 +1,76 @@
+package keyfile
+
+import (
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+)
+
+// jwk is a key of RFC 7517 and RFC 8037, or a set of them.
+type jwk struct {
+	Type  string `json:"kty"`
+	Curve string `json:"crv"`
+	X     string `json:"x"`
+	Y     string `json:"y"`
+	D     string `json:"d"`
+	Keys  []jwk  `json:"keys"`
+}
+
+var errDamagedJWK = errors.New("its JWK is damaged: expected JSON in which x, y and d are 32 bytes of base64url, of one key")
+
+func parseJWK(text []byte) (Key, error) {
+	var k jwk
+	if json.Unmarshal(text, &k) != nil { // the error may quote the key
+		return Key{}, errDamagedJWK
+	}
+	if len(k.Keys) > 1 {
+		return Key{}, errSeveral
+	} else if len(k.Keys) == 1 {
+		k = k.Keys[0]
+	}
+	x, y, d := coordinate(k.X), coordinate(k.Y), coordinate(k.D)
+	var public, private any
+	var err error
+	switch {
+	case k.Type == "RSA":
+		return Key{}, errRSA
+	case k.Type == "OKP" && k.Curve == "Ed25519":
+		if public = ed25519.PublicKey(x); d != nil {
+			private = ed25519.NewKeyFromSeed(d)
+		}
+	case k.Type == "EC" && k.Curve == "P-256":
+		if public, err = ecdsa.ParseUncompressedPublicKey(elliptic.P256(), slices.Concat([]byte{4}, x, y)); err == nil && d != nil {
+			private, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), d)
+		}
+	default:
+		return Key{}, fmt.Errorf("it is JSON with kty %.12q and crv %.12q: %s", k.Type, k.Curve, expectedKind)
+	}
+	if err != nil || x == nil || d == nil && k.D != "" {
+		return Key{}, errDamagedJWK
+	}
+	stated, err := fromPublic(public)
+	if err != nil || private == nil {
+		return stated, err
+	}
+	key, err := fromPrivate(private)
+	if err != nil || key.Public.Multikey() != stated.Public.Multikey() {
+		return Key{}, errDamagedJWK
+	}
+	return key, nil
+}
+
+// coordinate returns 32 bytes, or nil.
+func coordinate(text string) []byte {
+	b, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(text, "="))
+	if err != nil || len(b) != 32 {
+		return nil
+	}
+	return b
+}

@@ -1,0 +1,161 @@
+package keyfile
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+	jwx "github.com/lestrrat-go/jwx/v3/jwk"
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/text/encoding/unicode"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func block(kind string, der []byte) string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
+}
+
+func asJWK(key any) string { return string(must(json.Marshal(must(jwx.Import(key))))) }
+
+func newKeys() []crypto.Signer {
+	_, ed, _ := ed25519.GenerateKey(rand.Reader)
+	return []crypto.Signer{ed, must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
+}
+
+// formats returns a key as other libraries write it.
+func formats(key crypto.Signer) map[string]string {
+	pkcs8, spki := must(x509.MarshalPKCS8PrivateKey(key)), must(x509.MarshalPKIXPublicKey(key.Public()))
+	files := map[string]string{
+		"PKCS#8": block("PRIVATE KEY", pkcs8), "DER": string(pkcs8), "JWK": asJWK(key), "JWK set": `{"keys":[` + asJWK(key) + "]}",
+		"beside a certificate": "Bag Attributes\n" + block("CERTIFICATE", nil) + block("PRIVATE KEY", pkcs8),
+		"OpenSSH":              string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(key, "a comment")))),
+		"public PEM":           block("PUBLIC KEY", spki), "public DER": string(spki), "public JWK": asJWK(key.Public()),
+		"public OpenSSH":  string(ssh.MarshalAuthorizedKey(must(ssh.NewPublicKey(key.Public())))),
+		"public Multikey": "did:key:" + string(must(jws.NewPublicKey(key.Public())).Multikey()) + "\n",
+	}
+	if ec, ok := key.(*ecdsa.PrivateKey); ok {
+		sec1 := must(x509.MarshalECPrivateKey(ec))
+		files["SEC1"], files["SEC1 DER"] = block("EC PARAMETERS", nil)+block("EC PRIVATE KEY", sec1), string(sec1)
+	}
+	return files
+}
+
+// resaved returns a text indented, with empty lines and CRLF, as UTF-16.
+func resaved(text string) string {
+	return must(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(
+		"\r\n" + strings.ReplaceAll(text, "\n", " \r\n\r\n\u00a0 ")))
+}
+
+func TestAllFormatsGiveTheSameKey(t *testing.T) {
+	t.Parallel()
+	for _, key := range newKeys() {
+		want := must(jws.NewPublicKey(key.Public())).Multikey()
+		for name, file := range formats(key) {
+			saved := []string{file}
+			if !strings.HasSuffix(name, "DER") {
+				saved = append(saved, resaved(file))
+			}
+			for i, file := range saved {
+				got, err := Parse([]byte(file))
+				if err != nil || got.Public.Multikey() != want || (got.Private == nil) != strings.HasPrefix(name, "public") {
+					t.Errorf("%T, %s, %d: %v, %v: expected %s", key, name, i, got, err, want)
+				}
+			}
+		}
+	}
+}
+
+func TestRefusalsNameTheCause(t *testing.T) {
+	t.Parallel()
+	one, other := formats(newKeys()[0]), formats(newKeys()[0])
+	var mixed, public map[string]any
+	if err := errors.Join(json.Unmarshal([]byte(one["JWK"]), &mixed), json.Unmarshal([]byte(other["JWK"]), &public)); err != nil {
+		t.Fatal(err)
+	}
+	mixed["x"] = public["x"]
+	p384 := must(x509.MarshalPKCS8PrivateKey(must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))))
+	for file, want := range map[string]string{
+		"": "empty", "hello": "expected a key as PEM", one["PKCS#8"][:60]: "cut short", one["PKCS#8"] + other["PKCS#8"]: "several",
+		one["public OpenSSH"] + other["public OpenSSH"]: "several", block("CERTIFICATE", nil): `"CERTIFICATE"`,
+		block("ENCRYPTED PRIVATE KEY", nil): "openssl pkey", `{"kty":"RSA"}`: "RSA", string(p384): "P-256",
+		string(must(json.Marshal(mixed))): "of one key", "PuTTY-User-Key-File-3": "PuTTY",
+	} {
+		if _, err := Parse([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.40q: %v: expected %s", file, err, want)
+		}
+	}
+}
+
+// sealedTo is what age itself writes.
+func sealedTo(r age.Recipient, text string) (binary, armored string) {
+	var file, ascii bytes.Buffer
+	w := must(age.Encrypt(&file, r))
+	must(w.Write([]byte(text)))
+	must(0, w.Close())
+	w = armor.NewWriter(&ascii)
+	must(w.Write(file.Bytes()))
+	must(0, w.Close())
+	return file.String(), ascii.String()
+}
+
+func TestUnseal(t *testing.T) {
+	t.Parallel()
+	key := newKeys()[0]
+	plain := formats(key)["PKCS#8"]
+	quick := must(age.NewScryptRecipient("right "))
+	quick.SetWorkFactor(1)
+	binary, armored := sealedTo(quick, plain)
+	openSSH := string(pem.EncodeToMemory(must(ssh.MarshalPrivateKeyWithPassphrase(key, "", []byte("right ")))))
+	for i, file := range []string{binary, armored, resaved(armored), openSSH} {
+		if _, err := Parse([]byte(file)); !errors.Is(err, ErrSealed) {
+			t.Errorf("%d: %v: expected ErrSealed", i, err)
+		}
+		if got, err := Unseal([]byte(file), "right "); string(got) != plain {
+			t.Errorf("%d: %v: expected the key", i, err)
+		}
+		if _, err := Unseal([]byte(file), "right"); !errors.Is(err, ErrPassphrase) {
+			t.Errorf("%d: %v: expected ErrPassphrase", i, err)
+		}
+	}
+	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
+	for file, want := range map[string]string{
+		binary[:len(binary)-1]: "damaged", strings.Replace(binary, "/v1", "/v2", 1): "newer", toKey: "a key of age",
+		strings.Replace(binary, " 1\n", " 30\n", 1): "work factor",
+	} {
+		if _, err := Unseal([]byte(file), "right "); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v: expected %s", err, want)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for _, key := range newKeys() {
+		for _, file := range formats(key) {
+			f.Add([]byte(file))
+		}
+	}
+	f.Fuzz(func(t *testing.T, file []byte) {
+		if key, err := Parse(file); err == nil {
+			must(jws.ParseMultikey(string(key.Public.Multikey())))
+		}
+	})
+}
