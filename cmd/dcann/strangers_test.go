@@ -110,6 +110,7 @@ func TestAddressesOfStrangers(t *testing.T) {
 		"zone status", "resolve " + french, "resolver --data r --min-free 1MiB --listen " + listen,
 		"audit --data a --key auditor.pem --name auditor.example --http 127.0.0.1:0",
 		"gate --data g --admin off --http 127.0.0.1:0 --sign-key org.pem --provider " + french,
+		"serve --config fr/n1/node.yaml --http 127.0.0.1:0 --tls-cert= --tls-key= --node-listen 127.0.0.1:7500 --min-free 1MiB --zone-refresh 1s",
 	} {
 		for len(asked) > 0 {
 			<-asked
