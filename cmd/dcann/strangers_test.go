@@ -57,7 +57,7 @@ func isolated(t *testing.T, hosts string) bool {
 func TestAddressesOfStrangers(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // no route leads there
-	if !isolated(t, "127.0.0.1 localhost private.example\n"+public+" public.example\n") {
+	if !isolated(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
 		return
 	}
 	address, accreditation := devNode(t)
@@ -110,7 +110,7 @@ func TestAddressesOfStrangers(t *testing.T) {
 		"zone status", "resolve " + french, "resolver --data r --min-free 1MiB --listen " + listen,
 		"audit --data a --key auditor.pem --name auditor.example --http 127.0.0.1:0",
 		"gate --data g --admin off --http 127.0.0.1:0 --sign-key org.pem --provider " + french,
-		"serve --config fr/n1/node.yaml --http 127.0.0.1:0 --tls-cert= --tls-key= --node-listen 127.0.0.1:7500 --min-free 1MiB --zone-refresh 1s",
+		"serve --config fr/n1/node.yaml --http 127.0.0.1:0 --tls-cert= --tls-key= --node-listen 127.0.0.1:7500 --min-free 1MiB",
 	} {
 		for len(asked) > 0 {
 			<-asked
@@ -128,19 +128,19 @@ func TestAddressesOfStrangers(t *testing.T) {
 		}
 		_ = cmd.Process.Kill()
 		if _ = cmd.Wait(); len(asked) == 0 {
-			t.Errorf("%s does not reach the country: %s", command, &out)
+			t.Errorf("%s reaches nobody: %s", command, &out)
 		}
 	}
 }
 
-// strangersSite serves both domains at 127.0.0.1:443, and writes the certificate of its authority to a file.
+// strangersSite serves all domains at 127.0.0.1:443, and writes the certificate of its authority to a file.
 func strangersSite(t *testing.T, caFile string, h http.HandlerFunc) (address string) {
 	authority, err := peer.NewAuthority("authority of a test", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
 	ca, _, _ := authority.PEM()
-	cert, key, _ := authority.Issue("public.example", []string{"private.example"}, time.Now(), time.Hour)
+	cert, key, _ := authority.Issue("public.example", []string{"private.example", "auditor.example"}, time.Now(), time.Hour)
 	pair, err := tls.X509KeyPair(cert, key)
 	if err = errors.Join(err, os.WriteFile(caFile, ca, 0o600)); err != nil {
 		t.Fatal(err)
