@@ -33,4 +33,6 @@ export const routes = [
   { hash: /^#\/safety$/, tab: 'safety', access: 'any-state', load: () => import('./screens/safety.js') },
   { hash: /^#\/history$/, tab: 'safety', access: 'any-state', load: () => import('./screens/history.js') },
   { hash: /^#\/move-country$/, tab: 'safety', access: 'any-state', load: () => import('./screens/move-country.js') },
+  { hash: /^#\/leave$/, tab: 'safety', access: 'any-state', load: () => import('./screens/leave.js') },
+  { hash: /^#\/review$/, load: () => import('./screens/review.js') },
 ]

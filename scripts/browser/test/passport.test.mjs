@@ -12,6 +12,9 @@ import {
 /** @param {string} id */
 const recordOf = async (id) => (await fetch(`${world.xz.url}/v1/records/${id}`)).json();
 
+/** Only browsers know the names below localhost. @param {string} path */
+const fromHost = (path) => fetch(world.wallet.url.replace('dcann-wallet.', '') + path);
+
 /** @param {import('../lib/phone.mjs').Phone} p */
 async function upToTheSheet(p) {
   await p.open('#/begin');
@@ -169,7 +172,7 @@ test('the wallet does not run in a frame, even if a proxy drops its headers', as
   await once(site.listen(0, '127.0.0.1'), 'listening');
   t.after(() => site.close());
   const p = await phone();
-  const bare = await (await fetch(world.wallet.url.replace('dcann-wallet.localhost', '127.0.0.1'))).text();
+  const bare = await (await fromHost('/')).text();
   await p.page.route(`${world.wallet.url}/`, (route) => route.fulfill({ contentType: 'text/html', body: bare }));
   await p.page.goto(`http://localhost:${site.address().port}/`);
   const frame = p.page.frameLocator('iframe');
@@ -183,8 +186,10 @@ test('the command line takes over a passport of the browser, from the saved shee
   const [saved] = await Promise.all([p.page.waitForEvent('download'), press(p, 'Save as a file')]);
   await saved.saveAs(join(world.dir, 'of-browser.txt'));
   await p.page.emulateMedia({ media: 'print' });
+  await p.page.setViewportSize({ width: 720, height: 1040 }); // A4
   assert.equal(await p.page.locator('body').innerText(), await p.page.locator('.sheet').innerText(), 'only the sheet is printed');
-  if (process.env.JOURNEY_SHOTS) await p.page.pdf({ path: join(process.env.JOURNEY_SHOTS, 'sheet.pdf') });
+  const shots = process.env.JOURNEY_SHOTS;
+  if (shots) await p.page.screenshot({ path: join(shots, 'sheet-print.png'), fullPage: true });
   await p.page.emulateMedia({ media: null });
   await press(p, 'I have my sheet');
   await typeWordsBack(p, words);
@@ -223,4 +228,20 @@ test('the browser joins a passport of the command line, from its file', async ()
   await p.page.getByText('The device was removed').waitFor();
   const { record } = await recordOf(id);
   assert.deepEqual([record.rotation.length, record.keys.map((k) => k.id)], [2, ['grant-2', 'auth-2']]);
+});
+
+test('hostile names of countries and vaults stay text', async () => {
+  const p = await phone();
+  const name = `<img src=x onerror=alert(1)>{time}$&${'W'.repeat(150)}`;
+  for (const [file, list, members] of [['wallet', 'countries', { operator: name }], ['providers', 'providers', { name, domain: name }]]) {
+    const json = await (await fromHost(`/${file}.json`)).json();
+    Object.assign(json[list][0], members);
+    await p.page.route(`**/${file}.json`, (route) => route.fulfill({ json }));
+  }
+  await p.open('#/begin');
+  await p.page.getByText(`Run by ${name}`).waitFor();
+  await check(p.page, 'hostile-country');
+  await p.open('#/%3Cimg%20src=x%3E%');
+  await begin(p, { vault: name });
+  assert.equal(await p.page.locator('img').count(), 0);
 });

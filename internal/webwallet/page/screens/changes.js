@@ -1,13 +1,14 @@
 // The changes of a passport, in words.
 import { effects } from '../model/history.js'
 import { countryName, dateTime, t } from '../ui/text.js'
+import { folderName } from '../ui/words.js'
 
 /** @import { Change, Disclosure } from '../../../../registry/client/js/index.js' */
 
 /** @type {(change: Change, known: Disclosure[]) => string} */
 export const whatChanged = (change, known) =>
   effects(change, known)
-    .map(({ key, ...parameters }) => t(key, { ...parameters, country: change.to && countryName(change.to) }))
+    .map(({ key, count, name = '' }) => t(key, { count, name: folderName(name), country: change.to && countryName(change.to) }))
     .join(' · ')
 
 /**

@@ -38,7 +38,7 @@ export default async function safety({ session, host, signal }) {
     section(t('safety.passport'),
       card(facts([
         [t('safety.country'), countryName(passport.country)],
-        [t('sheet.number'), h('span', { class: 'code' }, session.id)],
+        [t('sheet.number'), h('span', { class: 'code number' }, session.id)],
       ])),
       state !== 'removed' && list(
         row({ icon: 'globe', title: t('move.title'), href: '#/move-country' }),

@@ -21,7 +21,7 @@ function picture(text) {
 export const sheetView = (sheet) =>
   h('section', { class: 'sheet', translate: 'no' },
     h('h2', null, t('sheet.title')),
-    h('div', null, note(t('sheet.number')), h('p', { class: 'code' }, sheet.id)),
+    h('div', null, note(t('sheet.number')), h('p', { class: 'code number' }, sheet.id)),
     h('ol', { lang: 'en' }, sheet.words.map((word, i) => h('li', null, h('span', null, i + 1), ' ', word))),
     picture(sheetLine(sheet)),
     note(t('sheet.warning')),

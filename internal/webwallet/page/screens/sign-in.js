@@ -5,6 +5,7 @@ import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { list, note, row } from '../ui/parts.js'
 import { date, t } from '../ui/text.js'
+import { folderName } from '../ui/words.js'
 
 /** @type {import('../model/session.js').AskComplete} */
 const askComplete = (strands) =>
@@ -12,7 +13,8 @@ const askComplete = (strands) =>
     title: t('complete.title'),
     body: [
       h('p', null, t('complete.body')),
-      list(strands.length > 0 ? strands.map((d) => row({ title: d.strand.id })) : row({ title: t('complete.none') })),
+      list(strands.map((d) => row({ icon: 'folder', title: folderName(d.strand.id) })),
+        strands.length === 0 && row({ title: t('complete.none') })),
     ],
     yes: t('complete.yes'),
     no: t('complete.no'),

@@ -68,8 +68,8 @@ export default {
   'begin.earlier.link': 'Mit dem alten Blatt fortfahren',
   'begin.sheet': 'Sichern Sie Ihr Notfallblatt',
   'begin.sheet.lead':
-    'Ist Ihr Telefon verloren oder gestohlen, bringt nur dieses Blatt Ihren Pass zurück. Drucken oder schreiben Sie es ab: Es ' +
-    'wird nie wieder gezeigt.',
+    'Ist Ihr Telefon verloren oder gestohlen, bringt nur dieses Blatt Ihren Pass zurück. Drucken Sie es oder schreiben Sie ' +
+    'Nummer und Wörter ab: Es wird nie wieder gezeigt.',
   'begin.print': 'Drucken',
   'begin.save': 'Als Datei speichern',
   'begin.sheet.note':
@@ -150,7 +150,7 @@ export default {
     'sehen Sie die Änderungen noch einmal durch.',
 
   // Safety and history
-  'safety.fine': 'Es gibt keine Änderung an Ihrem Pass, die Sie prüfen müssen.',
+  'safety.fine': 'Keine Änderung an Ihrem Pass braucht Ihre Aufmerksamkeit.',
   'safety.news': 'Waren Sie das?',
   'safety.removed': 'Dieses Gerät wurde aus Ihrem Pass entfernt',
   'safety.left': 'Ihr Notfallblatt kann das noch {left} lang rückgängig machen, bis {time}.',
@@ -306,7 +306,11 @@ export default {
     'Diese wurden auf einem Gerät erteilt, das nicht mehr in Ihrem Pass steht; sie ruhen deshalb. Jede davon könnte ein Dieb ' +
     'erteilt haben.',
   'review.legend': 'Kreuzen Sie an, was Sie erteilt haben und behalten wollen',
-  'review.detail': '{data} · erteilt am {given} · bis {until}',
+  'review.detail': '{data} · erteilt am {given} · {until}',
+  'review.none': 'Ihr Pass ist auf dem neuesten Stand',
+  'review.none.lead': 'Keine Freigabe wartet auf Ihre Entscheidung.',
+  'review.deleted': 'Hat ein Dieb Dateien gelöscht, können Sie sie einige Tage lang zurückholen.',
+  'review.deleted.link': 'Gelöschtes ansehen',
   'review.note': 'Die angekreuzten gelten weiter wie bisher. Die anderen enden endgültig.',
   'review.apply': 'Diese behalten, die anderen beenden',
   'review.later': 'Später entscheiden',

@@ -65,8 +65,8 @@ export default {
   'begin.earlier.link': 'Go on with that sheet',
   'begin.sheet': 'Keep your recovery sheet',
   'begin.sheet.lead':
-    'If your phone is lost or stolen, only this sheet gets your passport back. Print it or copy it by hand: it is never shown ' +
-    'again.',
+    'If your phone is lost or stolen, only this sheet gets your passport back. Print it, or copy number and words by hand: it ' +
+    'is never shown again.',
   'begin.print': 'Print',
   'begin.save': 'Save as a file',
   'begin.sheet.note': 'Keep it away from this device. A thief who finds a photo or a file of it here has your passport for good.',
@@ -144,7 +144,7 @@ export default {
     'more.',
 
   // Safety and history
-  'safety.fine': 'There is no change to your passport that you have to check.',
+  'safety.fine': 'No change to your passport needs your attention.',
   'safety.news': 'Was this you?',
   'safety.removed': 'This device was taken out of your passport',
   'safety.left': 'Your recovery sheet can undo this for another {left}, until {time}.',
@@ -289,7 +289,11 @@ export default {
   'review.lead':
     'These were given on a device that is out of your passport now, so they have stopped. A thief may have given any of them.',
   'review.legend': 'Tick those that you gave, and want to keep',
-  'review.detail': '{data} · given {given} · until {until}',
+  'review.detail': '{data} · given {given} · {until}',
+  'review.none': 'Your passport is up to date',
+  'review.none.lead': 'No permission waits for your decision.',
+  'review.deleted': 'If a thief has deleted files, you can bring them back for a few days.',
+  'review.deleted.link': 'See what was deleted',
   'review.note': 'The ticked ones go on as before. The others end for good.',
   'review.apply': 'Keep these, end the others',
   'review.later': 'Decide later',

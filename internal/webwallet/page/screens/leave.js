@@ -1,0 +1,84 @@
+// Ends the passport. The state of the passport says which page is shown.
+import { closePassport, deleteData, erasePassport } from '../model/leaving.js'
+import { finalAt } from '../model/passport.js'
+import { Problem } from '../model/problem.js'
+import { actions, button, link } from '../ui/actions.js'
+import { confirm } from '../ui/dialog.js'
+import { h } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
+import { card, notice, page, points } from '../ui/parts.js'
+import { exit, redraw } from '../ui/router.js'
+import { span, t } from '../ui/text.js'
+
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function leave({ session, signal }) {
+  await session.refresh()
+  if (session.state === 'deactivated') return closedPage(session, signal)
+  if (session.state !== 'active') throw new Problem(`error.${session.state}`)
+  const wait = span(session.passport.recoveryWindowSeconds * 1000)
+  const begun = session.steps.get('leave')
+  const stay = () => {
+    session.steps.end('leave')
+    return redraw()
+  }
+  return page({ title: t('leave.title'), lead: t('leave.lead'), back: '#/safety' },
+    begun && notice('warning', t('leave.begun')),
+    card(points([
+      ['trash', t('leave.deletes')],
+      ['lock', t('leave.closes', { wait })],
+      ['clock', t('leave.erases')],
+      ['building', t('leave.copies')],
+    ])),
+    notice('info', t('leave.download'), ' ', h('a', { href: '#/data' }, t('tab.data'))),
+    actions(
+      button(t('leave.close'), (say) => close(session, say), { kind: 'danger' }),
+      begun && button(t('leave.stay'), stay)))
+}
+
+/** @type {(session: Session, say: import('../ui/actions.js').Say) => Promise<void>} */
+async function close(session, say) {
+  if (!(await confirm({ title: t('leave.confirm'), body: t('leave.confirm.body'), yes: t('leave.close'), danger: true }))) return
+  await session.askPasskey()
+  say(t('leave.deleting'))
+  try {
+    await deleteData(session)
+  } catch (error) {
+    if (!session.steps.get('leave') || (error instanceof Problem && error.key === 'error.otherTab')) throw error
+    const body = [h('p', null, explain(error)), h('p', null, t('leave.anyway.body'))]
+    if (!(await confirm({ title: t('leave.anyway'), body, yes: t('leave.anyway.yes'), no: t('leave.later'), danger: true })))
+      return redraw()
+  }
+  say(t('leave.closing'))
+  await closePassport(session)
+  await redraw()
+}
+
+/** @type {(session: Session, signal: AbortSignal) => HTMLElement} */
+function closedPage(session, signal) {
+  const closing = session.passport.changes.at(-1)
+  if (!closing) throw new Problem('error.registry.unavailable')
+  const final = finalAt(session.passport, closing)
+  const left = final + 1000 - session.now() * 1000
+  session.onChange(redraw, signal)
+  if (left > 0) {
+    const timer = setTimeout(redraw, Math.min(left + 500, 86400e3))
+    signal.addEventListener('abort', () => clearTimeout(timer))
+    return page({ title: t('leave.closed'), lead: t('leave.closed.lead') },
+      card(points([
+        ['sheet', t('leave.closed.undo', { time: new Date(final) })],
+        ['clock', t('leave.closed.later')],
+      ])),
+      actions(link(t('leave.closed.back'), '#/add-device')))
+  }
+  return page({ title: t('leave.erase'), lead: t('leave.erase.lead') },
+    card(points([['trash', t('leave.erase.what')], ['info', t('leave.erase.stays')]])),
+    actions(button(t('leave.erase.button'), async () => {
+      const question = { title: t('leave.erase.confirm'), body: t('leave.erase.final'), yes: t('leave.erase.button') }
+      if (!(await confirm({ ...question, danger: true }))) return
+      await session.askPasskey()
+      await erasePassport(session)
+      exit(page({ title: t('leave.erased'), lead: t('leave.erased.lead') }, actions(link(t('leave.start'), '#/'))))
+    }, { kind: 'danger' })))
+}

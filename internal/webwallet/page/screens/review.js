@@ -1,0 +1,67 @@
+// After a device was taken out: she keeps or ends each grant that it has signed.
+import { listGrants, revokeAll, succeed } from '../model/permissions.js'
+import { actions, button, form } from '../ui/actions.js'
+import { toast } from '../ui/dialog.js'
+import { h } from '../ui/dom.js'
+import { choices, note, notice, page } from '../ui/parts.js'
+import { proceed } from '../ui/router.js'
+import { dateTime, t } from '../ui/text.js'
+import { ending, folderAt, granteeName, listOf } from '../ui/words.js'
+
+/** @import { Session } from '../model/session.js' */
+
+/** @param {Session} session */
+async function stopped(session) {
+  const { grants, unreached } = await listGrants(session) // signing in at a vault also locks a thief out of it
+  return { grants: grants.filter((grant) => grant.status === 'key-gone'), complete: unreached.length === 0 }
+}
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function review({ session }) {
+  const { grants, complete } = await stopped(session)
+  const hints = [
+    !complete && notice('warning', t('review.unreached')),
+    notice('info', t('review.deleted'), ' ', h('a', { href: '#/deleted' }, t('review.deleted.link'))),
+  ]
+  if (grants.length === 0) {
+    if (complete) session.steps.end('review')
+    return page({ title: t('review.none'), lead: complete && t('review.none.lead') },
+      hints, actions(button(t('continue'), proceed, { kind: 'primary' })))
+  }
+  const shown = new Set(grants.map((grant) => grant.name))
+  return page({ title: t('review.title'), lead: t('review.lead') },
+    form({ text: t('review.apply'), beside: [button(t('review.later'), proceed)] }, async (data, say) => {
+      await session.exclusive('grant', () => decide(session, shown, data.getAll('keep'), say))
+      toast(t('review.done'))
+      await proceed()
+    },
+    choices({ legend: t('review.legend'), name: 'keep', several: true }, grants.map((grant) => ({
+      value: grant.name,
+      label: granteeName(grant),
+      detail: t('review.detail', {
+        data: listOf(grant.content.paths.map((path) => folderAt(session, grant.content.aud, path))),
+        given: dateTime(grant.content.iat * 1000),
+        until: ending(grant),
+      }),
+    }))),
+    note(t('review.note'))),
+    hints)
+}
+
+/**
+ * It lists the grants again, so that a second attempt skips those that are done.
+ * @param {Session} session
+ * @param {Set<string>} shown
+ * @param {unknown[]} kept
+ * @param {import('../ui/actions.js').Say} say
+ */
+async function decide(session, shown, kept, say) {
+  const signer = kept.length > 0 && (await session.grantSigner())
+  const { grants, complete } = await stopped(session)
+  const decided = grants.filter((grant) => shown.has(grant.name))
+  for (const [i, grant] of decided.entries()) {
+    say(t('review.progress', { at: i + 1, of: decided.length }))
+    await (signer && kept.includes(grant.name) ? succeed(session, grant, signer) : revokeAll(session, [grant]))
+  }
+  if (complete && decided.length === grants.length) session.steps.end('review')
+}

@@ -1,0 +1,232 @@
+// A stolen phone, a move to another country, and leaving.
+import assert from 'node:assert/strict';
+import { check, phone, test, until, world } from '../lib/index.mjs';
+import {
+  answer, begin, comeBack, complains, follow, press, shows, signedIn, typeSheet, visit,
+} from './steps-passport.mjs';
+
+/** @import { Phone } from '../lib/phone.mjs' */
+
+/** @type {(country: 'xz' | 'xy', id: string) => Promise<any>} */
+const recordOf = async (country, id) => (await fetch(`${world[country].url}/v1/records/${id}`)).json();
+
+/**
+ * Follows the shop's link, signs in, and says yes. It returns what signIn returns, and a function that tells whether
+ * the shop can read under this grant.
+ * @template T
+ * @param {Phone} p
+ * @param {() => Promise<T>} signIn
+ */
+async function connectShop(p, signIn) {
+  await p.context.clearCookies();
+  await p.page.goto(world.shop.url);
+  await follow(p, 'Connect your passport');
+  await p.page.getByText('A company is asking you for data').waitFor();
+  const result = await signIn();
+  await press(p, 'Yes, allow');
+  await shows(p, 'Your purchases');
+  const [url, cookies] = [p.page.url(), await p.context.cookies()];
+  const headers = { cookie: cookies.map((c) => `${c.name}=${c.value}`).join('; ') };
+  return { result, reads: async () => /<h1>Your purchases/.test(await (await fetch(url, { headers })).text()) };
+}
+
+/** Loads the wallet anew, and signs in. @type {(p: Phone, hash?: string) => Promise<void>} */
+async function reopen(p, hash) {
+  await p.page.goto('about:blank');
+  await p.open(hash);
+  await comeBack(p);
+}
+
+/** @type {(p: Phone, prf: boolean) => Promise<void>} */
+async function createPasskey(p, prf) {
+  await press(p, 'Create a passkey');
+  if (!prf) await answer(p, 'Keep them in this browser');
+}
+
+/** Opens the wallet in another tab, which shares storage and, without its PRF, the passkey. @param {Phone} p */
+async function secondTab(p) {
+  const page = await p.context.newPage();
+  const cdp = await p.context.newCDPSession(page);
+  await cdp.send('WebAuthn.enable');
+  const { authenticatorId } = await cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
+    protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true,
+  } });
+  const { credentials: [credential] } = await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId });
+  await cdp.send('WebAuthn.addCredential', { authenticatorId, credential });
+  const tab = Object.create(p, { page: { value: page } });
+  await reopen(tab);
+  return tab;
+}
+
+for (const prf of [true, false]) {
+  const sort = prf ? 'with PRF' : 'without PRF';
+  const see = async (/** @type {Phone} */ p, /** @type {string} */ name) => prf && check(p.page, name);
+
+  test(`a stolen phone is noticed and locked out, and she keeps her own grant, ${sort}`, async () => {
+    const [stolen, tablet] = [await phone({ prf }), await phone({ prf })];
+    const { result: sheet, reads: hers } = await connectShop(stolen, () => begin(stolen, { prf }));
+    await tablet.open('#/add-device');
+    await typeSheet(tablet, sheet);
+    await tablet.page.getByLabel('All of them were mine').check();
+    await press(tablet, 'Continue');
+    await createPasskey(tablet, prf);
+    await signedIn(tablet);
+
+    const { reads: his } = await connectShop(stolen, () => comeBack(stolen));
+    await reopen(stolen);
+    await follow(stolen, 'Check it now');
+    await stolen.page.getByText('Was this you?').waitFor();
+    await press(stolen, 'That was me');
+    await answer(stolen, 'That was me');
+    await stolen.page.getByText('No change to your passport needs your attention').waitFor();
+    await stolen.page.getByRole('button', { name: /^Remove the device/ }).click();
+    await answer(stolen, 'Remove');
+    await shows(stolen, 'Your passport is up to date');
+
+    await tablet.page.getByRole('link', { name: 'Check it now' }).click({ timeout: 120_000 }); // she has touched nothing
+    await tablet.page.getByText(/can undo this for another 7[12] hours/).waitFor();
+    await see(tablet, 'alarm');
+    await follow(tablet, 'That was not me');
+    await shows(tablet, 'Get your passport back');
+    await typeSheet(tablet, { ...sheet, words: sheet.words.with(1, sheet.words[1] === 'zoo' ? 'able' : 'zoo') });
+    await complains(tablet, 'Word 2 is wrong');
+    await see(tablet, 'recover');
+    await typeSheet(tablet, sheet);
+    assert.ok(await tablet.page.getByLabel('Device removed').isChecked());
+    await see(tablet, 'recover-changes');
+    await press(tablet, 'Continue');
+    await see(tablet, 'recover-passkey');
+    await createPasskey(tablet, prf);
+    await shows(tablet, 'Which permissions do you keep?');
+    assert.deepEqual([await hers(), await his()], [false, false]);
+
+    await press(tablet, 'Decide later');
+    await tablet.page.getByRole('link', { name: 'Continue' }).click();
+    await tablet.page.getByRole('checkbox').nth(1).check(); // the older one
+    await see(tablet, 'review');
+    await press(tablet, 'Keep these, end the others');
+    await tablet.page.getByText('Your permissions are up to date').waitFor();
+    assert.deepEqual([await hers(), await his()], [true, false]);
+
+    await visit(tablet, '#/add', 'Add a folder');
+    await tablet.page.getByLabel('Kind of data').selectOption({ index: 2 });
+    await press(tablet, 'Add the folder');
+    await tablet.page.getByRole('dialog').waitFor();
+    await see(tablet, 'complete');
+    await answer(tablet, 'Yes, that is all');
+    await tablet.page.getByText('Saved', { exact: true }).waitFor();
+    const { record } = await recordOf('xz', sheet.id);
+    assert.deepEqual([record.rotation.length, record.keys.length, record.strands.length], [2, 2, 8]);
+    await visit(tablet, '#/history', 'History');
+    await tablet.page.getByRole('listitem').filter({ hasText: 'Undone', hasNotText: 'Earlier' }).getByText('Device removed').waitFor();
+    await see(tablet, 'history');
+
+    await reopen(stolen, '#/data');
+    await stolen.page.getByText('This device was taken out of your passport').waitFor();
+  });
+
+  test(`a passport moves to another country with its grant, although she is interrupted, ${sort}`, async () => {
+    let p = await phone({ prf });
+    const { result: { id }, reads } = await connectShop(p, () => begin(p, { country: 'xy', prf }));
+    await reopen(p, '#/move-country');
+    await p.page.getByLabel('Test country XZ').check();
+    await see(p, 'move');
+    await press(p, 'Begin the move');
+    await answer(p, 'Begin the move');
+    await shows(p, 'Finish the move');
+    await see(p, 'move-finish');
+
+    if (prf) {
+      await p.clearStorage();
+      await reopen(p);
+      await p.page.route('**/v1/departures', (route) => route.abort(), { times: 1 });
+      await press(p, 'Finish the move');
+      await complains(p, 'No answer came');
+      await reopen(p);
+      await p.page.getByText('The move of your passport is not finished').getByRole('link').click();
+    } else {
+      const [first, stalled] = [p, p.page.waitForRequest('**/v1/arrivals')];
+      await first.page.route('**/v1/arrivals', () => {});
+      await press(first, 'Finish the move');
+      await stalled;
+      p = await secondTab(first);
+      await press(p, 'Finish the move');
+      await complains(p, 'Another tab or window is doing this');
+      await first.page.close();
+    }
+    const departure = p.page.waitForResponse((response) => response.url().endsWith('/v1/departures') && response.ok());
+    await press(p, 'Finish the move');
+    await departure;
+    await shows(p, 'Safety');
+    await p.page.getByText('Test country XZ', { exact: true }).waitFor();
+    assert.deepEqual([(await recordOf('xy', id)).status, (await recordOf('xz', id)).status], ['moved', 'active']);
+    await until('the shop to read again', reads);
+
+    if (!prf) return;
+    await p.clearStorage();
+    await reopen(p, '#/data');
+    await p.page.getByRole('link', { name: /Purchases/ }).waitFor(); // only the new registry can have told
+  });
+
+  test(`she leaves although her vault was away at first, and erases her passport, ${sort}`, async () => {
+    const p = await phone({ prf });
+    const { result: { id }, reads } = await connectShop(p, () => begin(p, { country: 'xy', prf }));
+    await reopen(p, '#/leave');
+    await see(p, 'leave');
+    await world.vault.stop();
+    await press(p, 'Delete and close');
+    await answer(p, 'Delete and close');
+    await p.page.getByRole('dialog').getByText('Vault One').waitFor();
+    await see(p, 'leave-anyway');
+    await answer(p, 'Try later');
+    assert.equal((await recordOf('xy', id)).status, 'active');
+
+    await world.vault.start();
+    await reopen(p);
+    await p.page.getByText('You began to close your passport').getByRole('link').click();
+    const deleted = p.page.waitForResponse((r) => r.request().method() === 'DELETE' && r.url().includes('/places/') && r.ok());
+    await press(p, 'Delete and close');
+    await answer(p, 'Delete and close');
+    await deleted;
+    await shows(p, 'Erase your passport');
+    assert.equal(await reads(), false);
+    await see(p, 'erase');
+    await press(p, 'Erase for good');
+    await answer(p, 'Erase for good');
+    await shows(p, 'Your passport is erased');
+    await see(p, 'erased');
+    assert.equal((await recordOf('xy', id)).status, 'erased');
+    assert.ok(!(await p.page.evaluate(() => JSON.stringify(localStorage))).includes(id), 'the browser still knows the passport');
+  });
+}
+
+test('the sheet calls off a move, and brings a closed passport back', async () => {
+  const p = await phone();
+  const sheet = await begin(p);
+  /** @param {string} link */
+  async function undo(link) {
+    await follow(p, link);
+    await typeSheet(p, sheet);
+    await shows(p, 'Were these changes yours?');
+    await press(p, 'Continue');
+    await press(p, 'Confirm with your passkey');
+    await shows(p, 'Your passport is up to date');
+    const { status, to, record } = await recordOf('xz', sheet.id);
+    assert.deepEqual([status, to, record.rotation.length], ['active', undefined, 2]);
+  }
+  await visit(p, '#/move-country', 'Move to another country');
+  await p.page.getByLabel('Test country XY').check();
+  await press(p, 'Begin the move');
+  await answer(p, 'Begin the move');
+  await shows(p, 'Moving to Test country XY');
+  await check(p.page, 'move-waiting');
+  await undo('Call off the move');
+  await check(p.page, 'review-none');
+
+  await visit(p, '#/leave', 'Close my passport');
+  await press(p, 'Delete and close');
+  await answer(p, 'Delete and close');
+  await shows(p, 'Your passport is closed');
+  await check(p.page, 'closed');
+  await undo('Bring it back');
+});
