@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
 )
 
 // Between two sessions, requests wait for the next one, which usually opens within some hundredths of a
@@ -37,6 +38,7 @@ type session struct {
 	store    *state.Store
 	cluster  *cluster.Cluster
 	api      *api.Server
+	explored *resolver.Resolver // for the explorer
 	metrics  *prometheus.Registry
 	handlers service.Handlers // running handlers that use the fields above
 	ended    context.Context
@@ -92,6 +94,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	n.serveExplorer(s)
 	n.current.Store(s)
 	return nil
 }
@@ -153,6 +156,9 @@ func (s *session) close() error {
 		errs = append(errs, s.cluster.Close())
 	}
 	s.handlers.End()
+	if s.explored != nil {
+		s.explored.Close()
+	}
 	if s.store != nil {
 		errs = append(errs, s.store.Close())
 	}

@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/explorer"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -48,6 +50,21 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 	}
 	slices.SortFunc(all, func(a, b Country) int { return cmp.Compare(a.Code, b.Code) })
 	return all
+}
+
+func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
+	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
+		Zone: func() *federation.Zone { return nil },
+		Countries: func() (codes []registry.Country) {
+			for _, c := range s.Countries(context.Background()) {
+				codes = append(codes, c.Code)
+			}
+			return codes
+		}}
+	if s.zone != nil {
+		c.Zone = s.zone.Zone
+	}
+	explorer.New(c).Mount(s.api)
 }
 
 const (

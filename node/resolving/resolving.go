@@ -113,6 +113,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if err != nil {
 		return nil, errors.Join(err, s.store.db.Close())
 	}
+	s.serveExplorer(trust, transport)
 	s.Handler = s.api.Handler()
 	return s, nil
 }

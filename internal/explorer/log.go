@@ -1,0 +1,109 @@
+package explorer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/resolver"
+)
+
+// cosigner is a witness or an auditor.
+type cosigner struct {
+	Name   string
+	Signed time.Time // zero if the checkpoint lacks its signature
+}
+
+// log shows a country's newest checkpoint, also one that lacks its quorum: the page tells who is missing.
+func (e *Explorer) log(ctx context.Context, c country) page {
+	if e.ask(c.Code) != nil {
+		return busy
+	}
+	content := struct {
+		country
+		Checkpoint proof.Checkpoint
+		Cosigners  []cosigner
+		Growth     *chart
+	}{country: c}
+	_ = e.atANode(ctx, c, func(node *client.Client, r resolver.Registry) error { // the page says if no node has answered
+		note, err := node.Checkpoint(ctx)
+		if err != nil {
+			return err
+		}
+		if content.Checkpoint, err = r.Signers.Open(note); err != nil {
+			return err
+		}
+		for _, w := range r.Signers.Witnesses(content.Checkpoint.Origin) {
+			name, _, _ := strings.Cut(w.Key, "+")
+			_, at, _ := w.Cosignature(note)
+			content.Cosigners = append(content.Cosigners, cosigner{name, at})
+		}
+		content.Growth = e.growth.get(ctx, c.Code, func(ctx context.Context) *chart {
+			points, err := sample(ctx, node, content.Checkpoint)
+			if err != nil {
+				return nil
+			}
+			return draw(points)
+		})
+		return nil
+	})
+	content.Health = e.healthOf(ctx, c)
+	return page{template: "log", Title: "The log of " + countryName(c.Code), Content: content}
+}
+
+// point says that a log had so many entries at a time.
+type point struct {
+	time time.Time
+	size int64
+}
+
+const (
+	samples       = 24
+	leavesPerTile = 256
+)
+
+// sample reads the times of entries that lie evenly over the log, so its cost does not grow with the log.
+func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (points []point, err error) {
+	var leaves []merkle.Leaf
+	n, tile := min(samples, c.Size), int64(-1)
+	for i := range n {
+		index := i * (c.Size - 1) / max(n-1, 1)
+		if index/leavesPerTile != tile {
+			tile = index / leavesPerTile
+			if leaves, err = node.Leaves(ctx, c, tile); err != nil {
+				return nil, err
+			}
+		}
+		if int(index%leavesPerTile) >= len(leaves) {
+			return nil, errors.New("a tile is too short")
+		}
+		points = append(points, point{time.UnixMilli(leaves[index%leavesPerTile].Time()), index + 1})
+	}
+	return points, nil
+}
+
+// chart is a line in a square of 100 by 100.
+type chart struct {
+	Line     string
+	From, To time.Time
+	Size     int64
+}
+
+// draw returns nil unless time has passed between the points.
+func draw(points []point) *chart {
+	if len(points) < 2 || !points[len(points)-1].time.After(points[0].time) {
+		return nil
+	}
+	last := points[len(points)-1]
+	c := &chart{From: points[0].time, To: last.time, Size: last.size}
+	for _, p := range points {
+		x := 100 * p.time.Sub(c.From).Seconds() / c.To.Sub(c.From).Seconds()
+		c.Line += fmt.Sprintf("%.1f,%.1f ", x, 100-100*float64(p.size)/float64(c.Size))
+	}
+	return c
+}

@@ -1,0 +1,72 @@
+package explorer
+
+import (
+	"cmp"
+	"html/template"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// words are the functions of the templates.
+var words = template.FuncMap{
+	"country":  countryName,
+	"number":   number,
+	"count":    count,
+	"classes":  func(iris []string) string { return labels(iris, dpv.PersonalData) },
+	"purposes": func(iris []string) string { return labels(iris, dpv.Purpose) },
+	"bounds":   bounds,
+	"role": func(r registry.Role) string {
+		return cmp.Or(map[registry.Role]string{registry.RoleProvider: "vault", registry.RoleRecipient: "asks for data"}[r], string(r))
+	},
+	"when": when,
+	"at":   func(t wire.Time) string { return when(t.Millis().Time()) },
+	"next": func(n uint64) int64 { return int64(n) + 1 },
+}
+
+func countryName(c registry.Country) string { return strings.ToUpper(string(c)) }
+
+func when(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04:05 UTC") }
+
+func number(n int64) string {
+	text := strconv.FormatInt(n, 10)
+	for at := len(text) - 3; at > 0; at -= 3 {
+		text = text[:at] + "," + text[at:]
+	}
+	return text
+}
+
+func count(n int64, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return number(n) + " " + many
+}
+
+func labels(iris []string, find func(string) (dpv.Term, bool)) string {
+	all := make([]string, len(iris))
+	for i, iri := range iris {
+		term, _ := find(iri)
+		all[i] = cmp.Or(term.Label, iri)
+	}
+	return strings.Join(all, ", ")
+}
+
+func bounds(b *registry.Bounds) string {
+	var all []string
+	days := func(d registry.Days) string { return count(int64(d), "day", "days") }
+	if b.Life > 0 {
+		all = append(all, "for "+days(b.Life))
+	}
+	if !b.Frequency.IsZero() {
+		all = append(all, count(int64(b.Frequency.N), "access", "accesses")+" in "+days(b.Frequency.Per))
+	}
+	if b.Retention > 0 {
+		all = append(all, "kept for "+days(b.Retention))
+	}
+	return strings.Join(all, "; ")
+}

@@ -1,0 +1,68 @@
+package node
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// explore returns a page of the explorer as soon as it has want.
+func (r *running) explore(t *testing.T, route, want string) (status int, page string) {
+	t.Helper()
+	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		answer, err := http.Get(r.URL() + "/explorer" + route)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, _ := io.ReadAll(answer.Body)
+		answer.Body.Close()
+		if strings.Contains(string(text), want) {
+			return answer.StatusCode, string(text)
+		}
+		if time.Now().After(end) {
+			t.Fatalf("%s: %d %s\nexpected %q", route, answer.StatusCode, text, want)
+		}
+	}
+}
+
+// The journeys of scripts/browser show the explorer with a root zone, witnesses and organisations.
+func TestExplorerOfANodeWithoutAZone(t *testing.T) {
+	t.Parallel()
+	r := runNode(t, nil)
+	op, absent := newPassport(t), newPassport(t).ID
+	if _, err := r.client(t).Submit(t.Context(), op.Bytes()); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := r.client(t).Bundle(t.Context(), op.ID, proof.Query{}, true); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		route  string
+		status int
+		want   string
+	}{
+		{"", 200, "Healthy"},
+		{"/", 200, "no protection against its operator"},
+		{"/style.css", 200, "--accent"},
+		{"/record?id=" + url.QueryEscape(` "`+strings.ToUpper(string(op.ID))+`".`), 200, "This record has 1 operation;"},
+		{"/record?id=" + string(op.ID), 200, "No witness was demanded"},
+		{"/record?id=" + string(absent), 404, "proves that it never had"},
+		{"/record?id=" + strings.Replace(string(absent), ":xz:", ":fr:", 1), 404, "has no keys of FR"},
+		{"/record?id=" + url.QueryEscape(`"><script>`), 400, `value="&#34;&gt;&lt;script&gt;"`},
+		{"/log?country=xz", 200, "nobody but the operator"},
+		{"/log?country=fr", 404, "No such country"},
+		{"/organisations?country=xz", 200, "The registry lists none."},
+		{"/organisations?country=xz&name=" + url.QueryEscape("<b>"), 200, "lists none with such a name"},
+		{"/nothing/here", 404, "No such page"},
+	} {
+		status, page := r.explore(t, c.route, c.want)
+		if status != c.status || strings.Contains(page, "<script") || strings.Contains(page, `"<b>`) {
+			t.Errorf("%s: %d: expected %d, and no markup of the visitor's\n%s", c.route, status, c.status, page)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { check, dcann, phone, register, test, until, world } from '../lib/index.mjs';
+
+test('the explorer shows countries, organisations, a proof and the log', async () => {
+  const hostile = '<img src=x onerror=alert(1)> & Co';
+  await register(hostile, '--role recipient --domain localhost:1 --use Marketing:Interest,life=P30D,frequency=4/P30D');
+  await register('Not accredited', '--role recipient --domain localhost:1 --use Marketing:Interest', { accredited: false });
+  const passport = (await dcann('wallet init --sheet explored.txt', { wallet: 'explored', country: 'xy' })).trim();
+  await dcann(`vault add recipes --class Interest --visibility public --provider ${world.vault.id}`, { wallet: 'explored', country: 'xy' });
+  const p = await phone();
+  const { page } = p;
+  const shows = (text) => until(`the page says ${text}`, async () => {
+    await page.reload();
+    return (await page.getByText(text).count()) > 0;
+  });
+
+  await page.goto(`${world.xz.url}/explorer`);
+  assert.equal(await page.getByText('Healthy').count(), 2);
+  await check(page, 'explorer-countries');
+
+  await page.getByRole('link', { name: 'Organisations in XZ' }).click();
+  await shows('May ask for Interest, for Marketing. At most: for 30 days; 4 accesses in 30 days.');
+  assert.equal(await page.getByRole('link', { name: hostile }).count(), 1);
+  assert.equal(await page.locator('img, script').count() + await page.getByText('Not accredited').count(), 0);
+  await check(page, 'explorer-organisations');
+  await page.getByRole('link', { name: 'Vault One' }).click();
+  await page.getByText(world.vault.url).waitFor();
+  await check(page, 'explorer-organisation');
+
+  await page.getByLabel('Identifier').fill(passport);
+  await page.keyboard.press('Enter');
+  await page.getByText('The seal is in the public log.').waitFor();
+  await shows(`${world.vault.url}/s/`);
+  await check(page, 'explorer-passport');
+
+  await page.getByRole('link', { name: 'XY', exact: true }).click();
+  await page.getByRole('img', { name: /the log grew to \d+ entries/ }).waitFor();
+  await check(page, 'explorer-log');
+
+  await world.xy.stop();
+  await page.goto(`${world.xz.url}/explorer/`);
+  await shows('No recent proof');
+});
