@@ -32,6 +32,8 @@ func TestASilentConnectionIsReplaced(t *testing.T) {
 	defer server.Close()
 	transport := New(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs})
 	defer transport.CloseIdleConnections()
+	transport.HTTP2.SendPingTimeout /= 10
+	transport.HTTP2.PingTimeout /= 10
 	var lost atomic.Bool
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := NewDialer().DialContext(ctx, network, address)

@@ -252,6 +252,10 @@ func TestANodeWithADamagedFileOfTheStateEnds(t *testing.T) {
 func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), flushless)
+	// A write just after a seal stays unsealed for a second. With all sealed, the test would wait a minute for the next.
+	_, earlier := create()
+	n.mustSubmit(t, earlier)
+	eventually(t, "all is sealed", func() bool { due, _ := n.st.SealDue(); return time.Until(due) > 10*time.Second })
 	n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
 	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
 		t.Errorf("ready: %v", err)
