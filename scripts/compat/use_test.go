@@ -33,7 +33,7 @@ const patience = 2 * time.Minute
 //	NAME=MEMBER STEP            keep a member of the step's output as $NAME
 //	without RELEASE             this release skips the steps up to the next empty line
 //
-// $ADDR_x is a free address of this machine, for any x. The registry of the commands is at $ADDR_REGISTRY.
+// $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at $ADDR_REGISTRY.
 func TestUse(t *testing.T) {
 	releases := needReleases(t)
 	scripts, _ := filepath.Glob("testdata/*.txt")
@@ -144,6 +144,9 @@ func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
 
 // variable returns the value of $name. The first use of an address picks it.
 func (u *user) variable(name string) string {
+	if of, ok := strings.CutPrefix(name, "PORT_"); ok {
+		return strings.TrimPrefix(u.variable("ADDR_"+of), "127.0.0.1:")
+	}
 	for u.variables[name] == "" && strings.HasPrefix(name, "ADDR_") {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {

@@ -61,6 +61,8 @@ type site struct {
 
 	// early marks the first release, which had no signed log, wallet directory or federation.
 	early bool
+	// gateless marks the releases before grants.
+	gateless bool
 }
 
 // forEachRelease runs test once for each release, at a site of its own.
@@ -72,7 +74,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
 	for i, r := range released.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
-			s := &site{t: t, early: i == 0, running: map[string]*process{}}
+			s := &site{t: t, early: i == 0, gateless: i < 2, running: map[string]*process{}}
 			var err error
 			s.old, err = r.Binary(t.Context())
 			s.must(err)
@@ -240,12 +242,15 @@ var addresses sync.Map
 // address returns a free address on loopback that a restarted server finds free again: the port is below those
 // of outgoing connections, and on Linux the host is random, too.
 func (s *site) address() string {
+	if runtime.GOOS != "linux" {
+		return s.addressOn("127.0.0.1")
+	}
+	return s.addressOn(fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
+}
+
+func (s *site) addressOn(host string) string {
 	s.t.Helper()
 	for range 1000 {
-		host := "127.0.0.1"
-		if runtime.GOOS == "linux" {
-			host = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-		}
 		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(20000))
 		if _, taken := addresses.LoadOrStore(address, true); taken {
 			continue

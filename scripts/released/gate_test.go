@@ -1,0 +1,108 @@
+package released_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// grants is what startGate has made: a holder with one file, which a shop has read under two grants.
+type grants struct {
+	gate      string // the line that starts it
+	readyz    string
+	revocable string // the name of the grant in first.grant; second.grant has the other
+}
+
+func (s *site) startGate() (g grants) {
+	s.t.Helper()
+	if s.gateless {
+		s.t.Skip("this release had no gate")
+	}
+	s.oneNode()
+	s.save("trust.txt", s.run("trust"))
+	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
+	s.newKeys("vault", "vault-sign", "shop", "shop-sign")
+	address := s.addressOn("127.0.0.1")
+	vault := s.run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint http://%s/",
+		strings.Replace(address, "127.0.0.1", "localhost", 1))
+	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
+	shop := s.run("org create --rotation shop.pem --sign-key shop-sign.pem --name Shop --role recipient --domain shop.example " +
+		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
+	for _, id := range []string{vault, shop} {
+		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	}
+	g.gate = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
+		vault, address)
+	g.readyz = "http://" + address + "/dcann/readyz"
+	s.start("gate", "%s", g.gate)
+	s.awaitText(g.readyz, "")
+
+	s.run("wallet init --sheet sheet.txt")
+	s.run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", vault)
+	for _, name := range []string{"kept", "deleted"} {
+		s.save(name, "the file "+name)
+		s.run("vault put purchases %s", name)
+	}
+	s.run("vault rm purchases/deleted")
+	for _, file := range []string{"second.grant", "first.grant"} {
+		link := s.run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, shop)
+		back := s.run("grant approve --yes %s", link)
+		s.save(file, s.run("fetch grant --key shop-sign.pem %s %s", link, back))
+		s.prints("the file kept", "fetch get --key shop-sign.pem %s kept", file)
+		_, g.revocable, _ = strings.Cut(back, "grant=")
+		g.revocable, _, _ = strings.Cut(g.revocable, "&")
+	}
+	return g
+}
+
+// goesOnGranting checks the files, that the first grant is revoked and the second lives, and that the chains go on.
+func (s *site) goesOnGranting() {
+	s.t.Helper()
+	s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
+	s.prints("the file kept", "fetch get --key shop-sign.pem second.grant kept")
+	s.run("vault undelete purchases")
+	s.prints("the file deleted", "vault get purchases/deleted")
+	s.run("grant revoke Shop")
+	s.refuses("revoked", "fetch get --key shop-sign.pem second.grant kept")
+	s.prints("revoked", "receipts")
+}
+
+func TestGateOpensAfterKill(t *testing.T) {
+	forEachRelease(t, func(_ *testing.T, s *site) {
+		g := s.startGate()
+		s.run("grant revoke %s", g.revocable)
+		receipts, listed := s.jsonValues(s.run("receipts -o json")), s.jsonValues(s.run("grant list --all -o json"))
+		s.end("gate", syscall.SIGKILL)
+
+		s.dcann = s.today
+		s.start("gate", "%s", g.gate)
+		s.awaitText(g.readyz, "")
+		for _, s.dcann = range []string{s.old, s.today} {
+			s.keeps("receipts", receipts, s.jsonValues(s.run("receipts -o json")))
+			s.keeps("grants", listed, s.jsonValues(s.run("grant list --all -o json")))
+			s.prints("the file kept", "fetch get --key shop-sign.pem second.grant kept")
+		}
+		s.goesOnGranting()
+		s.run("wallet recover --wallet another --yes sheet.txt")
+		s.prints("the file kept", "vault get --wallet another purchases/kept")
+	})
+}
+
+func TestGatesBackupRestores(t *testing.T) {
+	forEachRelease(t, func(_ *testing.T, s *site) {
+		g := s.startGate()
+		s.run("gate backup --data gate --to gate.backup")
+		s.run("grant revoke %s", g.revocable)
+		s.end("gate", syscall.SIGKILL)
+		s.must(os.RemoveAll(s.path("gate")))
+
+		s.dcann = s.today
+		s.run("gate restore --data gate --revocations revocations gate.backup")
+		s.start("gate", "%s", g.gate)
+		s.awaitText(g.readyz, "")
+		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // assertions of the restore's second are refused
+		s.goesOnGranting()
+	})
+}
