@@ -93,7 +93,7 @@ decide active 'it answers again'
 for node in 1 2 3 4; do await "http://$(at $node)/metrics" 'dcann_zone_version{role="targets"} 3'; done
 await "$resolver/v1/records/$vault?consistency=linearizable" '"quorum":"zone"' # all cosign again
 await "$resolver/v1/records/$bob?consistency=linearizable" '"quorum":"zone"'
-"$program" passport move --registry "$xb" --key bob.pem --to xa "$bob" >/dev/null
+"$program" passport move --yes --registry "$xb" --key bob.pem --to xa "$bob" >/dev/null
 resolved '"origin":"xa.example/xa"'
 [[ $answer == *https://vault.example/s/b0b/* ]]
 dcann passport check --registry "$xa" "$bob" >/dev/null

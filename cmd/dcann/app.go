@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -30,9 +31,11 @@ type app struct {
 	outbox    *wallet.Outbox // set once a writing command has opened it
 	same      string         // result of sameCommand for command; set before outbox
 
-	ownKey       string // the wallet's rotation key, if it stands in for --key
-	yes          bool   // --yes
-	allowPrivate bool   // --allow-private
+	ownKey       string         // the wallet's rotation key, if it stands in for --key
+	yes          bool           // --yes
+	unsigned     string         // --unsigned
+	approved     holder.Effects // what approve has shown last
+	allowPrivate bool           // --allow-private
 }
 
 // run executes one command line and returns its exit code. env has the form of os.Environ. Tests call run in

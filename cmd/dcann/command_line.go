@@ -23,7 +23,7 @@ func (a *app) sameCommand(c *cobra.Command) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %q\n", c.CommandPath(), c.Flags().Args())
 	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-		if !f.Changed {
+		if !f.Changed || f.Name == "yes" {
 			return
 		}
 		values := []string{f.Value.String()}

@@ -19,14 +19,18 @@ type historyLine struct {
 	Act    registry.Act  `json:"act"`
 	Signer jws.Multikey  `json:"signer"`
 	Undo   registry.OpID `json:"undo,omitzero"`
+
+	Changes []string `json:"changes"` // in words
 }
 
 func newHistoryCommand(a *app, of string) *cobra.Command {
-	return &cobra.Command{
+	var keyFile string
+	c := &cobra.Command{
 		Use:   "history DID",
 		Short: "list and verify all operations of a record",
-		Long: `Lists every operation of a record, oldest first, undone ones too. Each signature and the
-whole chain, from the create whose hash is the identifier, are verified on this machine.`,
+		Long: `Lists every operation of a record, oldest first, undone ones too, and says in words what it
+has changed. Each signature and the whole chain, from the create whose hash is the identifier,
+are verified on this machine.`,
 		Example: fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
 		Args:    cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -43,10 +47,14 @@ whole chain, from the create whose hash is the identifier, are verified on this 
 			if err != nil {
 				return err
 			}
+			inv := a.inventory(c.Context(), reg, history)
+			if err := a.fetchGranted(c.Context(), reg, inv, keyFile); err != nil {
+				return err
+			}
 			lines := make([]historyLine, len(entries))
 			for i, accepted := range history.Operations() {
 				op := accepted.Operation
-				lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo}
+				lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.Did(op.Seq).Texts()}
 			}
 			return a.Show(lines, func(w io.Writer) {
 				for _, l := range lines {
@@ -55,8 +63,15 @@ whole chain, from the create whose hash is the identifier, are verified on this 
 						note = "  (undone)"
 					}
 					_ = cli.PrintLine(w, "%3d  %s  %-10s  %s  by %s%s", l.Seq, l.Time, l.Act, l.Op, l.Signer, note)
+					for _, change := range l.Changes {
+						_ = cli.PrintLine(w, "       %s", change)
+					}
 				}
 			})
 		},
 	}
+	if of == "passport" {
+		c.Flags().StringVar(&keyFile, "key", "", seeingKeyHelp)
+	}
+	return c
 }

@@ -330,6 +330,7 @@ func TestATheftAndHerRecovery(t *testing.T) {
 	laptop.must("wallet", "recover", "--keep-keys", thief.file("sheet"))
 	laptop.must("vault", "add", "health", "--class", "Health")
 	p.put("health/pulse", "62")
+	p.says(`among 8 digests\n +granted +2 strands`, "passport", "show")
 	m.reads(g, "shoes")
 }
 
@@ -356,8 +357,7 @@ func TestAPassportThatIsFullOfOthersDecoys(t *testing.T) {
 	m.check(err)
 
 	p.must("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
-	p.fails(cli.ExitUsage, "Are these all your strands?", "vault", "add", "health", "--class", "Health")
-	p.must("vault", "add", "health", "--class", "Health", "--yes")
+	p.fails(cli.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
 	p.must("vault", "add", "purchases", "--class", purchases)
 	if strands := p.must("vault", "ls"); !regexp.MustCompile(`\nhealth .*\nold .*\npurchases `).MatchString(strands) {
 		t.Errorf("her strands are\n%s", strands)

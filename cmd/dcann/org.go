@@ -18,11 +18,11 @@ func newOrgCommand(a *app) *cobra.Command {
 	return cli.Group("org", "register an organisation: a vault provider, a company, an authority",
 		`An organisation registers itself and is pending until the registry's operator says that
 it is who it claims to be (dcann org accredit).`,
-		append(writing(newOrgCreateCommand(a), newOrgUpdateCommand(a), newOrgAccreditCommand(a), newOrgStatusCommand(a),
-			a.endCommand(&cobra.Command{
+		append(writing(newOrgCreateCommand(a), a.signing(newOrgUpdateCommand(a)), newOrgAccreditCommand(a), newOrgStatusCommand(a),
+			a.signing(a.endCommand(&cobra.Command{
 				Use: "deactivate --key FILE DID", Short: "end an organisation's record",
 				Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
-			}, wallet.Deactivate)),
+			}, wallet.Deactivate))),
 			newOrgShowCommand(a), newOrgListCommand(a), newHistoryCommand(a, "org"), newCheckCommand(a, "org"))...)
 }
 

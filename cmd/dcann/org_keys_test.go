@@ -116,7 +116,7 @@ func TestARecoverDropsListedKeys(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, said)
 	}
 	code, _, said := p.types(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
-	if out := p.must("resolve", id); code != 0 || !strings.Contains(said, "stay listed: auth-1.") ||
+	if out := p.must("resolve", id); code != 0 || !strings.Contains(said, "stay listed: auth-1 (auth).") ||
 		strings.Contains(out, "grant-1") || !strings.Contains(out, "next") {
 		t.Errorf("exit code %d: %s\n%s", code, said, out)
 	}

@@ -105,7 +105,7 @@ func (a *app) holding(c *cobra.Command, asks bool, run func(context.Context, *ho
 
 func (a *app) withHolder(ctx context.Context, run func(*holder.Holder) error) (err error) {
 	if a.Wallet == "" {
-		return cli.Usagef("there is no wallet directory: name one with --wallet")
+		return errNoWallet
 	}
 	if f := a.command.Flags().Lookup("allow-private"); f != nil {
 		if err := a.FromEnv(f); err != nil {
@@ -117,6 +117,8 @@ func (a *app) withHolder(ctx context.Context, run func(*holder.Holder) error) (e
 		h.StallLimit = time.Minute
 	}
 	h.Confirm = func(lines []string, question string) (bool, error) { return a.confirm(ctx, lines, question) }
+	h.Attended = a.yes || a.Interactive()
+	h.Preview = func(e holder.Effects) error { return a.approve(ctx, e) }
 	h.Transport = func(provider registry.ID) (http.RoundTripper, error) {
 		return a.GateTransport(h.Owner.Passport, provider, a.allowPrivate)
 	}

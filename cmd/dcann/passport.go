@@ -9,18 +9,22 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 func newPassportCommand(a *app) *cobra.Command {
 	return cli.Group("passport", "own a data passport: make it, change it, get it back",
 		`A passport is an identifier that you own by its rotation keys, strongest first. Any of
-them can change it; what a weaker one did, a stronger one can undo for 72 hours.`,
-		append(writing(newPassportCreateCommand(a), a.own(ownDID|ownKey, newPassportUpdateCommand(a)),
-			a.own(ownDID|ownKey, newPassportRotateCommand(a)), a.own(ownDID, newPassportRecoverCommand(a)),
+them can change it; what a weaker one did, a stronger one can undo for 72 hours.
+
+Each change is shown in words before it is signed. If it takes anything away, a terminal is
+asked, and a script gets a warning.`,
+		append(writing(newPassportCreateCommand(a), a.signing(a.own(ownDID|ownKey, newPassportUpdateCommand(a))),
+			a.signing(a.own(ownDID|ownKey, newPassportRotateCommand(a))), a.signing(a.own(ownDID, newPassportRecoverCommand(a))),
 			// These two need the identifier, so that nobody ends a passport while trying out a command.
-			a.own(ownKey, newPassportDeactivateCommand(a)), a.own(ownKey, newPassportEraseCommand(a))),
-			a.own(ownDID, newPassportShowCommand(a)), a.own(ownDID, newHistoryCommand(a, "passport")),
-			a.own(ownDID|ownKey, newPassportMoveCommand(a)), a.own(ownDID, newCheckCommand(a, "passport")))...)
+			a.signing(a.own(ownKey, newPassportDeactivateCommand(a))), a.signing(a.own(ownKey, newPassportEraseCommand(a)))),
+			newPassportListCommand(a), a.own(ownDID, newPassportShowCommand(a)), a.own(ownDID, newHistoryCommand(a, "passport")),
+			a.asking(a.own(ownDID|ownKey, newPassportMoveCommand(a))), a.own(ownDID, newCheckCommand(a, "passport")))...)
 }
 
 const rotationHelp = "keys that own it, strongest first: key files, or Multikeys (z6Mk…) of keys kept elsewhere"
@@ -124,14 +128,22 @@ func (a *app) create(ctx context.Context, record *registry.Record, rotate []stri
 }
 
 func newPassportShowCommand(a *app) *cobra.Command {
-	return &cobra.Command{
-		Use:   "show DID",
+	var keyFile string
+	c := &cobra.Command{
+		Use:   "show [--key FILE] DID",
 		Short: "show a passport as the registry has it",
-		Long: `Shows a record: its keys, the strands that anyone may see and where they lead.
+		Long: `Shows a record: its keys, the strands that anyone may see and where they lead. Its holder
+also sees her granted strands; dcann resolve shows only what others see.
 A deactivated or erased one is shown as what is left of it.`,
 		Example: `  dcann passport show did:dcann:xz:b…
-  dcann passport show -o json did:dcann:xz:b…`,
+  dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
-		RunE: func(c *cobra.Command, args []string) error { return a.showRecord(c.Context(), args[0]) },
+		RunE: func(c *cobra.Command, args []string) error {
+			return a.withRecord(c.Context(), args[0], "", func(reg *client.Client, r wire.Record) error {
+				return a.showPassport(c.Context(), reg, r, keyFile)
+			})
+		},
 	}
+	c.Flags().StringVar(&keyFile, "key", "", seeingKeyHelp)
+	return c
 }

@@ -3,11 +3,13 @@ package main
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -83,29 +85,58 @@ func (a *app) editKeys(r *registry.Record, e keyEdit) error {
 
 func newPassportRotateCommand(a *app) *cobra.Command {
 	var keyFile string
-	var rotate []string
+	var rotate, remove, grant, auth []string
 	c := &cobra.Command{
 		Use:   "rotate --key FILE --rotation KEY[,KEY…] DID",
-		Short: "change the keys that own a passport",
+		Short: "change the keys that own a passport, as after a lost device",
 		Long: `Puts new rotation keys in the place of the old, strongest first. For 72 hours a key of
-the old rotation that is stronger than --key can undo it.`,
-		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…`,
-		Args:    cli.Exactly("DID"),
+the old rotation that is stronger than --key can undo it.
+
+This is the command for a lost device: it undoes nothing. Take the device's listed keys off with
+--remove, since they can sign grants and open your vaults. The command names those that stay.
+If somebody has changed the passport with the device, use dcann passport recover instead.`,
+		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…
+  dcann passport rotate --key safe.pem --rotation safe.pem,new.pem --remove grant-1 \
+      --grant-key grant-2=new-grant.pem did:dcann:xz:b…`,
+		Args: cli.Exactly("DID"),
 	}
-	c.Flags().StringVar(&keyFile, "key", "", keyHelp+" (of the old rotation)")
-	c.Flags().StringSliceVar(&rotate, "rotation", nil, rotationHelp)
+	f := c.Flags()
+	f.StringVar(&keyFile, "key", "", keyHelp+" (of the old rotation)")
+	f.StringSliceVar(&rotate, "rotation", nil, rotationHelp)
+	f.StringSliceVar(&remove, "remove", nil, "ids of listed keys to take off")
+	f.StringSliceVar(&grant, "grant-key", nil, "keys to list for signing permissions: [ID=]FILE or [ID=]MULTIKEY")
+	f.StringSliceVar(&auth, "auth-key", nil, "keys to list for proving who asks: [ID=]FILE or [ID=]MULTIKEY")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		keys, _, err := a.Rotation(rotate)
 		if err != nil {
 			return err
 		}
-		return a.change(c.Context(), args[0], keyFile, registry.Passport, func(r *registry.Record) error {
+		listed := keyEdit{remove: remove, add: []addition{{registry.UseGrant, grant}, {registry.UseAuth, auth}}}
+		edit := func(at desk, history *registry.Replay, r *registry.Record) error {
 			r.Rotation = keys
+			if err := a.editKeys(r, listed); err != nil {
+				return err
+			}
+			before := history.InForce()
+			if slices.ContainsFunc(before.Rotation, func(k jws.Multikey) bool { return !r.Entitled(k) }) {
+				a.sayWhichStay(before.Keys, r)
+				a.sayWhatBecomesFinal(at)
+			}
 			return nil
-		})
+		}
+		return a.changeAt(c.Context(), args[0], keyFile, registry.Passport, edit)
 	}
 	cli.Required(c, "key", "rotation")
 	return c
+}
+
+// sayWhatBecomesFinal names the changes that the signer could undo now, and no longer after another operation.
+func (a *app) sayWhatBecomesFinal(at desk) {
+	able, _ := a.undoable(at) // the draft is signed by the same key
+	for _, s := range able {
+		a.Say("note: the change of %s stays: %s. If that was not you, use dcann passport recover instead",
+			s.Time.Time().Format(time.RFC3339), inOneLine(at.inventory.Did(s.Seq)))
+	}
 }
 
 func newPassportDeactivateCommand(a *app) *cobra.Command {

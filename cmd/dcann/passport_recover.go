@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -26,12 +26,15 @@ force before. --key must stand, in the rotation of that record, before the keys 
 what is taken off. Without --undo, the only operation that can be undone is; if there are
 several, they are listed and you choose the first that is wrong.
 
+What you did yourself in that time is taken off too, strands included. So after a mere loss,
+use dcann passport rotate, which undoes nothing. Both say in words what goes, and ask a terminal.
+
 If a key was stolen, name new ones with --rotation: else the thief's key is back too.
 If a device was stolen, also take its listed keys off with --remove: the grants that they have
 signed stop. The command says which listed keys stay.`,
-		Example: `  dcann passport recover --key safe.pem --rotation safe.pem,new.pem did:dcann:xz:b…
-  dcann passport recover --key safe.pem --rotation safe.pem --remove grant-1 --grant-key new.pem did:dcann:xz:b…
-  dcann passport recover --key safe.pem --undo b… did:dcann:xz:b…`,
+		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
+  dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem did:dcann:xz:b…
+  dcann passport recover --key safe.pem --undo b… --rotation safe.pem --remove grant-1 did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error {
 			listed := keyEdit{remove: remove, add: []addition{{registry.UseGrant, grant}, {registry.UseAuth, auth}}}
@@ -54,9 +57,16 @@ func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.O
 	if err != nil {
 		return err
 	}
-	_, result, err := a.operate(ctx, arg, keyFile, func(_ context.Context, at desk, history *registry.Replay) (*wallet.Draft, error) {
+	_, result, err := a.operate(ctx, arg, keyFile, func(ctx context.Context, at desk, history *registry.Replay) (*wallet.Draft, error) {
+		able, err := a.undoable(at)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(able, func(s registry.Standing) bool { return at.inventory.Did(s.Seq).Unnamed() }) && a.unsigned == "" {
+			_ = at.inventory.Fetch(ctx, at.Client, at.key) // only for names; it fails if a thief has removed the key
+		}
 		if undo == "" {
-			if undo, err = onlyUndoable(history, at.key, a.Now()); err != nil {
+			if undo, err = onlyUndoable(at.inventory, able); err != nil {
 				return nil, err
 			}
 		}
@@ -71,7 +81,7 @@ func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.O
 		if err := a.editKeys(d.Record, listed); err != nil {
 			return nil, cli.ConfigError(err)
 		}
-		a.explainRecovery(history, d)
+		a.explainRecovery(at.inventory, d)
 		a.sayWhichStay(before, d.Record)
 		return d, nil
 	})
@@ -81,26 +91,32 @@ func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.O
 	return a.changed(result)
 }
 
-// onlyUndoable returns the only operation that key can undo. If there are several, the user must choose.
-func onlyUndoable(history *registry.Replay, key jws.PrivateKey, now time.Time) (registry.OpID, error) {
-	able, err := wallet.Undoable(history, key, now)
-	switch {
-	case err != nil:
-		return "", err
-	case len(able) == 0:
-		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that %s can undo: it must stand in the rotation before the key that signed the change", history.Window(), key.Public())
-	case len(able) > 1:
-		return "", cli.Usagef("several operations can be undone; choose the first that is wrong with --undo, it takes off those after it too:\n%s", list(able))
+// undoable returns the operations that the signer can undo now. With --unsigned, that may be any key.
+func (a *app) undoable(at desk) ([]registry.Standing, error) {
+	history := at.inventory.History
+	if a.unsigned != "" {
+		return history.Lineage().Undoable(registry.MillisOf(a.Now()), history.Window()), nil
 	}
-	return able[0].Op, nil
+	return wallet.Undoable(history, at.key, a.Now())
 }
 
-func list(able []registry.Standing) string {
+// onlyUndoable returns the only one of the operations that can be undone. If there are several, the user must choose.
+func onlyUndoable(inv *holder.Inventory, able []registry.Standing) (registry.OpID, error) {
+	switch len(able) {
+	case 0:
+		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: it must stand in "+
+			"the rotation before the key that signed the change. To replace a lost key, use dcann passport rotate",
+			inv.History.Window())
+	case 1:
+		return able[0].Op, nil
+	}
 	var lines []string
 	for _, s := range able {
-		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer))
+		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),
+			"      "+cli.Visible(inOneLine(inv.Did(s.Seq))))
 	}
-	return strings.Join(lines, "\n")
+	return "", cli.Usagef("several operations can be undone; choose the first that is wrong with --undo, it takes off those "+
+		"after it too. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
 }
 
 // sayWhichStay names the keys of before that r still lists, and that may still sign.
@@ -108,7 +124,7 @@ func (a *app) sayWhichStay(before []registry.Key, r *registry.Record) {
 	var ids []string
 	for _, k := range r.Keys {
 		if k.Retired == nil && slices.ContainsFunc(before, func(b registry.Key) bool { return b.Key == k.Key }) {
-			ids = append(ids, k.ID)
+			ids = append(ids, k.ID+" ("+uses(k.Use)+")")
 		}
 	}
 	if ids == nil {
@@ -118,18 +134,23 @@ func (a *app) sayWhichStay(before []registry.Key, r *registry.Record) {
 	if r.Kind == registry.Organisation {
 		command = "dcann org update"
 	}
-	a.Say("these keys stay listed: %s. If the thief has one, take it off: %s --remove ID", strings.Join(ids, ", "), command)
+	a.Say("these keys stay listed: %s. If a lost device or a thief has one, take it off: %s --remove ID",
+		strings.Join(ids, ", "), command)
 }
 
 // explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the
 // rotation.
-func (a *app) explainRecovery(history *registry.Replay, d *wallet.Draft) {
-	stack := history.Lineage().Stack
+func (a *app) explainRecovery(inv *holder.Inventory, d *wallet.Draft) {
+	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
-		a.Say("to be taken off: the %s of %s, signed by %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer)
+		a.Say("to be taken off: the %s of %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
+			inOneLine(inv.Did(s.Seq)))
 		if slices.Contains(d.Record.Rotation, s.Signer) {
 			a.Say("  note: that key stays in the rotation; if it was stolen, recover with --rotation and without it")
 		}
+	}
+	if d.Record.Kind == registry.Passport {
+		a.Say("if all that was yours, and a key is only lost, dcann passport rotate replaces the key and undoes nothing")
 	}
 }

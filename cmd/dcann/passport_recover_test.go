@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -83,7 +84,9 @@ func TestRecovery(t *testing.T) {
 			if tt.undo >= 0 {
 				undo = ops[tt.undo]
 			} else {
-				undo, err = onlyUndoable(history, tt.by, tt.now.Time())
+				inv, _ := holder.NewInventory(history, "")
+				able, _ := wallet.Undoable(history, tt.by, tt.now.Time())
+				undo, err = onlyUndoable(inv, able)
 			}
 			var d *wallet.Draft
 			if err == nil {

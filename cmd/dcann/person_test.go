@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // devNode runs a registry of one node in this process until the test ends.
@@ -109,7 +110,11 @@ func (p *person) writes(does func(w http.ResponseWriter, r *http.Request, pass h
 }
 
 // answerLost lets a write reach the registry, but loses the answer.
-func answerLost(_ http.ResponseWriter, r *http.Request, pass http.Handler) {
+func answerLost(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	if strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // a read
+		pass.ServeHTTP(w, r)
+		return
+	}
 	pass.ServeHTTP(httptest.NewRecorder(), r)
 	panic(http.ErrAbortHandler)
 }

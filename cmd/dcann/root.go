@@ -66,6 +66,8 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		newVocabularyCommand(a),
 		newPassportCommand(a),
 		newStrandCommand(a),
+		newSignCommand(a),
+		newSubmitCommand(a),
 		newOrgCommand(a),
 		newRequestCommand(a),
 		newFetchCommand(a),

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -22,8 +24,10 @@ func newStrandCommand(a *app) *cobra.Command {
 provider, under this path". The holder adds and removes it; the provider accepts or
 withdraws. Anyone is led to the vault once both have spoken. If the provider runs a gate,
 dcann vault add does all that in one command.`,
-		append(writing(a.own(ownDID|ownKey, newStrandAddCommand(a)), a.own(ownDID|ownKey, newStrandRemoveCommand(a)),
-			newStrandAcceptCommand(a), newStrandWithdrawCommand(a)), newStrandEditCommand(a), newStrandMoveCommand(a))...)
+		append(writing(a.asking(a.own(ownDID|ownKey, newStrandAddCommand(a))),
+			a.asking(a.own(ownDID|ownKey, newStrandRemoveCommand(a))),
+			newStrandAcceptCommand(a), newStrandWithdrawCommand(a)),
+			a.own(ownDID, newStrandListCommand(a)), newStrandEditCommand(a), newStrandMoveCommand(a))...)
 }
 
 // strandFlags are the flags that describe a strand.
@@ -111,7 +115,11 @@ of data.`,
 			if err := a.checkProvider(ctx, at, disclosure.Strand.Provider); err != nil {
 				return err
 			}
-			return d.AddStrand(at.key, disclosure)
+			placer := holder.Placer{Inventory: at.inventory, Client: at.Client, Key: at.key, Say: a.Say}
+			if a.yes || a.Interactive() {
+				placer.Ask = func(lines []string, question string) (bool, error) { return a.confirm(ctx, lines, question) }
+			}
+			return placer.Add(ctx, d, disclosure)
 		}
 		sent, result, err := a.placeStrands(c.Context(), args[0], keyFile, add)
 		if err != nil {
@@ -169,10 +177,10 @@ func newStrandRemoveCommand(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove --key FILE (--id NAME | --strand DIGEST) DID",
 		Short: "remove a strand from a passport",
-		Long: `Removes a strand; a decoy takes its place. A public one is named by its id. So is a granted
-one that your wallet directory keeps; the registry does not show it, so otherwise name its
-digest. For the passport of dcann wallet init, it first revokes the strand's grants, if the
-vault answers. The files stay in the vault: dcann vault rm deletes them too.`,
+		Long: `Removes a strand; a decoy takes its place. The registry shows --key the granted strands of
+your other devices too: see dcann strand list. For the passport of dcann wallet init, it first
+revokes the strand's grants, if the vault answers. The files stay in the vault: dcann vault rm
+deletes them too.`,
 		Example: `  dcann strand remove --key alice.pem --id purchases did:dcann:xz:b…`,
 		Args:    cli.Exactly("DID"),
 	}
@@ -183,13 +191,21 @@ vault answers. The files stay in the vault: dcann vault rm deletes them too.`,
 		if err := which.check(); err != nil {
 			return err
 		}
-		a.revokeStrand(c.Context(), args[0], which)
-		remove := func(_ context.Context, at desk, history *registry.Replay, d *wallet.Draft) error {
-			found, err := a.findStrand(history, which)
-			if err != nil {
+		if !a.asks() {
+			a.revokeStrand(c.Context(), args[0], which)
+		}
+		remove := func(ctx context.Context, at desk, _ *registry.Replay, d *wallet.Draft) error {
+			digest, err := which.among(ctx, at)
+			if err == nil {
+				err = d.RemoveStrand(at.key, digest)
+			}
+			if err != nil || !a.asks() {
 				return err
 			}
-			return d.RemoveStrand(at.key, found.Digest)
+			if err = a.preview(ctx, at, d); err == nil { // a revocation is final, so the question comes first
+				a.revokeStrand(ctx, args[0], which)
+			}
+			return err
 		}
 		sent, result, err := a.placeStrands(c.Context(), args[0], keyFile, remove)
 		if err != nil {
@@ -201,4 +217,27 @@ vault answers. The files stay in the vault: dcann vault rm deletes them too.`,
 	}
 	cli.Required(c, "key")
 	return c
+}
+
+// among returns the digest of a strand in force. It asks the registry for a granted one that this device does not know.
+func (w whichStrand) among(ctx context.Context, at desk) (registry.Digest, error) {
+	if w.digest != "" {
+		return registry.ParseDigest(w.digest)
+	}
+	inv := at.inventory
+	named := func(d registry.Disclosure) bool { return d.Strand.ID == w.id }
+	if !slices.ContainsFunc(inv.InForce(), named) {
+		if err := inv.Fetch(ctx, at.Client, at.key); err != nil {
+			return "", fmt.Errorf("this device knows no strand %.40q, and the registry does not show the granted ones: %w", w.id, err)
+		}
+	}
+	var names []string
+	for _, d := range inv.InForce() {
+		if named(d) {
+			return d.Digest, nil
+		}
+		names = append(names, d.Strand.ID)
+	}
+	return "", registry.Errorf(registry.NotFound, "the passport has no strand %.40q: it has %s", w.id,
+		cmp.Or(strings.Join(names, ", "), "none"))
 }

@@ -157,9 +157,12 @@ func (a *app) readRecovery(ctx context.Context, r *holder.Recovery, arg, keyFile
 
 // chooseUndo is holder.Recovery.Choose. undo is the flag's value.
 func (a *app) chooseUndo(ctx context.Context, changes []holder.Change, undo string) (registry.OpID, error) {
-	asks := undo == "" && !a.yes && a.Interactive()
+	asks := undo == "" && a.asks()
 	for _, c := range changes {
 		a.Say("%s: somebody %s (operation %s)", c.Time.UTC().Format(time.RFC3339), c.Words, c.Op)
+		for _, effect := range c.Effects {
+			a.Say("  %s", effect.Text)
+		}
 		if asks {
 			if hers, err := a.Ask(ctx, "Was that you?"); err != nil || !hers {
 				return c.Op, err
@@ -188,7 +191,7 @@ func (a *app) recoverWallet(ctx context.Context, h *holder.Holder, r holder.Reco
 		a.Say("undone: operation %s, and all after it. To see whether files were deleted: dcann vault ls --deleted", done.Undone)
 	}
 	a.Say("this wallet has the passport now, with %s", counted(len(done.Strands), "strand", "strands"))
-	if done.Grants, err = h.Review(ctx, !a.yes && a.Interactive()); err != nil {
+	if done.Grants, err = h.Review(ctx, a.asks()); err != nil {
 		a.Say("WARNING: not all your grants were looked at: %v. Go on with dcann grant list", err)
 	}
 	for _, g := range done.Grants {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -50,6 +51,8 @@ type desk struct {
 	*client.Client
 	key jws.PrivateKey
 	iat int64
+
+	inventory *holder.Inventory // of the record that is changed; only operate sets it
 }
 
 // write submits an object by way of its outbox (wallet.Wallet.Send). The outbox stays open. run closes it after
@@ -70,13 +73,16 @@ func (a *app) write(ctx context.Context, e errand) (wallet.Letter, client.Result
 		return wallet.Letter{}, client.Result{}, err
 	}
 	sign := func(ctx context.Context, iat time.Time) (wallet.Letter, error) {
-		l, err := e.sign(ctx, desk{c, e.key.PrivateKey, iat.Unix()})
+		l, err := e.sign(ctx, desk{Client: c, key: e.key.PrivateKey, iat: iat.Unix()})
 		l.Command, l.Same = commandLine(a.args), a.same
 		return l, err
 	}
 	l, result, err := a.wallet().Send(ctx, c, wallet.Submission{Sign: sign, Submit: e.submit, Outbox: a.outbox})
 	if u, ok := errors.AsType[wallet.Unanswered](err); ok {
 		err = unanswered{u.Cause, a.outbox, u.Letter}
+	}
+	if err == nil {
+		_ = holder.NoteSent(a.Wallet, a.Registry, l) // only dcann passport list needs it
 	}
 	return l, result, err
 }
@@ -102,10 +108,14 @@ func (a *app) unkept(d registry.Disclosure, cause error) error {
 type makeNext func(context.Context, desk, *registry.Replay) (*wallet.Draft, error)
 
 // operate submits the operation that next makes from the verified history of the record that arg names.
+// It says first what that changes, and may ask. With --unsigned, the error is errPrepared.
 func (a *app) operate(ctx context.Context, arg, keyFile string, next makeNext) (wallet.Letter, client.Result, error) {
 	id, err := cli.ParseID(arg)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
+	}
+	if a.unsigned != "" {
+		return wallet.Letter{}, client.Result{}, a.prepare(ctx, id, next)
 	}
 	key, err := a.Key(keyFile)
 	if err != nil {
@@ -116,11 +126,16 @@ func (a *app) operate(ctx context.Context, arg, keyFile string, next makeNext) (
 		if err != nil {
 			return wallet.Letter{}, err
 		}
+		at.inventory = a.inventory(ctx, at.Client, history)
 		d, err := next(ctx, at, history)
 		if err != nil {
 			return wallet.Letter{}, err
 		}
-		return at.sign(d)
+		l, err := at.sign(d) // first, so that nobody is asked about a draft that is malformed
+		if err != nil {
+			return l, err
+		}
+		return l, a.preview(ctx, at, d)
 	}
 	return a.write(ctx, errand{key: key, about: id, sign: sign})
 }

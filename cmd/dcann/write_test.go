@@ -120,8 +120,6 @@ func TestAnUpdateThatChangesNothing(t *testing.T) {
 		if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {
 			t.Fatalf("dcann %v: exit code %d, %s: expected a success with a warning", args, code, stderr)
 		}
-		if last := lastLine(p.must("passport", "history", args[len(args)-1])); op == "" || !strings.Contains(last, op) {
-			t.Errorf("dcann %v printed %q, and the history ends with %s", args, op, last)
-		}
+		p.says(`  `+op+` .*\n +nothing changed$`, "passport", "history", args[len(args)-1])
 	}
 }

@@ -36,23 +36,32 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 		}
 		entries, size = append(entries, entry), size+len(entry.Operation)+len(entry.Arrival)+256
 	}
-	history = registry.ReplayPast(id.Country(), policyOfStay(about.Policy, id.Country(), entries))
-	for i, entry := range entries {
-		err := replay(history, id, entry)
-		if err == nil && entry.Arrival != "" {
-			err = arrive(history, entry, policyOfStay(about.Policy, history.Lineage().LastMove().To, entries[i+1:]))
-		}
-		if err != nil {
-			return nil, nil, registry.Errorf(registry.Unverifiable, "the registry's history of %s does not hold at seq %d: %v", id, entry.Seq, err)
-		}
-	}
-	if history.Lineage() == nil {
-		return nil, nil, registry.Errorf(registry.NotFound, "%s has no operations", id)
+	if history, err = ReplayEntries(id, about.Policy, entries); err != nil {
+		return nil, nil, err
 	}
 	for i, accepted := range history.Operations() { // an operation on a later page may have undone it
 		entries[i].Undone = accepted.Undone
 	}
 	return history, entries, nil
+}
+
+// ReplayEntries is Client.Replay for entries that were fetched before, from a registry with this policy. It needs no
+// network.
+func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.HistoryEntry) (*registry.Replay, error) {
+	history := registry.ReplayPast(id.Country(), policyOfStay(policy, id.Country(), entries))
+	for i, entry := range entries {
+		err := replay(history, id, entry)
+		if err == nil && entry.Arrival != "" {
+			err = arrive(history, entry, policyOfStay(policy, history.Lineage().LastMove().To, entries[i+1:]))
+		}
+		if err != nil {
+			return nil, registry.Errorf(registry.Unverifiable, "the registry's history of %s does not hold at seq %d: %v", id, entry.Seq, err)
+		}
+	}
+	if history.Lineage() == nil {
+		return nil, registry.Errorf(registry.NotFound, "%s has no operations", id)
+	}
+	return history, nil
 }
 
 // replay verifies one operation and appends it to history.

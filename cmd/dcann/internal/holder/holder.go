@@ -38,6 +38,12 @@ type Holder struct {
 	// ReadKey reads a key file, which may be sealed.
 	ReadKey func(path string) (jws.PrivateKey, error)
 
+	// Attended says that Confirm gets an answer.
+	Attended bool
+
+	// Preview shows what an operation changes. It returns ErrDeclined if she is asked, and says no.
+	Preview func(Effects) error
+
 	// Patience is how long a gate may take to see a change that the registry has published.
 	Patience time.Duration
 
@@ -94,20 +100,17 @@ func (h *Holder) history(ctx context.Context) (*registry.Replay, error) {
 	if err != nil {
 		return nil, err
 	}
-	h.record, h.records, h.country = history.InForce(), nil, h.Owner.Passport.Country()
-	for _, m := range history.Lineage().Moves {
-		if m.Arrived != 0 {
-			h.country = m.To
-		}
-	}
-	for _, o := range history.Operations() {
-		if o.Operation.Record != nil {
-			h.records = append(h.records, o.Operation.Record)
-		}
-	}
+	h.record, h.records, h.country = history.InForce(), recordsOf(history.Operations()), countryOf(history)
 	kept, err := h.Wallet.Dir.Strands(h.Owner.Passport)
 	h.known = append(history.Held(), kept...)
 	return history, err
+}
+
+// inventory returns what the wallet knows of the strands of a history that h.history has returned.
+func (h *Holder) inventory(ctx context.Context, history *registry.Replay) *Inventory {
+	inv, _ := NewInventory(history, h.Wallet.Dir) // h.history has reported that error
+	inv.Name = func(provider registry.ID) string { return h.nameOf(ctx, provider) }
+	return inv
 }
 
 // findStrands asks the registry for her granted strands, and keeps those that she has signed.

@@ -114,8 +114,12 @@ func (h *Holder) Edit(ctx context.Context, name string, edit func(*registry.Stra
 func (h *Holder) setStrands(ctx context.Context, want ...registry.Strand) (list []Strand, err error) {
 	err = h.change(ctx, h.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
 		d := wallet.Update(history)
+		placer := Placer{Inventory: h.inventory(ctx, history), Client: h.Client, Key: h.keys.rotation, Say: h.say}
+		if h.Attended {
+			placer.Ask = h.Confirm
+		}
 		for _, strand := range want {
-			if err := h.setStrand(ctx, d, strand); err != nil {
+			if err := h.setStrand(ctx, placer, d, strand); err != nil {
 				return nil, err
 			}
 		}
@@ -140,7 +144,7 @@ func (h *Holder) setStrands(ctx context.Context, want ...registry.Strand) (list 
 	return list, nil
 }
 
-func (h *Holder) setStrand(ctx context.Context, draft *wallet.Draft, strand registry.Strand) error {
+func (h *Holder) setStrand(ctx context.Context, placer Placer, draft *wallet.Draft, strand registry.Strand) error {
 	if old, err := h.strand(strand.ID); err == nil {
 		if same(old.Strand, strand) {
 			return nil
@@ -156,42 +160,7 @@ func (h *Holder) setStrand(ctx context.Context, draft *wallet.Draft, strand regi
 	if _, err := h.disclose(ctx, d); err != nil {
 		return err
 	}
-	digests := draft.Record.Strands
-	if err := draft.AddStrand(h.keys.rotation, d); len(digests) < registry.MaxStrands || err == nil {
-		return err
-	}
-	draft.Record.Strands = digests
-	if err := h.reclaimDecoys(ctx, draft); err != nil {
-		return err
-	}
-	return draft.AddStrand(h.keys.rotation, d)
-}
-
-// reclaimDecoys makes room in a passport that is full of the decoys of her earlier keys, which this wallet cannot tell
-// from strands. A registry could withhold a strand, so she must say that none is missing.
-func (h *Holder) reclaimDecoys(ctx context.Context, draft *wallet.Draft) error {
-	if err := h.findStrands(ctx); err != nil {
-		return err
-	}
-	lines := []string{"Your passport is full of decoys of earlier keys. To make room, all but these strands are taken out:"}
-	keep := slices.Concat(h.strands(), draft.Disclosures)
-	for _, d := range keep {
-		lines = append(lines, "  "+d.Strand.ID)
-	}
-	if len(keep) >= registry.MaxStrands {
-		return invalid("your passport has %d strands, the most there can be: remove one", registry.MaxStrands)
-	}
-	if err := h.agree(lines, "Are these all your strands?"); err != nil {
-		return err
-	}
-	for _, digest := range draft.Record.Strands {
-		if !slices.ContainsFunc(keep, func(d registry.Disclosure) bool { return d.Digest == digest }) {
-			if err := draft.RemoveStrand(h.keys.rotation, digest); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return placer.Add(ctx, draft, d)
 }
 
 func (h *Holder) disclose(ctx context.Context, d registry.Disclosure) (vault.Place, error) {

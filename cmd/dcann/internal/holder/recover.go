@@ -35,6 +35,7 @@ type Change struct {
 	Op      registry.OpID
 	Time    time.Time
 	Words   string
+	Effects Effects
 	Suspect bool // it does more than add or remove strands
 }
 
@@ -72,7 +73,7 @@ func (h *Holder) Recover(ctx context.Context, r Recovery) (done Recovered, err e
 		return done, err
 	}
 	err = h.change(ctx, key, func(history *registry.Replay) (*wallet.Draft, error) {
-		d, err := h.recovery(history, key, r)
+		d, err := h.recovery(ctx, history, key, r)
 		if err == nil {
 			done.Undone = d.Undo
 		}
@@ -96,14 +97,16 @@ func (h *Holder) Recover(ctx context.Context, r Recovery) (done Recovered, err e
 }
 
 // recovery returns the operation that lists the wallet's new keys.
-func (h *Holder) recovery(history *registry.Replay, key jws.PrivateKey, r Recovery) (*wallet.Draft, error) {
+func (h *Holder) recovery(ctx context.Context, history *registry.Replay, key jws.PrivateKey,
+	r Recovery) (*wallet.Draft, error) {
 	able, err := wallet.Undoable(history, key, h.Wallet.Now())
 	if err != nil {
 		return nil, err
 	}
-	d := wallet.Update(history)
+	d, inv := wallet.Update(history), h.inventory(ctx, history)
 	if len(able) > 0 {
-		undo, err := r.Choose(changes(history, able))
+		_ = inv.Fetch(ctx, h.Client, key) // only for the names of strands; it fails if a thief has removed the key
+		undo, err := r.Choose(changes(inv, able))
 		if err == nil && undo != "" {
 			d, err = wallet.Recover(history, undo)
 		}
@@ -128,10 +131,11 @@ func (h *Holder) recovery(history *registry.Replay, key jws.PrivateKey, r Recove
 	if d.Undo == "" && reflect.DeepEqual(d.Record, h.record) {
 		return nil, errDone
 	}
-	return d, nil
+	return d, h.Preview(inv.Would(d.Content))
 }
 
-func changes(history *registry.Replay, able []registry.Standing) (list []Change) {
+func changes(inv *Inventory, able []registry.Standing) (list []Change) {
+	history := inv.History
 	for _, s := range able {
 		op := history.Operations()[s.Seq].Operation
 		before, _ := history.RecordAt(s.Base) // Undoable has read it
@@ -149,7 +153,8 @@ func changes(history *registry.Replay, able []registry.Standing) (list []Change)
 		note(!reflect.DeepEqual(before.Keys, after.Keys), "changed the keys that sign grants and open vaults")
 		suspect := did != nil
 		note(!slices.Equal(before.Strands, after.Strands), "added, changed or removed a strand")
-		list = append(list, Change{s.Op, s.Time.Time(), cmp.Or(strings.Join(did, "; "), "changed nothing"), suspect})
+		summary := cmp.Or(strings.Join(did, "; "), "changed nothing")
+		list = append(list, Change{s.Op, s.Time.Time(), summary, inv.Did(s.Seq), suspect})
 	}
 	return list
 }

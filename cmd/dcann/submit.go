@@ -1,0 +1,135 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newSubmitCommand(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:   "submit FILE",
+		Short: "send an operation that dcann sign has signed",
+		Long: `Sends a signed operation from a file, or from standard input for -, and keeps its proof.
+It is safe to send the same file again: a registry takes an operation only once.`,
+		Example: `  dcann submit signed.txt`,
+		Args:    cli.Exactly("FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			op, err := a.readSigned(c.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			if o, err := holder.ReadOwner(a.Wallet); err == nil && o.Passport == op.ID {
+				a.useRegistryOf(o)
+			}
+			return a.submit(c.Context(), op)
+		},
+	}
+}
+
+func (a *app) readSigned(ctx context.Context, file string) (*registry.Operation, error) {
+	var text []byte
+	var err error
+	if file != "-" {
+		text, err = input.ReadFile(file, holder.MaxUnsigned)
+	} else if text, err = a.ReadStdin(ctx, "the operation", holder.MaxUnsigned); err == nil {
+		text, err = input.Text(text, "the operation")
+	}
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		var signed struct {
+			Operation string `json:"operation"`
+		}
+		if wire.Decode(text, &signed) != nil || signed.Operation == "" {
+			return nil, cli.Usagef("%s is not signed: expected what dcann sign has made of it", file)
+		}
+		text = []byte(signed.Operation)
+	}
+	op, err := registry.ParseOperation([]byte(strings.Join(strings.Fields(string(text)), "")))
+	if err != nil {
+		return nil, cli.Usagef("%s is no whole operation of dcann sign: %w", file, err)
+	}
+	return op, nil
+}
+
+func (a *app) submit(ctx context.Context, op *registry.Operation) error {
+	c, err := a.ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if op.Act != registry.Create {
+		if err := a.explainSubmission(ctx, c, op); err != nil {
+			return err
+		}
+	}
+	signed := false
+	sign := func(context.Context, time.Time) (wallet.Letter, error) {
+		if signed {
+			return wallet.Letter{}, registry.Errorf(registry.Conflict, "nothing was changed: prepare and sign the change anew")
+		}
+		signed = true
+		return wallet.Letter{ID: op.ID, Op: op.Name, Object: string(op.Bytes())}, nil
+	}
+	l, result, err := a.wallet().Send(ctx, c, wallet.Submission{Sign: sign})
+	if _, unknown := errors.AsType[wallet.Unanswered](err); unknown {
+		return fmt.Errorf("%w. It may have taken effect: type the same command again, which does nothing twice", err)
+	}
+	if err != nil {
+		return a.explainLate(ctx, c, op, err)
+	}
+	_ = holder.NoteSent(a.Wallet, a.Registry, l) // only dcann passport list needs it
+	return a.changed(result)
+}
+
+// explainSubmission says what an operation changes, and refuses one that follows an old state of its record.
+func (a *app) explainSubmission(ctx context.Context, c *client.Client, op *registry.Operation) error {
+	history, err := a.wallet().History(ctx, c, op.ID)
+	switch {
+	case errors.Is(err, registry.Gone): // by this operation, perhaps
+		return nil
+	case err != nil:
+		return err
+	case slices.ContainsFunc(history.Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name }):
+		a.Say("the registry has taken this operation before")
+	case op.Prev != history.Lineage().Head:
+		return registry.Errorf(registry.Conflict, "%s has changed since this was prepared, so nothing is sent: "+
+			"see dcann passport history, and prepare and sign the change anew", op.ID)
+	default:
+		a.Say("to be sent: %s", inOneLine(a.inventory(ctx, c, history).Would(op.Content, op.Disclosures...)))
+	}
+	return nil
+}
+
+// explainLate adds advice to the refusal of an operation that is sent too early or too late.
+func (a *app) explainLate(ctx context.Context, c *client.Client, op *registry.Operation, refusal error) error {
+	about, err := c.Registry(ctx)
+	if err != nil || !errors.Is(refusal, registry.Invalid) {
+		return refusal
+	}
+	switch from, until := sendingTime(op, about.Policy); {
+	case a.Now().Before(from):
+		return registry.Errorf(registry.Invalid, "it is too early: send it between %s and %s. If you have not asked for that, "+
+			"the clock of the machine that signed is wrong", from.Format(time.RFC3339), until.Format(time.RFC3339))
+	case a.Now().After(until):
+		return registry.Errorf(registry.Invalid, "it had to be sent by %s: sign the same file again, with --send-in for the "+
+			"time that the way takes, and look at the clock of that machine", until.Format(time.RFC3339))
+	}
+	return refusal
+}
