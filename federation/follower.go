@@ -48,6 +48,7 @@ type Follower struct {
 	behind        chan struct{}        // holds a value when a registry was seen to follow a later zone
 	outdated      atomic.Bool          // the same, until the next Refresh
 	trouble       atomic.Bool          // the directory was damaged or could not be written, when that was last tried
+	missed        missedKeys
 
 	mu    sync.Mutex // held with the lock of the directory, and never while a source is asked
 	roots files      // from the pinned root to the newest trusted one; the directory may lack some
@@ -65,7 +66,8 @@ func NewFollower(c Config) (*Follower, error) {
 	if c.ProxyAll {
 		guarded = fetch.NewProxiedTransport
 	}
-	return &Follower{config: c, open: outbound.New(c.TLS), guarded: guarded(c.TLS), behind: make(chan struct{}, 1)}, nil
+	return &Follower{config: c, open: outbound.New(c.TLS), guarded: guarded(c.TLS), behind: make(chan struct{}, 1),
+		missed: missedKeys{turn: make(chan struct{}, 1)}}, nil
 }
 
 // Zone returns the zone, which may have expired. It is nil before the first was verified.
@@ -185,7 +187,7 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 		if report(err); f.Zone() == nil {
 			f.Hurry()
 		}
-		due, rested := time.After(every), time.After(min(every, 5*time.Second))
+		due, rested := time.After(every), time.After(min(every, leastRest))
 		select {
 		case <-due:
 		case <-f.behind:
@@ -230,7 +232,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	}
 	r.Nodes, r.Transport = c.Endpoints, f.Transport()
 	r.Zone = &resolver.Zone{Version: z.Version, Stale: !z.Timestamp().Expires.After(now),
-		Behind: f.Hurry}
+		Behind: f.Hurry, IsNewest: f.isNewest}
 	r.Signers, err = z.Signers(c)
 	return r, err
 }

@@ -192,11 +192,7 @@ func TestARestoreFromBeforeTheLastDecisions(t *testing.T) {
 // change publishes a decision about the registry's country, and follows it.
 func (w *world) change(edit func(*federation.Country)) {
 	w.Helper()
-	p := w.propose()
-	c := *p.Countries.Find(rogue.Country)
-	edit(&c)
-	p.SetCountry(c, w.period(""))
-	w.must(w.publish(p, "anna", "ben"))
+	w.decide(edit)
 	w.must(w.follower.Refresh(w.Context()))
 }
 

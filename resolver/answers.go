@@ -27,9 +27,12 @@ type answer struct {
 	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // in the countries that a passport has left
 	Own      uint64                              `json:"own,omitzero"`       // see sumCounts
 	Keys     []uint32                            `json:"keys,omitempty"`     // see keysOf
+	Due      []dueCount                          `json:"due,omitempty"`      // see lookup.settle
 
 	country registry.Country // that has answered
 	mark    []byte           // of a stored answer: see markOf
+	past    bool             // its strands are those of a version that was asked for
+	partial bool             // a provider is not proved, or has changed since
 	fetched time.Time
 	strands []merkle.Key
 	counts  uint64 // see sumCounts; since no count falls, it changes if any does
@@ -65,6 +68,11 @@ func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64
 		}
 	}
 	return own, all, err
+}
+
+// sameOwn reports whether a stored answer has the record and the strands that a new one has.
+func (a *answer) sameOwn(next *answer) bool {
+	return a.Seq == next.Seq && cmp.Or(a.Own, a.counts) == next.Own
 }
 
 // markOf ties a stored answer to its record, and to the trust file that it was verified by.

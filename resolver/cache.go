@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"hash/maphash"
+	"sync"
 	"sync/atomic"
 
 	"github.com/dcann/dcann/registry"
@@ -29,7 +30,8 @@ type Key = merkle.Key
 func keyOf(name string) Key { return sha256.Sum256([]byte(name)) }
 
 // Shelf is a sort of values. A Cache may drop Answers at any time. All other values must be kept, and should
-// be durable when Update returns: with each that is lost, a registry can take something back unnoticed.
+// be durable when Update returns: with each that is lost, a registry can take something back unnoticed. An answer is
+// written before its counts; if a crash keeps only those, no answer stands in for that record during an outage.
 type Shelf string
 
 // The shelves.
@@ -47,6 +49,7 @@ type store struct {
 	cache       Cache
 	absent      *Memory                     // answers about records that do not exist; a flood must not push out the others
 	versions    [versionSlots]atomic.Uint32 // see Stamp
+	writing     [1 << 12]sync.Mutex         // see shelves.lock
 	forgettings forgettings
 }
 

@@ -101,12 +101,16 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 // routine: a change of the root zone that removes none of its keys, a restore, and a change of a provider, whose
 // strands it then withholds.
 func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer {
+	defer s.lock(id).Unlock()
 	a, log := s.answer(id, home.Signers)
-	if a == nil || !c.mayBeStale(a) || !a.stillTrusted(home) || log.Origin != a.Proof.Origin && log.Restarted != a.Proof.Origin ||
-		errors.Is(c.fetcher.compareZones(s.country, home.Zone), Unverifiable) {
+	if !c.mayStandIn(a, log, home) {
 		return nil
 	}
 	own, all, err := a.sumCounts(s.entries)
+	if all != a.counts && a.Due != nil { // a process may have ended before it wrote them
+		s.completeCounts(a)
+		own, all, err = a.sumCounts(s.entries)
+	}
 	if err != nil || all != a.counts && own != a.Own {
 		return nil
 	}
@@ -117,6 +121,12 @@ func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer 
 	}
 	a.Proof.Stale = true
 	return a
+}
+
+// mayStandIn reports whether a stored answer, which can be nil, may stand in as far as its counts allow.
+func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
+	return a != nil && c.mayBeStale(a) && a.stillTrusted(home) && (log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin) &&
+		!errors.Is(c.fetcher.compareZones(a.country, home.Zone), Unverifiable)
 }
 
 // mayBeStale reports whether an answer is young enough to stand in. Beyond MaxAge, nobody is said to be suspended
@@ -175,28 +185,44 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 
 // fetch asks the fetcher, and stores the answer. A wrong answer removes the stored one; an outage leaves it.
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
-	s, began := c.store.shelves(country, nil), c.store.forgettings.turn(id)
-	a, failure := c.fetcher.fetch(ctx, country, id, home, q)
-	if failure != nil && failure.Kind == Unverifiable && failure.Lie == nil {
+	began := c.store.forgettings.turn(id)
+	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.keeper(id, home, began))
+	if failure != nil && (failure.Kind == Stale || failure.Kind == Unverifiable && failure.Lie == nil) {
 		if now, changed := c.present(ctx, country, home); changed { // the country may use a key that was admitted meanwhile
-			home = now
-			a, failure = c.fetcher.fetch(ctx, country, id, home, q)
+			a, failure = c.fetcher.fetch(ctx, country, id, now, q, c.keeper(id, now, began))
 		}
 	}
-	switch {
-	case failure == nil:
-		if c.options.Refresh > 0 && a.Version == nil {
-			began.keep(func() { s.keepAnswer(a, home.Signers) })
-		}
-	case failure.Kind == Unverifiable || failure.Kind == CacheFailed:
-		_ = s.dropAnswer(id) // the failure says more
-	case a != nil && c.options.Refresh > 0 && a.Version == nil && c.standIn(s, id, home) == nil:
-		// The outage began between the record and its provider, and the record has outdated the stored answer. With
-		// counts that never fit, this one only stands in, and its strands are withheld.
-		a.counts = 0
-		began.keep(func() { s.keepAnswer(a, home.Signers) })
+	if failure != nil && (failure.Kind == Unverifiable || failure.Kind == CacheFailed) {
+		_ = c.store.shelves(country, nil).dropAnswer(id) // the failure says more
 	}
 	return a, failure
+}
+
+// keeper stores the answers of a fetch of id. A record that was proved along the way only replaces a stored answer
+// that it outdates. A partial answer is stored only if no other could stand in.
+func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
+	return func(a *answer, asked bool) {
+		if c.options.Refresh <= 0 || !asked && a.Due == nil {
+			return
+		}
+		s, turn := c.store.shelves(a.country, nil), began
+		if a.ID != id {
+			turn = c.store.forgettings.turn(a.ID)
+		}
+		turn.keep(func() {
+			if !asked || a.partial {
+				stored, log := s.answer(a.ID, home.Signers)
+				if !asked && stored == nil || c.mayStandIn(stored, log, home) && stored.sameOwn(a) {
+					return
+				}
+			}
+			kept := *a
+			if a.partial { // with counts that never fit, it only stands in, and its strands are withheld
+				kept.counts = 0
+			}
+			s.keepAnswer(&kept, home.Signers)
+		})
+	}
 }
 
 // bundle fetches the pages of a record's bundle. They are not cached, and a wrong one removes the stored answer.
@@ -212,7 +238,9 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		}
 	}
 	var lost bool
+	keep := c.keeper(id, home, c.store.forgettings.turn(id))
 	_, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
+		l.keep = keep
 		pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
 		lost = len(l.lost) > 0
 		return err

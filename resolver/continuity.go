@@ -107,7 +107,9 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 		})
 	}
 	work.Wait()
-	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 {
+	// A witness need not have a page. If one says so, the quorum's cosignatures are all that there is to compare.
+	cosigned := slices.Contains(errs, nil) && !l.signers.IsQuorum(nil)
+	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 && !cosigned {
 		return errorf(Unreachable, "the first checkpoint of the log %s must be compared with that of a witness, and none shows one: %v", c.Origin, err)
 	}
 	for i, w := range all {
@@ -142,7 +144,7 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 		return err
 	}
 	behind, err := l.compare(ctx, known.Sealed, s, c)
-	if err == nil && behind && errors.Is(refusal, proof.ErrFewer) {
+	if behind = behind && errors.Is(refusal, proof.ErrFewer); behind && err == nil {
 		return errBehind
 	}
 	if !isLie(err) && (known.Trust != l.signers.Sum() || l.mayConsult()) {
@@ -150,7 +152,7 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 			err = theirs
 		}
 	}
-	if err != nil && classify(err).Kind == Unverifiable {
+	if err != nil && (behind || classify(err).Kind == Unverifiable) { // a node that is cut off is behind, and has no tiles
 		return err
 	}
 	if _, epoch := proof.SplitOrigin(c.Origin); epoch != 0 && errors.Is(refusal, proof.ErrFewer) {

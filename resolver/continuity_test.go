@@ -172,6 +172,24 @@ func TestTheFirstCheckpointIsAskedOfTheWitnesses(t *testing.T) {
 	w.fails(w.Alice, Unverifiable, "witness one has a checkpoint")
 }
 
+func TestWitnessesWithoutPagesAndOneThatIsDown(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	one, page := w.addWitness("one")
+	_, down := w.addWitness("two")
+	w.trustFile = strings.Replace(w.trustFile, "quorum none", "group either any one two\nquorum either", 1)
+	w.restart()
+	v := w.Seal()
+	v.Note += rogue.Must(one.Cosign(v.Note, v.Time))
+	w.node.Show(v)
+	down.Close()
+	w.leadsTo(endpoint)
+
+	page.Close()
+	w.restart()
+	w.fails(w.Alice, Unreachable, "none shows one")
+}
+
 // Two resolvers share a cache while an honest registry changes. Neither accuses it, and no count falls.
 func TestManyCallsAtOnce(t *testing.T) {
 	withEachCache(t, func(w *world) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"maps"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -58,11 +59,12 @@ func (s shelves) countrywide(k merkle.Key) bool {
 	return k == merkle.ZoneKey() || k == merkle.PolicyKey(string(s.country))
 }
 
-// subject returns what proof.Verify must know of a subject for a bundle under this checkpoint. held can be
-// nil. What an earlier log has proved binds only the subject that was asked for: keepCounts compares the others.
-func (s shelves) subject(k, asked merkle.Key, under proof.Checkpoint, held *proof.Subject) (*proof.Subject, error) {
-	c, err := s.count(k)
-	if err != nil || c.Count == 0 || c.epoch < under.Epoch && (k != asked || s.countrywide(k)) {
+// subject returns what proof.Verify must know of a subject for a bundle under this checkpoint. What an earlier log
+// has proved binds only the subject that was asked for: noteCounts compares the others.
+func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Subject, error) {
+	held := l.history(k)
+	c, err := l.count(k)
+	if err != nil || c.Count == 0 || c.epoch < under.Epoch && (k != asked || l.cache.countrywide(k)) {
 		return held, err
 	}
 	if c.epoch != under.Epoch {
@@ -71,37 +73,41 @@ func (s shelves) subject(k, asked merkle.Key, under proof.Checkpoint, held *proo
 	return proof.Remembered(k, c.Opening, under.Origin, held), nil
 }
 
-// keepCounts raises the counts of all subjects in the answer about a record. Strands and providers of which a
-// restore has lost a change keep their counts, and are added to lost. The error is errBehind if another call has
+// noteCounts adds to l.due the counts that the answer about a record raises. Strands and providers of which a
+// restore has lost a change keep their counts, and are added to l.lost. The error is errBehind if another call has
 // proved more meanwhile.
-func (s shelves) keepCounts(id registry.ID, a *proof.Answer, lost map[merkle.Key]uint64) error {
+func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 	iats, providers := map[merkle.Key]uint64{}, map[merkle.Key]bool{}
 	for _, strand := range strandsOf(a) {
 		key := merkle.StrandKey(string(id), strand.Text)
-		if iats[key] = 0; strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != s.country {
+		if iats[key] = 0; strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != l.country {
 			iats[key] = uint64(strand.Last.Iat)
 		}
 		if strand.Strand.Provider != id {
 			providers[merkle.RecordKey(string(strand.Strand.Provider))] = true
 		}
 	}
+	raised := map[merkle.Key]count{}
 	for subject := range a.Subjects() {
 		iat, strand := iats[subject.Key]
 		proved := count{subject.Opening, a.Epoch, iat}
-		if provider := providers[subject.Key]; strand || provider {
-			known, err := s.count(subject.Key)
-			if err != nil {
-				return err
-			}
-			if known.lostIn(proved, provider) {
-				lost[subject.Key] = known.Count
-				continue
-			}
-		}
-		if err := s.raise(subject.Key, proved); err != nil {
+		known, err := l.count(subject.Key)
+		if err != nil {
 			return err
 		}
+		if provider := providers[subject.Key]; (strand || provider) && known.lostIn(proved, provider) {
+			l.lost[subject.Key] = known.Count
+			continue
+		}
+		next, err := l.cache.after(subject.Key, known, proved)
+		if err != nil {
+			return err
+		}
+		if next != known && next.Count+known.Count > 0 { // absent subjects take no room
+			raised[subject.Key] = next
+		}
 	}
+	maps.Copy(l.due, raised)
 	return nil
 }
 
@@ -117,25 +123,27 @@ func (c count) lostIn(proved count, record bool) bool {
 		was.Organisation() == merkle.OrgRevoked && is.Organisation() != merkle.OrgRevoked)
 }
 
-func (s shelves) raise(k merkle.Key, proved count) error {
-	known, err := s.count(k)
-	if err != nil {
-		return err
+// raise stores a count, unless more was proved: the error is then that of count.after.
+func (s shelves) raise(k merkle.Key, proved count) (refusal error) {
+	key := SubjectKey(s.country, k)
+	err := s.Update(Counts, key, func(old []byte) []byte {
+		known, ok := parseCount(old)
+		if !ok {
+			refusal = cacheError(Counts, key, errDamaged)
+			return old
+		}
+		known, refusal = s.after(k, known, proved)
+		return known.bytes()
+	})
+	return cmp.Or(cacheError(Counts, key, err), refusal)
+}
+
+// after is count.after, but the count of a countrywide subject begins again with each log.
+func (s shelves) after(k merkle.Key, known, proved count) (count, error) {
+	if known.epoch < proved.epoch && s.countrywide(k) {
+		return proved, nil
 	}
-	after := count.after
-	if s.countrywide(k) {
-		after = count.afterOrAnew
-	}
-	k = SubjectKey(s.country, k)
-	next, refusal := after(known, proved)
-	if next != known && next.Count+known.Count > 0 { // absent subjects take no room
-		err = s.Update(Counts, k, func(old []byte) []byte {
-			known, _ = parseCount(old)
-			next, refusal = after(known, proved)
-			return next.bytes()
-		})
-	}
-	return cmp.Or(cacheError(Counts, k, err), refusal)
+	return known.after(proved)
 }
 
 // after returns what is known once more was proved, or c itself and an error.
@@ -149,12 +157,4 @@ func (c count) after(proved count) (count, error) {
 	}
 	proved.iat = max(proved.iat, c.iat)
 	return proved, nil
-}
-
-// afterOrAnew is after for a count that begins again with each log.
-func (c count) afterOrAnew(proved count) (count, error) {
-	if c.epoch < proved.epoch {
-		return proved, nil
-	}
-	return c.after(proved)
 }

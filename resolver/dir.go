@@ -61,14 +61,21 @@ func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
 		return nil
 	case value == nil:
 		return os.Remove(path)
-	case s == Answers: // a reader notices one that is not whole, and fetches it again
-		return os.WriteFile(path, value, 0o600)
+	case s == Answers: // without a sync: a reader notices one that a power cut has damaged, and fetches it again
+		next := filepath.Join(dir, nextFile)
+		if err := os.WriteFile(next, value, 0o600); err != nil {
+			return err
+		}
+		return os.Rename(next, path)
 	default:
 		return durable.WriteFile(path, value, 0o600)
 	}
 }
 
-const lockFile = ".lock"
+const (
+	lockFile = ".lock"
+	nextFile = ".next" // an answer that is being written, under the lock
+)
 
 // sweep deletes the old answers in a locked directory. The time of its lock file says when that was last
 // done.

@@ -15,7 +15,7 @@
 //   - A checkpoint must be of the same log as the largest one so far. If it is proved not to be, the evidence is
 //     kept, and nothing of that log is accepted any more, not even from the cache.
 //   - The first checkpoint of a log is compared with those of the witnesses whose addresses the trust file has.
-//     One must show one, unless all say that they have none.
+//     One must show one, or say that it has none; under "quorum none", all must say that.
 //     So a fork that is shown only to newcomers is found.
 //   - No subject may have fewer entries than were proved before, even after a restore. So a proved withdrawal
 //     stays. If a restore has lost a change of a strand or its provider, only that strand is withheld.
@@ -29,7 +29,8 @@
 // A result is as of a seal that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
 // and longer only during an outage: then it says Proof.Stale, and may be as old as Options.MaxStale. An outage
 // is a failure that says nothing against the registry: no answer, an answer of another server, a proof that is
-// too old, or one that only lacks cosignatures. A false answer removes the cached one.
+// too old, one that only lacks cosignatures, or a new key until the root zone was refreshed for it. A false answer
+// removes the cached one.
 //
 // # Several countries
 //
@@ -45,5 +46,6 @@
 //     providers of other countries.
 //   - cached.go answers for one country from the cache, and alone reads and writes cached answers.
 //   - fetch.go asks the nodes of one country, within the limits of guard.go. lookup.go verifies what one node
-//     says, continuity.go compares checkpoints, and counts.go compares subjects.
+//     says, continuity.go compares checkpoints, and counts.go compares subjects. settle.go hands each answer to the
+//     cache before it writes its counts.
 package resolver

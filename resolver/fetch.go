@@ -29,17 +29,21 @@ type fetcher struct {
 	consulted sync.Map // by country: see mayConsult
 }
 
-// fetch asks the nodes of a country for a record. A failure may come with an answer whose providers are not proved.
-func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (a *answer, _ *Error) {
-	refused, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
-		found, err := l.resolve(ctx, id, q)
-		a = cmp.Or(found, a)
+// fetch asks the nodes of a country for a record. keep also gets an answer whose providers an outage has left unproved.
+func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
+	keep keeper) (a *answer, _ *Error) {
+	refused, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
+		l.keep = keep
+		if a, err = l.resolve(ctx, id, q); a != nil && (err == nil || classify(err).Kind.outage()) {
+			return cmp.Or(err, l.settle(a, true))
+		}
 		return err
 	})
-	if a != nil {
-		a.Refused, a.Keys = refused, keysOf(home.Signers, a.Proof.Origin)
+	if failure != nil {
+		return nil, failure
 	}
-	return a, failure
+	a.Refused = refused
+	return a, nil
 }
 
 // askGuarded is ask behind the bulkhead and the breaker of the country. q is about the record id.
@@ -67,7 +71,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 		return nil, failure
 	}
 	if f.options.Backoff {
-		began.keep(func() { g.note(id, failure, f.options.Now()) })
+		began.keep(func() { g.note(id, home.Signers, failure, f.options.Now()) })
 	}
 	if f.options.OnFetch != nil {
 		f.options.OnFetch(country, failure)
@@ -87,7 +91,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	worst = errorf(Unreachable, "no node of country %s is known", country)
 	for i, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
 		l := &lookup{fetcher: f, country: country, cache: f.store.shelves(country, nil), signers: home.Signers, zone: home.Zone,
-			transport: cmp.Or(home.Transport, f.options.Transport)}
+			transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{}}
 		err := l.askNode(ctx, url, q)
 		if err == nil {
 			f.first.Store(country, url)
@@ -134,15 +138,15 @@ func (l *lookup) askNode(ctx context.Context, url string, q question) (err error
 			return errorf(Invalid, "%v", err)
 		}
 		l.histories, l.lost = map[merkle.Key]*proof.Subject{}, map[merkle.Key]uint64{}
-		for err = q(ctx, l); waitedForQuota(ctx, err); {
-			err = q(ctx, l)
+		for err = l.writeRest(q(ctx, l)); waitedForQuota(ctx, err); {
+			err = l.writeRest(q(ctx, l))
 		}
 		if !errors.Is(err, errBehind) {
 			break
 		}
 	}
-	if l.zone != nil && errors.Is(err, proof.ErrNotAdmitted) {
-		return l.explainKeys(ctx, err)
+	if l.zone != nil && err != nil {
+		return l.explainKeys(ctx, url, err)
 	}
 	return err
 }

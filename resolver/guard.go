@@ -100,9 +100,12 @@ func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Erro
 }
 
 // note records how a fetch has ended. failure is nil if it has succeeded.
-func (g *guard) note(id registry.ID, failure *Error, now time.Time) {
+func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.signers != signers { // the zone has changed during the fetch
+		return
+	}
 	if failure == nil || failure.Kind != Unreachable {
 		g.unreached, g.country = 0, outage{}
 	} else if _, again := g.records[id]; !again { // one record that always fails must not stop its country

@@ -31,6 +31,11 @@ type lookup struct {
 	epoch     uint64                        // of that log
 
 	lost map[merkle.Key]uint64 // strands and providers of which a restore has lost a change, with their proved counts
+
+	due  map[merkle.Key]count // proved, and not written yet: see settle.go
+	keep keeper
+
+	unknownKey string // has signed a part of a refused bundle, and is not in the root zone
 }
 
 // errBehind says that an answer is genuine, and older than what is known.
@@ -59,34 +64,42 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	}
 	version, err := q.versionIn(a.Record(id))
 	if version != "" && a.Record(id).Standing() == "" { // for the strands of that time
-		b, a, err = l.prove(ctx, id, version)
+		if err = l.settle(l.answerOf(id, b, a, ""), false); err == nil {
+			b, a, err = l.prove(ctx, id, version)
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	if providers := l.unproved(a); len(providers) > 0 {
-		for _, provider := range providers {
-			if _, _, err := l.prove(ctx, provider, ""); errors.Is(err, errRemovedKey) {
-				l.lost[a.Record(provider).Key] = a.Record(provider).Opening.Count
-			} else if err != nil {
-				return l.answerOf(id, a, version), fmt.Errorf("its provider %s: %w", provider, err)
-			}
+	a, err = l.withProviders(ctx, b, a)
+	return l.answerOf(id, b, a, version), err
+}
+
+// withProviders proves the providers that a lacks, and verifies b again. After an error it returns a as it is.
+func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.Answer) (*proof.Answer, error) {
+	providers := l.unproved(a)
+	if len(providers) == 0 {
+		return a, nil
+	}
+	for _, provider := range providers {
+		its, proved, err := l.prove(ctx, provider, "")
+		if err == nil {
+			err = l.settle(l.answerOf(provider, its, proved, ""), false)
 		}
-		whole, err := l.verify(ctx, b)
-		if err != nil { // it may need tiles, since the provider's checkpoint can be a later one
-			return l.answerOf(id, a, version), err
+		if errors.Is(err, errRemovedKey) {
+			l.lost[a.Record(provider).Key] = a.Record(provider).Opening.Count
+		} else if err != nil {
+			return a, fmt.Errorf("its provider %s: %w", provider, err)
 		}
-		a = whole
 	}
-	if len(l.unproved(a)) > 0 { // a provider has changed in between
-		return l.answerOf(id, a, version), errBehind
+	whole, err := l.verify(ctx, b)
+	if err != nil { // it may need tiles, since the provider's checkpoint can be a later one
+		return a, err
 	}
-	found := l.answerOf(id, a, version)
-	if found.Status == registry.Moved {
-		found.To, found.Openings = b.Record.To, map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
-		maps.Copy(found.Openings, a.Record(id).Left())
+	if len(l.unproved(whole)) > 0 { // a provider has changed in between
+		return whole, errBehind
 	}
-	return found, nil
+	return whole, nil
 }
 
 // notArrived has a node prove that a passport never lived in its country.
@@ -98,13 +111,19 @@ func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error
 	if a.Record(id).Opening.Count > 0 {
 		return nil, errArrived
 	}
-	return l.answerOf(id, a, ""), nil
+	return l.answerOf(id, nil, a, ""), nil
 }
 
-func (l *lookup) answerOf(id registry.ID, a *proof.Answer, version registry.OpID) *answer {
+// answerOf returns what b has proved. b can be nil for a record that is absent.
+func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, version registry.OpID) *answer {
 	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country,
-		fetched: l.options.Now()}
+		fetched: l.options.Now(), Keys: keysOf(l.signers, a.Origin), partial: len(l.unproved(a)) > 0,
+		past: version != ""}
 	found.Proof = l.proofOf(a)
+	if found.Status == registry.Moved {
+		found.To, found.Openings = b.Record.To, map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
+		maps.Copy(found.Openings, a.Record(id).Left())
+	}
 	for i, s := range strandsOf(a)[:len(found.Strands)] {
 		key := merkle.StrandKey(string(id), s.Text)
 		found.strands = append(found.strands, key)
@@ -170,7 +189,11 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 	if err != nil {
 		return nil, err
 	}
-	if _, err := l.verify(ctx, b); err != nil {
+	a, err := l.verify(ctx, b)
+	if err == nil {
+		err = l.settle(l.answerOf(id, b, a, version), false)
+	}
+	if err != nil {
 		return nil, err
 	}
 	here := func(registry.ID) registry.Country { return l.country }
@@ -190,7 +213,7 @@ func (l *lookup) history(k merkle.Key) *proof.Subject {
 	return l.histories[k]
 }
 
-// verify checks a bundle by itself and against all that was proved before, and remembers what it proves.
+// verify checks a bundle by itself and against all that was proved before, and notes what it proves.
 func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	claimed, err := b.Checkpoint()
 	if err != nil {
@@ -215,7 +238,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	now := l.options.Now()
 	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow has led to it
 	a, err := proof.VerifyAt(here, b, l.signers, func(k merkle.Key) *proof.Subject {
-		s, err := l.cache.subject(k, asked, claimed, l.history(k))
+		s, err := l.subject(k, asked, claimed)
 		unread = cmp.Or(unread, err)
 		return s
 	}, now)
@@ -223,12 +246,13 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	case unread != nil:
 		return nil, unread
 	case err != nil:
+		l.unknownKey = l.unknownKeyIn(b)
 		return nil, l.cache.keepEvidence(l.explain(ctx, b.Sealed(), err), l.signers)
 	}
 	if err := l.advance(ctx, b.Sealed(), a.Checkpoint); err != nil {
 		return nil, l.cache.keepEvidence(err, l.signers)
 	}
-	if err := l.cache.keepCounts(id, a, l.lost); err != nil {
+	if err := l.noteCounts(id, a); err != nil {
 		return nil, err
 	}
 	if err := l.checkStatuses(b, a); err != nil {

@@ -1,8 +1,15 @@
 package resolver
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
+
+	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -14,6 +21,11 @@ type Zone struct {
 	Version registry.ZoneVersion
 	Stale   bool   // its timestamp has expired
 	Behind  func() // is called when the registry follows a later zone; must not block
+
+	// IsNewest is called when a node has shown a key that the zone of the version have lacks. It may refresh the zone.
+	// It returns true if a refresh since that key was first seen has brought no later zone: only then is the key
+	// taken for a lie. nil stands for true.
+	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
 func (r Registry) zoneStale() bool { return r.Zone != nil && r.Zone.Stale }
@@ -56,15 +68,65 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 	return a, l.compareZones(l.country, l.zone)
 }
 
-// explainKeys looks for the cause of a policy with keys that our zone lacks. If the registry proves that it follows
-// a later zone, that may have them: the answer is Stale, and no lie. A node that does not say is an outage.
-// Otherwise the refusal stands.
-func (l *lookup) explainKeys(ctx context.Context, refusal error) error {
-	l.zone.Behind()
-	if a, err := l.proveZone(ctx); err != nil && (a != nil || classify(err).Kind.outage()) {
-		return err
+// explainKeys looks whether a later zone may lift a refusal: the board admits a key before a registry uses it, and
+// our zone can lag. The answer is Stale and no lie, until a refresh has shown that the board has not admitted the
+// key. Any other error is returned as it is.
+func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) error {
+	key, policy := l.unknownKey, errors.Is(refusal, proof.ErrNotAdmitted)
+	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil || key == "" && !policy {
+		return refusal
 	}
-	return refusal
+	l.zone.Behind()
+	if cause, ok := errors.AsType[*registry.Error](refusal); ok && policy {
+		key = cause.Detail // it names the key
+		// The registry may prove that it follows a later zone. A node that does not say is an outage.
+		a, err := l.proveZone(ctx)
+		if err = l.writeRest(err); err != nil && (a != nil || classify(err).Kind.outage()) {
+			return err
+		}
+	}
+	if l.zone.IsNewest == nil || l.zone.IsNewest(ctx, node, key, l.zone.Version) {
+		return refusal
+	}
+	return errorf(Stale, "this resolver's root zone may be behind: %v", refusal)
+}
+
+// unknownKeyIn names the key of a checkpoint in b that no known key has signed, or returns "". The checkpoints are
+// that of the bundle, and those of the countries that its passport has left.
+func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
+	key, zone := unknownKey(b.Log, l.signers), l.signers.Zone()
+	if zone == nil || zone.Ever == nil || b.Record == nil {
+		return key
+	}
+	for _, c := range b.Record.Closings {
+		if ever := zone.Ever((&proof.Bundle{Log: c.Log}).Country()); key == "" {
+			key = unknownKey(c.Log, cmp.Or(ever, new(proof.Trust)))
+		}
+	}
+	return key
+}
+
+// unknownKey returns name and hash of the key with which a log has signed the checkpoint in a tlog-proof. It returns ""
+// if a signature claims one of the known keys: whether that is good does not depend on the zone.
+func unknownKey(log string, known *proof.Trust) (key string) {
+	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // without one there are no signatures
+	_, err := note.Open([]byte(c.Note), note.VerifierList())
+	unverified, ok := errors.AsType[*note.UnverifiedNoteError](err)
+	if !ok {
+		return ""
+	}
+	for _, s := range unverified.Note.UnverifiedSigs {
+		name := fmt.Sprintf("%s+%08x+", s.Name, s.Hash)
+		for _, l := range known.Logs() {
+			if slices.ContainsFunc(l.Keys, func(k string) bool { return strings.HasPrefix(k, name) }) {
+				return ""
+			}
+		}
+		if s.Name == c.Origin {
+			key = cmp.Or(key, name)
+		}
+	}
+	return key
 }
 
 // checkZone calls askZone at most once in DefaultRefresh, unless the zones differ.

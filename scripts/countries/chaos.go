@@ -26,7 +26,6 @@ type attack struct {
 	people    []*person // of the first three countries
 	leavers   []*person // of the fourth
 	length    time.Duration
-	lenient   bool // refusals without an excuse do not fail the run
 	over      atomic.Bool
 	excuses   excuses
 
@@ -68,9 +67,8 @@ func (a *attack) refusal(what string, excused bool, asked time.Time, detail any)
 	}
 }
 
-func chaos(n *network, length time.Duration, seed uint64, lenient bool) {
-	a := &attack{network: n, length: length, lenient: lenient,
-		counts: map[string]int{}, cutOff: map[registry.Country]time.Time{}}
+func chaos(n *network, length time.Duration, seed uint64) {
+	a := &attack{network: n, length: length, counts: map[string]int{}, cutOff: map[registry.Country]time.Time{}}
 	n.addCountry(3)
 	n.addCountry(3)
 	a.liar = n.newLiar(n.addCountry(3))
@@ -138,7 +136,7 @@ func (a *attack) report() {
 	for _, what := range slices.Sorted(maps.Keys(a.counts)) {
 		fmt.Printf("%8d  %s\n", a.counts[what], what)
 	}
-	if a.unexcused > 0 && !a.lenient {
+	if a.unexcused > 0 {
 		a.must(fmt.Errorf("%d refusals have no excuse", a.unexcused))
 	}
 	for _, what := range []string{"moves", "answers: stale, and marked", "reads", "reads refused after their revocation"} {
@@ -146,8 +144,8 @@ func (a *attack) report() {
 			a.must(fmt.Errorf("the run has shown too little: no %s", what))
 		}
 	}
-	fmt.Printf("no wrong answer, no stale one without its mark, every lie refused, every fork proved, "+
-		"one home for each passport, no read after a revocation; %d refusals without an excuse\n", a.unexcused)
+	fmt.Println("no wrong answer, no stale one without its mark, every lie refused, every fork proved, " +
+		"one home for each passport, no read after a revocation, no refusal without an excuse")
 }
 
 // live changes a passport every few seconds. One that moves does so about three times in the run.

@@ -10,8 +10,7 @@
 // change, a country is restored, and a fourth one leaves. A company reads at a gate under grants that come and go.
 //
 // The exit code is 1 after a wrong answer, a stale one without its mark, a lie that was not caught, a read after a
-// revocation, or a refusal without an excuse (see excuses.go) unless -lenient is given. The directory with all logs
-// then stays.
+// revocation, or a refusal without an excuse (see excuses.go). The directory with all logs then stays.
 package main
 
 import (
@@ -27,7 +26,6 @@ import (
 func main() {
 	length := flag.Duration("d", 2*time.Minute, "how long the events go on; each kind happens at least once")
 	seed := flag.Uint64("seed", uint64(time.Now().UnixNano()), "decides the order of the events")
-	lenient := flag.Bool("lenient", false, "print refusals without an excuse, and do not fail for them")
 	measure := flag.Bool("bench", false, "measure instead")
 	passports := flag.Int("n", 10_000, "with -bench: passports in all ten countries")
 	round := flag.Duration("round", 2*time.Second, "with -bench: how long each of five rounds of a comparison lasts")
@@ -38,7 +36,7 @@ func main() {
 		if *measure {
 			bench(n, *passports, *round)
 		} else {
-			chaos(n, *length, *seed, *lenient)
+			chaos(n, *length, *seed)
 		}
 	})
 	if err != nil {

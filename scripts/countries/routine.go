@@ -62,12 +62,8 @@ const listed = 15
 
 func newest[T any](list []T, next T) []T { return append(list[max(0, len(list)-listed+1):], next) }
 
-// nextPolicy signs the next policy with these flags, and submits it. As the runbook says, it first waits until all
-// have the zone that admits its keys.
+// nextPolicy signs the next policy with these flags, and submits it. It waits for no follower of the zone.
 func (a *attack) nextPolicy(c *country, format string, args ...any) {
-	a.nodesFollow()
-	a.follows(a.resolver)
-	a.sleep(zoneRefresh) // for the gate and the company
 	file := fmt.Sprintf("policy-%d.jwt", a.decisions)
 	a.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out %s %s", c.nodes[0].url(), c.code, file,
 		fmt.Sprintf(format, args...))
