@@ -125,7 +125,8 @@ func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer 
 
 // mayStandIn reports whether a stored answer, which can be nil, may stand in as far as its counts allow.
 func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
-	return a != nil && c.mayBeStale(a) && a.stillTrusted(home) && (log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin) &&
+	return a != nil && c.mayBeStale(a) && a.stillTrusted(home) &&
+		(log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin) &&
 		!errors.Is(c.fetcher.compareZones(a.country, home.Zone), Unverifiable)
 }
 

@@ -571,6 +571,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/hint"
       requestBody:
         required: true
         description: At most 1 MiB

@@ -29,8 +29,8 @@ type records interface {
 	// current reports whether a rendered answer is still true.
 	current(*rendered) bool
 
-	// lines writes the answer to a batch. An error means that it is incomplete.
-	lines(c echo.Context, ids []string, f freshness, w *stream, memory *limit.Hold) error
+	// lines writes the answer to a batch, of which how has fresh and hint. An error means that it is incomplete.
+	lines(c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error
 }
 
 // wanted is a record at one of its versions.
@@ -78,6 +78,6 @@ func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
 
 func (o ownRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
 
-func (o ownRecords) lines(c echo.Context, ids []string, _ freshness, w *stream, _ *limit.Hold) error {
+func (o ownRecords) lines(c echo.Context, ids []string, _ wanted, w *stream, _ *limit.Hold) error {
 	return o.resolveAll(c.Request().Context(), ids, w, requestID(c))
 }

@@ -55,7 +55,11 @@ func (s *Server) resolveBatch(c echo.Context) error {
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err
 	}
-	_, fresh, err := readQuery(r)
+	q, fresh, err := readQuery(r, wire.ParamHint)
+	if err != nil {
+		return err
+	}
+	hint, err := parseHint(q)
 	if err != nil {
 		return err
 	}
@@ -93,7 +97,7 @@ func (s *Server) resolveBatch(c echo.Context) error {
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
 	at.put(w.header())
-	return s.records.lines(c, ids, fresh, w, &memory)
+	return s.records.lines(c, ids, wanted{fresh: fresh.level == wire.Linearizable, hint: hint}, w, &memory)
 }
 
 // parseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
@@ -241,14 +245,14 @@ func (s *Server) renderChunk(part *chunk, request string) {
 	defer func() { <-s.workers }()
 	defer s.strain.rest(time.Now())
 	for len(part.ids) > 0 && len(*part.out) < chunkBytes {
-		*part.out = s.appendResolved(*part.out, nil, part.ids[0], false, request)
+		*part.out = s.appendResolved(*part.out, nil, part.ids[0], wanted{}, request)
 		part.ids = part.ids[1:]
 	}
 }
 
 // appendResolved writes one line (wire.ResolveLine). A panic becomes the error of that line, because it would
-// otherwise end the process in this goroutine. Only a resolver needs r and fresh.
-func (s *Server) appendResolved(dst []byte, r *http.Request, did string, fresh bool, request string) (out []byte) {
+// otherwise end the process in this goroutine. Only a resolver needs r and how.
+func (s *Server) appendResolved(dst []byte, r *http.Request, did string, how wanted, request string) (out []byte) {
 	start := len(dst)
 	defer func() {
 		if p := recover(); p != nil {
@@ -258,7 +262,7 @@ func (s *Server) appendResolved(dst []byte, r *http.Request, did string, fresh b
 	dst = append(dst, `{"id":`...)
 	dst = appendString(dst, did)
 	dst = append(dst, `,"status":200,"record":`...)
-	if a, ok := s.cached(registry.ID(did), asRecord, fresh); ok {
+	if a, ok := s.cached(registry.ID(did), asRecord, how.fresh); ok {
 		dst = append(dst, a.body...)
 		return append(dst, '}', '\n')
 	}
@@ -266,7 +270,7 @@ func (s *Server) appendResolved(dst []byte, r *http.Request, did string, fresh b
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}
-	v, err := s.records.view(r, wanted{id: id, fresh: fresh})
+	v, err := s.records.view(r, wanted{id: id, fresh: how.fresh, hint: how.hint})
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}

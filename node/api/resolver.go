@@ -196,7 +196,7 @@ type line struct {
 	done chan struct{}
 }
 
-func (p *provedRecords) lines(c echo.Context, ids []string, f freshness, w *stream, memory *limit.Hold) error {
+func (p *provedRecords) lines(c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error {
 	if err := memory.Resize(int(memory.Size()) + len(ids)*batchKeeps); err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ func (p *provedRecords) lines(c echo.Context, ids []string, f freshness, w *stre
 				for n := int(taken.Add(1)); n <= len(group); n = int(taken.Add(1)) {
 					i := group[n-1]
 					if ctx.Err() == nil {
-						lines[i].text = p.server.appendResolved(nil, r, ids[i], f.level == wire.Linearizable, request)
+						lines[i].text = p.server.appendResolved(nil, r, ids[i], how, request)
 					}
 					if size := int64(len(lines[i].text)); kept.Add(size) > int64(len(ids)*batchKeeps) {
 						lines[i].text = nil
@@ -237,7 +237,7 @@ func (p *provedRecords) lines(c echo.Context, ids []string, f freshness, w *stre
 	for i := range lines {
 		w.untimed(func() {
 			if <-lines[i].done; lines[i].text == nil { // it is in the cache now
-				out = p.server.appendResolved(out, r, ids[i], false, request)
+				out = p.server.appendResolved(out, r, ids[i], wanted{hint: how.hint}, request)
 			}
 		})
 		kept.Add(-int64(len(lines[i].text)))

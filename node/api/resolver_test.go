@@ -27,16 +27,22 @@ import (
 type border struct {
 	home, abroad, resolver *fixture
 	trust                  atomic.Pointer[proof.Trust]
-	failure                atomic.Value // resolver.Kind: of the country at home
-	ahead                  atomic.Int64 // the resolver's clock
-	left                   atomic.Bool  // the country at home, if it is suspended
+	failure                atomic.Value                     // resolver.Kind: of the country at home
+	ahead                  atomic.Int64                     // the resolver's clock
+	left                   atomic.Bool                      // the country at home, if it is suspended
+	searched               atomic.Pointer[registry.Country] // the first other country that was looked up after that
 }
 
 func (b *border) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
 	r := resolver.Registry{Nodes: []string{b.home.url}, Signers: b.trust.Load()}
+	if c != country && b.left.Load() {
+		b.searched.CompareAndSwap(nil, &c)
+	}
 	switch kind, _ := b.failure.Load().(resolver.Kind); {
 	case c == "xb":
 		r.Nodes[0] = b.abroad.url
+	case c == "xc" && b.left.Load():
+		return r, &resolver.Error{Kind: resolver.Unreachable}
 	case c != country:
 		return r, &resolver.Error{Kind: resolver.Untrusted, Detail: "no such country"}
 	case kind == resolver.Unreachable:
@@ -54,7 +60,7 @@ func (b *border) Remaining(registry.Country) []registry.Country {
 	if !b.left.Load() {
 		return nil
 	}
-	return []registry.Country{"xb"}
+	return []registry.Country{"xb", "xc"}
 }
 
 func newBorder(t *testing.T, misses int) *border {
@@ -251,6 +257,44 @@ func TestAResolverHandsOutBundlesAndTakesAHint(t *testing.T) {
 	}
 	if a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now()); err != nil || a.Record(alice.id).Status() != registry.Active {
 		t.Errorf("the bundle of the resolver: %v", err)
+	}
+}
+
+func TestABatchTakesAHint(t *testing.T) {
+	b := newBorder(t, -1)
+	b.left.Store(true)
+	b.failure.Store(resolver.Suspended)
+	b.ask(t, wire.PathResolve+"?hint=XB", "nonsense").problem(t, registry.Invalid)
+	for _, hint := range []registry.Country{"xb", "xc"} {
+		b.searched.Store(nil)
+		nobody := registry.NewID(country, registry.OpIDOf([32]byte{1}))
+		b.ask(t, wire.PathResolve+"?hint="+string(hint), nobody).want(t, http.StatusOK)
+		if first := b.searched.Load(); first == nil || *first != hint {
+			t.Errorf("the search has not begun in %s", hint)
+		}
+	}
+}
+
+func TestAResolverHandsOutABundleOfSeveralPages(t *testing.T) {
+	b := newBorder(t, -1)
+	alice, _ := b.home.passport()
+	var batch []byte
+	for range proof.MaxEntries {
+		op := alice.sign(nil)
+		batch = fmt.Appendf(batch, "%q\n", op.Bytes())
+		alice.head, alice.seq = op.Name, op.Seq
+	}
+	b.home.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, http.StatusOK)
+	b.ask(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
+	c := rogue.Must(client.New(b.resolver.url, client.Options{Timeout: patience}))
+	defer c.Close()
+	bundle, pages, err := c.Bundle(t.Context(), alice.id, proof.Query{}, false)
+	if err != nil || bytes.Count(pages, []byte(`"more":true`)) != 1 {
+		t.Fatalf("%v: expected two pages", err)
+	}
+	a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now())
+	if err != nil || a.Record(alice.id).Opening.Count != alice.seq+1 {
+		t.Errorf("the joined pages: %v", err)
 	}
 }
 
