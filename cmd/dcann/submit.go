@@ -13,7 +13,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -45,12 +44,12 @@ func (a *app) readSigned(ctx context.Context, file string) (*registry.Operation,
 	var text []byte
 	var err error
 	if file != "-" {
-		text, err = input.ReadFile(file, holder.MaxUnsigned)
-	} else if text, err = a.ReadStdin(ctx, "the operation", holder.MaxUnsigned); err == nil {
-		text, err = input.Text(text, "the operation")
+		text, err = cli.ReadText(file, holder.MaxUnsigned)
+	} else {
+		text, err = a.ReadStdin(ctx, "the operation", holder.MaxUnsigned)
 	}
 	if err != nil {
-		return nil, cli.Usage(err)
+		return nil, err
 	}
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		var signed struct {

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// exported is the result of dcann wallet export and import.
+type exported struct {
+	File   string `json:"file"`
+	Wallet string `json:"wallet"`
+	Files  int    `json:"files"`
+	Sealed bool   `json:"sealed"`
+}
+
+func newWalletExportCommand(a *app) *cobra.Command {
+	var plain bool
+	c := &cobra.Command{
+		Use:   "export FILE",
+		Short: "write your wallet directory to one file, sealed with a passphrase",
+		Long: `Writes your keys, strands, grants, receipts and proofs to a new file: a backup, or the way to
+another machine. Keys outside the wallet directory are not in it, and neither is your sheet.
+
+The passphrase is that of --passphrase-file or DCANN_PASSPHRASE, or else you type it twice.
+The file is a tar.gz that is sealed with age, so other tools open it too.`,
+		Example: `  dcann wallet export wallet.age`,
+		Args:    cli.Exactly("FILE"),
+	}
+	c.Flags().BoolVar(&plain, "no-passphrase", false, "do not seal it: whoever reads the file has your keys")
+	c.RunE = func(_ *cobra.Command, args []string) error {
+		file := args[0]
+		if a.Wallet == "" {
+			return errNoWallet
+		}
+		if err := checkNewFile(file); err != nil {
+			return cli.Usage(err)
+		}
+		archive, files, err := holder.Export(a.Wallet)
+		if err == nil && !plain {
+			archive, err = a.seal(archive)
+		}
+		if err == nil {
+			err = durable.Create(file, archive, 0o600)
+		}
+		if err != nil {
+			return cli.ConfigError(err)
+		}
+		care := "Nobody can open it without the passphrase, not even you"
+		if plain {
+			care = "It is not sealed: whoever reads it has your keys"
+		}
+		return a.Did(exported{file, string(a.Wallet), files, !plain}, "%s has %s of %s. %s", file, counted(files, "file", "files"),
+			a.Wallet, care)
+	}
+	return c
+}
+
+func (a *app) seal(content []byte) ([]byte, error) {
+	passphrase, err := a.NewPassphrase("", false)
+	if err != nil {
+		return nil, err
+	}
+	return keyfile.Seal(content, passphrase)
+}
+
+func newWalletImportCommand(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:   "import FILE",
+		Short: "make a wallet directory from an export",
+		Long: `Makes the wallet directory from a file of dcann wallet export: all of it, or nothing. The
+directory must be new or empty, so nothing is written over.
+
+The copy has the same keys as the original. If the old device is lost, or if you want keys for
+each device, use dcann wallet recover instead.`,
+		Example: `  dcann wallet import wallet.age
+  dcann wallet import --wallet restored wallet.age`,
+		Args: cli.Exactly("FILE"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if a.Wallet == "" {
+				return errNoWallet
+			}
+			v, err := a.importWallet(args[0])
+			if err != nil {
+				return cli.ConfigError(err)
+			}
+			return a.Did(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
+				counted(v.Files, "file", "files"))
+		},
+	}
+}
+
+func (a *app) importWallet(file string) (v exported, err error) {
+	if err := holder.CheckEmpty(a.Wallet); err != nil { // before she types a passphrase
+		return v, err
+	}
+	archive, err := cli.ReadAtMost(file, holder.MaxExport/2*3) // the armor of a seal adds a third
+	if err != nil {
+		return v, err
+	}
+	_, sealed := keyfile.Parse(archive[:min(len(archive), keyfile.MaxBytes)])
+	v = exported{File: file, Wallet: string(a.Wallet), Sealed: errors.Is(sealed, keyfile.ErrSealed)}
+	if v.Sealed {
+		if archive, err = a.Unseal(file, archive); err != nil {
+			return v, cli.Usage(fmt.Errorf("%s: %w", file, err))
+		}
+	}
+	v.Files, err = holder.Import(a.Wallet, archive)
+	return v, err
+}
