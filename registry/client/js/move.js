@@ -53,10 +53,11 @@ function historyIn(pages) {
   /** @type {{ time: string, operation: string, closed?: string, arrival?: string }[]} */
   const history = []
   for (const { jws, time } of pages.flatMap((page) => JSON.parse(page).record.entries ?? [])) {
-    const typ = jws && JSON.parse(new TextDecoder().decode(fromBase64(jws.split('.')[0]))).typ
-    const at = new Date(time).toISOString()
-    if (typ === 'dcann-op+sd-jwt') history.push({ time: at, operation: jws + '~' })
-    if (typ === 'dcann-arrival+jwt') Object.assign(history[history.length - 1], { closed: at, arrival: jws })
+    const { typ } = JSON.parse(new TextDecoder().decode(fromBase64(jws.split('.')[0])))
+    const [at, last] = [new Date(time).toISOString(), history.at(-1)]
+    if (last?.operation === jws + '~') last.closed = at // a closing repeats its transfer
+    else if (last && typ === 'dcann-arrival+jwt') last.arrival = jws
+    else history.push({ time: at, operation: jws + '~' })
   }
   return history
 }

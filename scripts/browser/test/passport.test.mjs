@@ -71,7 +71,7 @@ test('without PRF the browser keeps the keys, and the sheet stands in when they 
   assert.equal((await recordOf(sheet.id)).record.rotation.length, 3);
 });
 
-test('a passport is made by keyboard alone, on a phone whose clock is a day ahead', async () => {
+test('a passport is made by keyboard alone, with a clock that is a day ahead, and locks when left alone', async () => {
   const p = await phone();
   await p.page.clock.setSystemTime(Date.now() + 86_400_000);
   /** Tabs to a control, and presses a key there. @type {(name: string, key?: string) => Promise<void>} */
@@ -103,6 +103,10 @@ test('a passport is made by keyboard alone, on a phone whose clock is a day ahea
   await use('Create a passkey');
   await shows(p, 'Choose your vault');
   assert.equal((await recordOf(id)).seq, 1);
+
+  await p.page.clock.setSystemTime(Date.now() + 86_400_000 + 16 * 60_000);
+  await p.page.keyboard.press('Shift');
+  await shows(p, 'Welcome back');
 });
 
 test('a wrong word, a lost answer and a reload lose nothing of a new passport', async () => {

@@ -166,6 +166,8 @@ for (const prf of [true, false]) {
     await p.clearStorage();
     await reopen(p, '#/data');
     await p.page.getByRole('link', { name: /Purchases/ }).waitFor(); // only the new registry can have told
+    await visit(p, '#/history', 'History');
+    await p.page.getByText('Move to Test country XZ begun').waitFor();
   });
 
   test(`she leaves although her vault was away at first, and erases her passport, ${sort}`, async () => {

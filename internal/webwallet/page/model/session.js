@@ -29,6 +29,7 @@ export class Session {
   strandsListed = false
 
   #askComplete
+  #shown = new Set() // the digests in that answer
   #complete = false // she has said that the registry shows all her strands
   #events = new EventTarget()
   #closed = new AbortController()
@@ -41,11 +42,13 @@ export class Session {
   static async open(host, device, askComplete) {
     const session = new Session(host, device, askComplete)
     await resend(host, device.id).catch(() => {})
-    await session.refresh()
+    await session.refresh().catch((error) => {
+      if (error.key === 'error.erased') session.store.clear()
+      throw error
+    })
     const { changes, record } = session.passport
     const records = [record, ...changes.map((change) => change.record)]
     if (!records.some(({ rotation }) => rotation.includes(device.rotation.multikey))) throw new Problem('error.passkey.unlisted')
-    session.store.set('seen', session.store.get('seen') ?? session.#firstSeen())
     const settings = new Store('settings')
     settings.set('passport', device.id)
     if (settings.get('begun') === device.id) settings.remove('begun')
@@ -102,13 +105,14 @@ export class Session {
   }
 
   /** A browser that remembers nothing warns of what other keys have signed, as far as that can be undone. */
-  #firstSeen() {
+  #beginNews() {
     const { changes, seq } = this.passport
     const own = this.device.rotation.multikey
     const since = changes.findIndex((c) => c.record.rotation.includes(own))
+    if (since < 0) return
     const foreign = changes.find((c) => c.seq > since && c.signer !== own && finalAt(this.passport, c) > this.now() * 1000)
     this.store.set('made', [...(this.store.get('made') ?? []), ...changes.filter((c) => c.signer === own).map((c) => c.name)])
-    return foreign ? foreign.seq - 1 : seq
+    this.store.set('seen', foreign ? foreign.seq - 1 : seq)
   }
 
   /** Reads the passport and its strands again. */
@@ -127,9 +131,11 @@ export class Session {
     let shown
     if (!this.strandsListed || passport.head !== this.passport?.head) {
       const registry = this.host.registry(passport.country)
-      shown = await registry.privateStrands(this.id, passport.country, this.device.rotation, { consistency: 'linearizable' })
+      const options = /** @type {const} */ ({ consistency: 'linearizable', signal: AbortSignal.timeout(watchInterval) })
+      shown = await registry.privateStrands(this.id, passport.country, this.device.rotation, options)
         .catch(() => undefined) // only those of her other devices are missing then, until the next look
       this.strandsListed = shown !== undefined
+      this.#shown = new Set(shown?.map((d) => d.digest))
     }
     const records = passport.changes.map((change) => /** @type {Passport['record']} */ (change.record))
     const signed = new Set(records.flatMap((record) => record.strands.map((s) => s['...'])))
@@ -139,6 +145,7 @@ export class Session {
     const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed
     this.passport = passport
     this.offline = false
+    if (this.store.get('seen') === undefined) this.#beginNews()
     this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys })
     if (changed) this.#events.dispatchEvent(new Event('change'))
   }
@@ -185,7 +192,8 @@ export class Session {
   watch(changed) {
     this.onChange(changed, this.#closed.signal)
     const look = async () => {
-      const shown = await this.host.registry(this.passport.country).record(this.id).catch(() => undefined)
+      const signal = AbortSignal.timeout(watchInterval)
+      const shown = await this.host.registry(this.passport.country).record(this.id, { signal }).catch(() => undefined)
       const same = shown?.head === this.passport.head && (shown.status === 'moved') === this.passport.closed
       if (!same || this.offline || (!this.strandsListed && this.state !== 'removed')) await this.refresh().catch(() => {})
     }
@@ -263,7 +271,7 @@ export class Session {
    */
   async #spare(digests) {
     const decoy = likelyDecoy(this.passport, digests.filter((digest) => !this.known.some((d) => d.digest === digest)))
-    if (!decoy || !this.strandsListed) return undefined
+    if (!decoy || !this.strandsListed || this.strands.some((d) => !this.#shown.has(d.digest))) return undefined
     this.#complete ||= await this.#askComplete(this.strands)
     return this.#complete ? decoy : undefined
   }

@@ -25,7 +25,8 @@ export function mountFrame() {
   replace(document.body, header, h('div', { class: 'content' }, banners, main, footer), toasts)
   let used = Date.now()
   const check = () => {
-    if (isBusy() || !document.body.classList.contains('signed-in')) used = Date.now()
+    const working = isBusy() && !document.querySelector('dialog')
+    if (working || !document.body.classList.contains('signed-in')) used = Date.now()
     if (Date.now() - used > idleLimit) lock()
   }
   setInterval(check, 10_000)

@@ -96,6 +96,7 @@ export function enter(opened, first) {
   session?.close()
   session = opened
   session.watch(() => app.frame(routeOf(location.hash), session))
+  if (first && !requestWaits()) destination.set('') // it was a screen of an earlier session
   return first ? go(first, { replace: true }) : proceed()
 }
 

@@ -4,6 +4,7 @@
 import { deepStrictEqual as same, ok, rejects, strictEqual as is, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import * as client from '../index.js'
+import { signText } from '../jws.js'
 
 const [address, file] = process.argv.slice(2)
 const { list, sheet: saved, codes, vector } = JSON.parse(readFileSync(file, 'utf8'))
@@ -114,6 +115,31 @@ async function secondDevice({ id, paper }) {
   same([record.rotation, record.keys.map((k) => k.id), undone], [[paper.multikey, next.key.multikey], ['grant-3', 'auth-3'], [5]])
 }
 
+/** The journeys in a browser move a real passport. These are the histories that no honest registry gives. */
+async function forgedMoves() {
+  const [paper, phone, stranger] = await Promise.all([1, 2, 3].map(() => client.generateKey()))
+  const record = { kind: 'passport', rotation: [paper.multikey, phone.multikey], keys: [], strands: [] }
+  const made = await client.create(paper, 'xz', record)
+  const left = await client.transfer(phone, made, 'xy', record)
+  const [edited, undone] = [await client.update(phone, left, record), await client.recover(paper, left, left.head, record)]
+  const entry = (op, more) => ({ time: '2027-01-01T00:00:00Z', operation: op.text, ...more })
+  const arrival = async (key, from) => ({
+    closed: '2027-01-05T00:00:00Z',
+    arrival: (await signText(key, 'dcann-arrival+jwt', { v: 1, sub: made.id, from })).jws,
+  })
+  const verify = (move, ...later) => client.verifyHistory(made.id, [entry(made), entry(left, move), ...later.map((op) => entry(op))])
+  const place = ({ country, to }) => [country, to]
+  const arrived = await arrival(phone, 'xz')
+  same(place(await verify({})), ['xz', 'xy'])
+  same(place(await verify({}, undone)), ['xz', undefined])
+  same(place(await verify(arrived, edited)), ['xy', undefined])
+  await rejects(verify({}, edited), /is moving to xy/)
+  await rejects(verify(arrived, undone), /cannot be undone/)
+  await rejects(verify(await arrival(stranger, 'xz')), /no key of the rotation/)
+  await rejects(verify(await arrival(phone, 'qq')), /does not follow this transfer/)
+}
+
+await forgedMoves()
 await passkeyVector()
 qrCodes()
 await secondDevice(await sheets())
