@@ -57,12 +57,13 @@ func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.O
 	if err != nil {
 		return err
 	}
-	_, result, err := a.operate(ctx, arg, keyFile, func(ctx context.Context, at desk, history *registry.Replay) (*wallet.Draft, error) {
+	next := func(ctx context.Context, at desk, history *registry.Replay) (*wallet.Draft, error) {
 		able, err := a.undoable(at)
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(able, func(s registry.Standing) bool { return at.inventory.Did(s.Seq).Unnamed() }) && a.unsigned == "" {
+		unnamed := func(s registry.Standing) bool { return at.inventory.Did(s.Seq).Unnamed() }
+		if slices.ContainsFunc(able, unnamed) && a.unsigned == "" {
 			_ = at.inventory.Fetch(ctx, at.Client, at.key) // only for names; it fails if a thief has removed the key
 		}
 		if undo == "" {
@@ -84,7 +85,8 @@ func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.O
 		a.explainRecovery(at.inventory, d)
 		a.sayWhichStay(before, d.Record)
 		return d, nil
-	})
+	}
+	_, result, err := a.operate(ctx, arg, keyFile, next)
 	if err != nil {
 		return err
 	}

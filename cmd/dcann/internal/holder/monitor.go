@@ -66,7 +66,8 @@ func (inv *Inventory) Explain(o registry.Accepted, now time.Time) (lines []strin
 	window := inv.History.Window()
 	able := inv.History.Lineage().Undoable(registry.MillisOf(now), window)
 	if !slices.ContainsFunc(able, func(s registry.Standing) bool { return s.Op == o.Operation.Name }) {
-		return append(lines, "  This cannot be undone: the time is over, or the strongest key has signed it or a later change."), until
+		const final = "  This cannot be undone: the time is over, or the strongest key has signed it or a later change."
+		return append(lines, final), until
 	}
 	until = o.Time.Add(window).Time()
 	return append(lines, fmt.Sprintf("  You have %s to undo this, until %s.", inWordsLeft(until.Sub(now)), stamp(until))), until
