@@ -166,6 +166,7 @@ test('a dead country makes no passport, and one that exists still opens', async 
   await comeBack(p);
   await p.page.getByText('You can still take back permissions').waitFor();
   await world.xy.start();
+  await p.page.evaluate(() => dispatchEvent(new Event('online'))); // spares the wait for the next look
   await p.page.getByText('You can still take back permissions').waitFor({ state: 'detached', timeout: 120_000 });
   await press(late, 'Continue');
   await readSheet(late);

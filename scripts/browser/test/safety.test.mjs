@@ -83,6 +83,7 @@ for (const prf of [true, false]) {
     await answer(stolen, 'Remove');
     await shows(stolen, 'Your passport is up to date');
 
+    if (!prf) await tablet.page.evaluate(() => dispatchEvent(new Event('focus'))); // spares the wait for the next look
     await tablet.page.getByRole('link', { name: 'Check it now' }).click({ timeout: 120_000 }); // she has touched nothing
     await tablet.page.getByText(/can undo this for another 7[12] hours/).waitFor();
     await see(tablet, 'alarm');

@@ -22,7 +22,7 @@ export default async function moveCountry({ session, signal }) {
   if (!transfer) throw new Problem('error.registry.unavailable')
   const final = finalAt(passport, transfer)
   session.onChange(redraw, signal)
-  const look = () => session.refresh().catch(() => signal.aborted || redraw())
+  const look = () => session.refresh().catch(() => (signal.aborted ? undefined : redraw()))
   const timer = setInterval(() => session.now() * 1000 >= final && look(), 2000)
   signal.addEventListener('abort', () => clearInterval(timer))
   return page({ title: t('move.waiting', { country: countryName(passport.to) }), back: '#/safety' },

@@ -21,6 +21,7 @@ export default async function safety({ session, host, signal }) {
   session.onChange(() => isBusy() || redraw(), signal)
   const own = session.device.rotation.multikey
   const removal = passport.changes.findLast((c) => c.base.rotation.includes(own) && !c.record.rotation.includes(own))
+  const registry = host.countries.find(({ code }) => code === passport.country)?.registries.join() ?? 'URL'
   const alarming = state === 'removed' && news.length === 0 && removal ? [removal] : news
 
   return page({ title: t('tab.safety') },
@@ -34,7 +35,7 @@ export default async function safety({ session, host, signal }) {
       h('details', null,
         h('summary', null, t('safety.hook')),
         note(t('safety.hook.how')),
-        h('p', { class: 'code' }, `dcann passport check --hook PROGRAM ${session.id}`))),
+        h('p', { class: 'code' }, `dcann passport check --registry ${registry} --hook PROGRAM ${session.id}`))),
     section(t('safety.passport'),
       card(facts([
         [t('safety.country'), countryName(passport.country)],
