@@ -18,10 +18,11 @@ after(() => Promise.all([closeBrowser(), stopWorld()]));
  * A journey also fails for an error on a console, and if the wallet's host got more than it needs.
  * @param {string} name
  * @param {(t: import('node:test').TestContext) => Promise<void>} journey
+ * @param {{world?: boolean}} [options] world: false for a journey that needs none of its servers
  */
-export function test(name, journey) {
+export function test(name, journey, { world = true } = {}) {
   nodeTest(name, { timeout: 600_000 }, async (t) => {
-    await (started ??= startWorld(process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port));
+    if (world) await (started ??= startWorld(process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port));
     await restoreWorld();
     const failure = await journey(t).then(() => undefined, (error) => error);
     const found = await closePhones(failure !== undefined);

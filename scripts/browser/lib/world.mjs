@@ -48,6 +48,12 @@ export async function until(what, ask) {
   throw new Error(`waited in vain for ${what}`, { cause });
 }
 
+/** Builds the programs, unless they are there. */
+async function build() {
+  if (existsSync(join(bin, 'example-shop'))) return;
+  await promisify(execFile)('go', ['build', '-o', bin, './cmd/dcann', './cmd/example-shop'], { cwd: repository });
+}
+
 /** One process, which a journey may stop and start. */
 export class Server {
   /** @type {import('node:child_process').ChildProcess | undefined} */
@@ -117,8 +123,9 @@ async function run(args, options = {}) {
   return (await running).stdout.trimEnd();
 }
 
-/** Starts dcann demo beside the world, and returns it with the links that it prints last. The caller stops it. */
+/** Starts dcann demo, and returns it with the links that it prints last. The caller stops it. */
 export async function startDemo() {
+  await build();
   const link = /^ {3}(shop|wallet|explorer) +(http\S+)/gm;
   /** @returns {Record<string, string>} */
   const links = () => Object.fromEntries([...demo.log().matchAll(link)].map((match) => match.slice(1)));
@@ -241,12 +248,11 @@ async function startShop(port, wallet) {
 }
 
 /**
- * Builds the programs, unless JOURNEY_BIN names a directory that has them, and starts all servers.
+ * Starts all servers.
  * @param {(port: number) => Promise<number>} front returns the port at which browsers reach the wallet's host
  */
 export async function startWorld(front) {
-  if (bin === dir) await promisify(execFile)('go', ['build', '-o', dir, './cmd/dcann', './cmd/example-shop'],
-    { cwd: repository });
+  await build();
   const [wallet, shop, vault, vault2, ...nodes] = await freePorts(8);
   await startCountries(nodes);
   world.wallet = dcannServer('wallet', ['wallet', 'serve', '--listen', `127.0.0.1:${wallet}`, '--data', join(dir, 'host'),

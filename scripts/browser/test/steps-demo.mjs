@@ -1,0 +1,44 @@
+// What a newcomer does with the links that dcann demo prints.
+import { phone, startDemo } from '../lib/index.mjs';
+import { begin, follow, press, shows } from './steps-passport.mjs';
+
+/** @param {(page: import('playwright-core').Page, name: string) => Promise<unknown>} see is called at the main screens */
+export async function followDemo(see, options = {}) {
+  const { links, stop } = await startDemo();
+  try {
+    const p = await phone(options);
+    const { page } = p;
+    await page.goto(links.shop);
+    await follow(p, 'Connect your passport');
+    await page.waitForURL(`${links.wallet}#*`);
+    await begin({ page, open() {} }); // she is at the demo's wallet already
+    await shows(p, 'Corner Shop asks for your data');
+    await see(page, 'demo-request');
+    await press(p, 'Yes, allow');
+
+    await page.getByText('has no purchases of yours yet').waitFor();
+    for (const [product, sum] of [['Coffee beans', '14.50'], ['Olive oil', '25.50'], ['Sourdough loaf', '30.30']]) {
+      await press(p, `Buy ${product}`);
+      await page.getByText(`You have spent €${sum}`).waitFor();
+    }
+    await see(page, 'demo-shop');
+
+    await page.goto(links.wallet);
+    await press(p, 'Open my passport');
+    await follow(p, 'Who looked');
+    await page.getByText('Corner Shop added a file').first().waitFor();
+    await see(page, 'demo-looked');
+    await follow(p, 'Permissions');
+    await page.getByRole('button', { name: /: Corner Shop$/ }).click();
+    await page.getByRole('button', { name: /: Corner Shop$/ }).waitFor({ state: 'detached' });
+    await see(page, 'demo-revoked');
+    await page.goto(links.shop);
+    await page.getByText('You have taken your permission back').waitFor();
+
+    await page.goto(links.explorer);
+    await page.getByText('Registry-xy').first().waitFor();
+    await see(page, 'demo-explorer');
+  } finally {
+    await stop();
+  }
+}
