@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"strings"
@@ -54,7 +55,8 @@ func TestListsOfAProviderAndACompany(t *testing.T) {
 	anns, bobs := add("owner", ann), add("grant", bob)
 	key, err := (&cli.Session{}).Key(p.file("grant"))
 	m.check(err)
-	list := p.saves("customers.csv", fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
+	list := p.saves("customers.csv",
+		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
 		ann, anns, strings.ToUpper(bob)))
 
 	accept := []string{"strand", "accept", "--key", p.file("Vault sign")}
@@ -70,14 +72,16 @@ func TestListsOfAProviderAndACompany(t *testing.T) {
 		w.WriteHeader(http.StatusTooManyRequests)
 		_ = json.NewEncoder(w).Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))
 	})
-	p.answers(cli.ExitRefused, fmt.Sprintf("%s  accepted %s\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s",
+	p.answers(cli.ExitRefused,
+		fmt.Sprintf("%s  accepted %s\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s",
 		ann, anns, bob, bobs), append(accept, "--provider", vault, list)...)
 
 	p.saves("wallet/trust.txt", p.must("trust")+"\n")
 	if anns[0] == '-' {
 		anns = "'" + anns
 	}
-	p.answers(cli.ExitRefused, fmt.Sprintf("\ufeff"+`name;passport;strand;dcann_status;dcann_endpoints;dcann_withheld;dcann_grant_keys;dcann_proved_as_of;dcann_detail
+	p.answers(cli.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
+		`dcann_status;dcann_endpoints;dcann_withheld;dcann_grant_keys;dcann_proved_as_of;dcann_detail
 '=Zoë;%s;%s;active;shop=https://a.example/owner/;;grant-1=%s;TIME;
 Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 "B;b";%s ;shop;active;shop=https://a.example/grant/;;;TIME;`, ann, anns, key.Public().Multikey(), strings.ToUpper(bob)),
@@ -108,6 +112,34 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	if code := <-ended; code != cli.ExitOK || !strings.Contains(line, change) || !strings.Contains(line, `"line":3,"id":"`+ann) {
 		t.Errorf("exit code %d, %s: expected %s", code, line, change)
 	}
+}
+
+// TestAListNamesTheStrandInForce checks that a strand which was replaced since the last seal is accepted as it is now.
+func TestAListNamesTheStrandInForce(t *testing.T) {
+	t.Parallel()
+	m := &market{t: t}
+	m.address, m.accreditation = devNode(t)
+	p := newPerson(t, m.address, "owner")
+	m.office = p
+	vault := string(m.organisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
+	ann := p.must("passport", "create", "--rotation", p.file("owner"))
+	add := []string{"strand", "add", "--key", p.file("owner"), "--id", "shop", "--provider", vault, "--visibility", "public",
+		"--class", purchases, ann, "--path"}
+	p.must(append(add, "old")...)
+	old := p.must("prove", ann)
+	p.must("strand", "remove", "--key", p.file("owner"), "--id", "shop", ann)
+	digest := p.must(append(add, "new")...)
+	behind := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
+			p.line.Config.Handler.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", wire.TypeJSON)
+		_, _ = io.WriteString(w, old)
+	}))
+	defer behind.Close()
+	p.answers(cli.ExitOK, ann+"  accepted "+digest,
+		"strand", "accept", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.saves("list.txt", ann))
 }
 
 // TestAnInterruptedListGoesOn checks that a second run asks only for the rest, and ends with the file of one whole run.

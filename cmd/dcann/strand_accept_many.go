@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -113,17 +114,10 @@ var errNoProvider = cli.Usagef("a digest does not say whose the strand is: add -
 
 // answer makes the statement for one item. Its error ends the list: a refusal is an answer.
 func (s *accepting) answer(ctx context.Context, it item) (answer, error) {
-	sent, err := s.send(ctx, it)
-	for end := time.Now().Add(longestQuota); errors.Is(err, registry.Quota) && ctx.Err() == nil && time.Now().Before(end); {
-		limited, _ := errors.AsType[*registry.Error](err)
-		select {
-		case <-time.After(min(max(limited.RetryAfter, time.Second), longestQuota)):
-		case <-ctx.Done():
-		}
-		sent, err = s.send(ctx, it)
-	}
-	if errors.Is(err, registry.Conflict) { // a second row for the strand may have overtaken this one
-		sent, err = s.send(ctx, it)
+	sent, err := s.sendPatiently(ctx, it, true)
+	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
+		// The strand may have changed since the last seal, or a second row for it has overtaken this one.
+		sent, err = s.sendPatiently(ctx, it, false)
 	}
 	_, unknown := errors.AsType[wallet.Unanswered](err)
 	switch {
@@ -139,10 +133,27 @@ func (s *accepting) answer(ctx context.Context, it item) (answer, error) {
 	return refusedLine(it.text, err), nil
 }
 
-func (s *accepting) send(ctx context.Context, it item) (wallet.Letter, error) {
+// sendPatiently is send, but waits while a node limits the requests.
+func (s *accepting) sendPatiently(ctx context.Context, it item, published bool) (wallet.Letter, error) {
+	for end := time.Now().Add(longestQuota); ; {
+		sent, err := s.send(ctx, it, published)
+		limited, _ := errors.AsType[*registry.Error](err)
+		if limited == nil || limited.Kind != registry.Quota || time.Now().After(end) {
+			return sent, err
+		}
+		select {
+		case <-time.After(min(max(limited.RetryAfter, time.Second), longestQuota)):
+		case <-ctx.Done():
+			return sent, ctx.Err()
+		}
+	}
+}
+
+// send signs and sends the statement for an item. With published, its strand may be that of the last seal.
+func (s *accepting) send(ctx context.Context, it item, published bool) (wallet.Letter, error) {
 	content := registry.AcceptanceContent{Sub: it.id, Accepted: &s.said.accepted}
 	var err error
-	if content.Strand, content.Iss, err = s.strandOf(ctx, it); err != nil {
+	if content.Strand, content.Iss, err = s.strandOf(ctx, it, published); err != nil {
 		return wallet.Letter{}, err
 	}
 	kid, err := s.keyID(ctx, content.Iss)
@@ -158,7 +169,7 @@ func (s *accepting) send(ctx context.Context, it item) (wallet.Letter, error) {
 }
 
 // strandOf returns the digest and the provider of an item's strand.
-func (s *accepting) strandOf(ctx context.Context, it item) (registry.Digest, registry.ID, error) {
+func (s *accepting) strandOf(ctx context.Context, it item, published bool) (registry.Digest, registry.ID, error) {
 	name := cmp.Or(s.said.id, input.Trim(it.Cell(s.column)))
 	digest, err := registry.ParseDigest(name)
 	switch isDigest := err == nil && s.column >= 0; {
@@ -168,6 +179,12 @@ func (s *accepting) strandOf(ctx context.Context, it item) (registry.Digest, reg
 		return "", "", errNoProvider
 	case isDigest:
 		return digest, s.provider, nil
+	}
+	if published {
+		found, err := publishedStrand(ctx, s.client, it.id, name)
+		if err == nil || errors.Is(err, registry.Quota) {
+			return found.Digest, cmp.Or(s.provider, found.Strand.Provider), err
+		}
 	}
 	s.histories <- struct{}{}
 	history, err := replayAnywhere(ctx, s.client, it.id)
@@ -180,6 +197,25 @@ func (s *accepting) strandOf(ctx context.Context, it item) (registry.Digest, reg
 	}
 	found, err := s.findStrand(history, whichStrand{id: name})
 	return found.Digest, cmp.Or(s.provider, found.Strand.Provider), err
+}
+
+// publishedStrand finds a public strand in the bundle of a passport, which a busy node gives much faster than a history.
+// The bundle need not be verified: the digest is that of a disclosure with this name, and an acceptance counts only if
+// the holder has signed the digest.
+func publishedStrand(ctx context.Context, c *client.Client, id registry.ID, name string) (registry.Disclosure, error) {
+	b, _, err := c.Bundle(ctx, id, proof.Query{}, false)
+	if next := c.Follow(err); next != nil {
+		return publishedStrand(ctx, next, id, name)
+	}
+	if err != nil {
+		return registry.Disclosure{}, err
+	}
+	for _, placed := range b.Strands {
+		if d, err := registry.ParseDisclosure(placed.Disclosure); err == nil && d.Strand.ID == name {
+			return d, nil
+		}
+	}
+	return registry.Disclosure{}, registry.NotFound
 }
 
 // keyID returns the id under which a provider lists the key.

@@ -42,7 +42,8 @@ type watchFlags struct {
 
 func (w *watchFlags) add(a *app, f *pflag.FlagSet) {
 	f.BoolVar(&w.answers, "answers", false, "report what changes the answers for these identifiers, as for a list")
-	f.StringVar(&w.state, "state", "", "`file` that keeps the last answers (default: one for this list, in watch/ in your wallet directory)")
+	f.StringVar(&w.state, "state", "",
+		"`file` that keeps the last answers (default: one for this list, in watch/ in your wallet directory)")
 	f.DurationVar(&w.every, "every", 0, "how often a round begins (default: a pause as long as the round took, and at least 5s)")
 	w.addColumn(f)
 	w.addTrust(a, f)
