@@ -57,7 +57,7 @@ func TestListsOfAProviderAndACompany(t *testing.T) {
 	m.check(err)
 	list := p.saves("customers.csv",
 		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
-		ann, anns, strings.ToUpper(bob)))
+			ann, anns, strings.ToUpper(bob)))
 
 	accept := []string{"strand", "accept", "--key", p.file("Vault sign")}
 	p.fails(cli.ExitUsage, "add --provider", append(accept, list)...)
@@ -74,7 +74,7 @@ func TestListsOfAProviderAndACompany(t *testing.T) {
 	})
 	p.answers(cli.ExitRefused,
 		fmt.Sprintf("%s  accepted %s\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s",
-		ann, anns, bob, bobs), append(accept, "--provider", vault, list)...)
+			ann, anns, bob, bobs), append(accept, "--provider", vault, list)...)
 
 	p.saves("wallet/trust.txt", p.must("trust")+"\n")
 	if anns[0] == '-' {

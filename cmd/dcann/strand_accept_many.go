@@ -11,7 +11,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/table"
-	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -170,7 +169,7 @@ func (s *accepting) send(ctx context.Context, it item, published bool) (wallet.L
 
 // strandOf returns the digest and the provider of an item's strand.
 func (s *accepting) strandOf(ctx context.Context, it item, published bool) (registry.Digest, registry.ID, error) {
-	name := cmp.Or(s.said.id, input.Trim(it.Cell(s.column)))
+	name := cmp.Or(s.said.id, table.Value(it.Cell(s.column)))
 	digest, err := registry.ParseDigest(name)
 	switch isDigest := err == nil && s.column >= 0; {
 	case name == "":

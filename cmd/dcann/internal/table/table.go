@@ -38,11 +38,15 @@ func Identifiers(told string) Column {
 // --strand-column.
 func Strands(told string) Column {
 	holds := func(cell string) bool {
-		_, err := registry.ParseDigest(input.Trim(cell))
+		_, err := registry.ParseDigest(Value(cell))
 		return err == nil
 	}
 	return Column{What: "strands", Holds: holds, Names: []string{"digest", "strand"}, Flag: "--strand-column", Told: told}
 }
+
+// Value returns a cell without the quotes around it, and without the apostrophe that keeps it from being a formula. A
+// digest may begin with a hyphen, and then has one.
+func Value(cell string) string { return strings.TrimPrefix(input.Trim(cell), "'") }
 
 // Table is a table that is being read. A list with one value a line is a table of one column.
 type Table struct {
