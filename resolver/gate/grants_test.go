@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -248,6 +249,30 @@ func TestARevocationCutsTransfers(t *testing.T) {
 	sender.Close()
 	s.is(grant.Revoked, <-appended)
 	s.equal(len(must(s.holder().Files(ctx, s.path))), 2)
+}
+
+// revoking is an answer whose first bytes make the holder revoke.
+type revoking struct {
+	*httptest.ResponseRecorder
+	revoke func()
+}
+
+func (w revoking) Write(b []byte) (int, error) { w.revoke(); return w.ResponseRecorder.Write(b) }
+
+func TestATransferEndsWithinOnePart(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, nil)
+	s.is("", s.put("big", strings.Repeat("x", 8<<20)))
+	g := s.give(nil)
+	r := httptest.NewRequest("GET", s.vault.URL+s.path+"/big", nil)
+	r.Header.Set("Authorization", "Bearer "+must(s.under(g).Token(t.Context())).AccessToken)
+	w := revoking{httptest.NewRecorder(), sync.OnceFunc(func() { must(s.holder().Revoke(t.Context(), g.Name)) })}
+	defer func() {
+		if cut := recover(); cut != any(http.ErrAbortHandler) || w.Body.Len() > 256<<10 {
+			t.Errorf("%d bytes have left, and then %v: expected at most 256 KiB, and an aborted answer", w.Body.Len(), cut)
+		}
+	}()
+	s.vault.Gate.ServeHTTP(w, r)
 }
 
 // TestASiblingActsOnWhatAnotherGateHasProved: a strand or a key that one gate has seen is known to all.

@@ -22,13 +22,6 @@ const (
 	partTime  = time.Minute            // for one part
 )
 
-// A client that takes a part at fastClient bytes a second gets the next parts at once. Single parts would cost it
-// a tenth of its speed.
-const (
-	fastClient  = 10 << 20
-	partsAtOnce = 16
-)
-
 // smallFile is the size up to which one write of header and content is cheaper than the kernel's help.
 const smallFile = 16 << 10
 
@@ -140,13 +133,8 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	if !limited || rest.N <= smallFile {
 		return io.Copy(struct{ io.Writer }{t}, r)
 	}
-	for parts := int64(1); rest.N > 0 && t.mayWrite(); {
-		began := time.Now()
-		_ = t.renew(began.Add(time.Duration(parts) * partTime))
-		n, err := io.CopyN(t.w, rest.R, min(rest.N, parts*partBytes))
-		if parts = 1; time.Since(began) < time.Duration(n)*time.Second/fastClient {
-			parts = partsAtOnce
-		}
+	for rest.N > 0 && t.mayWrite() {
+		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
 		sent, rest.N, t.passed = sent+n, rest.N-n, t.passed+n
 		if t.err = err; errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.err = errClientGone
