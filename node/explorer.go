@@ -3,11 +3,13 @@ package node
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -20,6 +22,7 @@ const explorerAnswers = 1000
 func (n *Node) serveExplorer(s *session) {
 	c := explorer.Config{Trust: ownLog{n, s}, Zone: func() *federation.Zone { return nil },
 		Countries: func() []registry.Country { return []registry.Country{n.Country()} },
+		Clients:   limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
 		Basis:     "this node itself, which is no protection against its operator"}
 	if n.zone != nil {
 		c.Trust, c.Zone, c.Countries = n.zone.Follower, n.zone.Zone, func() []registry.Country { return nil }
@@ -55,7 +58,8 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 	return r, err
 }
 
-func (o ownLog) RoundTrip(r *http.Request) (*http.Response, error) {
+// RoundTrip does not enter the session again: the page that asks is in it, and a shutdown may be waiting for that page.
+func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	if r.URL.Host != ownHost { // a witness
 		return o.node.transport.RoundTrip(r)
 	}
@@ -65,7 +69,12 @@ func (o ownLog) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	defer r.Body.Close()
 	w := &recorder{header: http.Header{}, status: http.StatusOK}
-	o.node.publicHandler().ServeHTTP(w, r)
+	defer func() {
+		if cut := recover(); cut != nil { // as an http.Server does
+			err = fmt.Errorf("the node has cut its answer off: %v", cut)
+		}
+	}()
+	o.session.api.Handler().ServeHTTP(w, r)
 	return &http.Response{StatusCode: w.status, Header: w.header, Body: io.NopCloser(&w.body), ContentLength: int64(w.body.Len()),
 		Request: r}, nil
 }

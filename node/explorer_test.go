@@ -3,6 +3,8 @@ package node
 import (
 	"io"
 	"net/http"
+	"net/http/httptest"
+	"net/netip"
 	"net/url"
 	"strings"
 	"testing"
@@ -64,5 +66,26 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 		if status != c.status || strings.Contains(page, "<script") || strings.Contains(page, `"<b>`) {
 			t.Errorf("%s: %d: expected %d, and no markup of the visitor's\n%s", c.route, status, c.status, page)
 		}
+	}
+}
+
+func TestOneVisitorCannotUseUpTheExplorer(t *testing.T) {
+	t.Parallel()
+	r := runNode(t, func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} })
+	status := func(visitor string) int {
+		request := httptest.NewRequest("GET", "/explorer/organisations?country=xz", nil)
+		request.RemoteAddr = "127.0.0.1:1"
+		request.Header.Set("X-Forwarded-For", visitor)
+		w := httptest.NewRecorder()
+		r.publicHandler().ServeHTTP(w, request)
+		return w.Code
+	}
+	for pages := 0; status("192.0.2.1") != http.StatusTooManyRequests; pages++ {
+		if pages > 900 {
+			t.Fatal("one visitor has no limit")
+		}
+	}
+	if got := status("192.0.2.2"); got == http.StatusTooManyRequests {
+		t.Errorf("another visitor gets %d", got)
 	}
 }

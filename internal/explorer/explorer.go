@@ -22,11 +22,11 @@ import (
 // Path is where the pages are.
 const Path = "/explorer/"
 
-// Anybody can open the pages, and a page can cause requests to registries. So all visitors share one budget.
+// Anybody can open the pages, and a page can cause requests to registries. So each visitor has a budget, and all have one.
 const (
-	asksPerSecond = 10
-	asksAtOnce    = 200
-	deadline      = 5 * time.Second
+	asksPerSecond, asksAtOnce = 1, 100
+	visitors                  = 10 // who can use their whole budgets at a time
+	deadline                  = 5 * time.Second
 )
 
 // Config says what an Explorer shows.
@@ -43,20 +43,22 @@ type Config struct {
 	// Basis names where Trust has its keys from without a root zone, as in "this resolver's trust file".
 	Basis string
 
+	Clients   limit.Clients
 	Transport http.RoundTripper // for a registry that Trust gives none
 }
 
 // Explorer is safe for concurrent use.
 type Explorer struct {
-	config Config
-	asks   *limit.Rates
-	health recent[health]
-	growth recent[*chart]
+	config    Config
+	each, all *limit.Rates
+	health    recent[health]
+	growth    recent[*chart]
 }
 
 // New returns an Explorer. It asks nobody before a page is opened.
 func New(c Config) *Explorer {
-	return &Explorer{config: c, asks: limit.NewRates(asksPerSecond, asksAtOnce),
+	return &Explorer{config: c, each: limit.NewRates(asksPerSecond, asksAtOnce),
+		all:    limit.NewRates(visitors*asksPerSecond, visitors*asksAtOnce),
 		health: recent[health]{life: 5 * time.Second}, growth: recent[*chart]{life: time.Minute}}
 }
 
@@ -81,11 +83,17 @@ func message(status int, title, text string) page {
 
 var errBusy = errors.New("the explorer is busy")
 
-var busy = message(http.StatusTooManyRequests, "Too many visitors", "The explorer is busy. Try again in a minute.")
+var busy = message(http.StatusTooManyRequests, "Too many look-ups", "The explorer is busy. Try again in a minute.")
 
-// ask takes one question to a registry from the budget.
-func (e *Explorer) ask(registry.Country) error {
-	if e.asks.Take(limit.Source{}, 1, time.Now()) > 0 {
+// visit is the explorer as one client uses it.
+type visit struct {
+	*Explorer
+	from limit.Source
+}
+
+// ask takes one question to a registry from the budgets.
+func (e visit) ask(registry.Country) error {
+	if now := time.Now(); e.each.Take(e.from, 1, now) > 0 || e.all.Take(limit.Source{}, 1, now) > 0 {
 		return errBusy
 	}
 	return nil
@@ -122,7 +130,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), deadline)
 	defer cancel()
-	p := e.page(ctx, route, r)
+	p := visit{e, e.config.Clients.Source(r)}.page(ctx, route, r)
 	var body bytes.Buffer
 	if err := pages.ExecuteTemplate(&body, p.template+".html", p); err != nil {
 		return err
@@ -134,7 +142,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (e *Explorer) page(ctx context.Context, route string, r *http.Request) page {
+func (e visit) page(ctx context.Context, route string, r *http.Request) page {
 	q := r.URL.Query()
 	c, known := e.country(q.Get("country"))
 	switch {

@@ -20,7 +20,7 @@ type cosigner struct {
 }
 
 // log shows a country's newest checkpoint, also one that lacks its quorum: the page tells who is missing.
-func (e *Explorer) log(ctx context.Context, c country) page {
+func (e visit) log(ctx context.Context, c country) page {
 	if e.ask(c.Code) != nil {
 		return busy
 	}

@@ -22,7 +22,7 @@ const (
 
 // organisations shows a page of the accredited organisations. The list is a node's word, and each row is proved.
 // So a node can leave an organisation out, but cannot add or alter one.
-func (e *Explorer) organisations(ctx context.Context, c country, name, after string) page {
+func (e visit) organisations(ctx context.Context, c country, name, after string) page {
 	if e.ask(c.Code) != nil {
 		return busy
 	}
@@ -67,7 +67,7 @@ func (e *Explorer) organisations(ctx context.Context, c country, name, after str
 }
 
 // prove asks the registry again if the resolver's cache differs from what a node has said.
-func (e *Explorer) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
+func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
 	q := resolver.Query{RecordOnly: true, Miss: e.ask}
 	r, err := e.config.Resolver.Find(ctx, string(said.ID), q)
 	if err == nil && (r.Head != said.Head || !accredited(r)) {
@@ -90,7 +90,7 @@ func (e *Explorer) unproved(ctx context.Context, c country) string {
 }
 
 // lookUp shows one record, or its absence, with what the proof says.
-func (e *Explorer) lookUp(ctx context.Context, typed string) page {
+func (e visit) lookUp(ctx context.Context, typed string) page {
 	id, err := input.ID(typed)
 	if err != nil {
 		return message(http.StatusBadRequest, "Not an identifier",
@@ -107,6 +107,9 @@ func (e *Explorer) lookUp(ctx context.Context, typed string) page {
 	switch {
 	case errors.Is(err, errBusy):
 		return busy
+	case err != nil && !known && e.config.Zone() != nil:
+		return message(http.StatusNotFound, "Not in the network",
+			"The root zone does not list "+countryName(id.Country())+", so nothing of this identifier can be proved.")
 	case err != nil && !known:
 		return message(http.StatusNotFound, "Another country",
 			"This server has no keys of "+countryName(id.Country())+", so it cannot prove anything of this identifier.")

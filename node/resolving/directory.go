@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/explorer"
+	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -54,7 +55,8 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 
 func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
 	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
-		Zone: func() *federation.Zone { return nil },
+		Clients: limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
+		Zone:    func() *federation.Zone { return nil },
 		Countries: func() (codes []registry.Country) {
 			for _, c := range s.Countries(context.Background()) {
 				codes = append(codes, c.Code)
