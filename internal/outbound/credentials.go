@@ -27,6 +27,9 @@ var credentials = regexp.MustCompile(`(https?://)[^/\s",]*@`)
 // Redact removes the credentials from all http and https URLs in a text.
 func Redact(text string) string { return credentials.ReplaceAllString(text, "${1}"+hidden) }
 
+// Strip is Redact for a text that programs read: its URLs stay usable, by those who need no credentials.
+func Strip(text []byte) []byte { return credentials.ReplaceAll(text, []byte("${1}")) }
+
 // Authorize sends the credentials of a request's URL as Basic authentication. http.Client does that by itself, but
 // a transport does not.
 func Authorize(r *http.Request) {

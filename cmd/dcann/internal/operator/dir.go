@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/outbound"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
@@ -62,7 +63,7 @@ func (d clusterDir) publishedTrust() []byte {
 	}
 	key, err := d.logKey()
 	if text := d.extras.files["witnesses"]; err != nil || text != nil {
-		return text
+		return outbound.Strip(text)
 	}
 	text, _ := proof.TrustOnly(key) // the key is well formed
 	return text

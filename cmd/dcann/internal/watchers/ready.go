@@ -94,6 +94,8 @@ func (p *post) ready() (warnings []string, _ error) {
 			warnings = append(warnings, name+" does not serve its log now")
 		case errors.Is(err, registry.Unverifiable):
 			warnings = append(warnings, name+" fails the audit: the auditor's output says why")
+		case errors.Is(err, audit.ErrUnknownType):
+			warnings = append(warnings, name+" runs a later release: upgrade the auditor")
 		default:
 			return nil, errors.New("the auditor cannot use its files for " + name + ": its output says why")
 		}

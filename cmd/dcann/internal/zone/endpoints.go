@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -12,8 +13,11 @@ import (
 	"sync"
 	"time"
 
+	"code.dny.dev/ssrf"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/pemfile"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -97,8 +101,22 @@ func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, 
 		return fmt.Errorf("its policy has the accreditation keys %.400q, and the entry has %s", who.AccreditationKeys, entry.Accreditation)
 	case !entry.Code.UserAssigned() && !strings.HasPrefix(url, "https://"):
 		return fmt.Errorf("the root zone takes only https for country %s", entry.Code)
+	case !entry.Code.UserAssigned() && isGuarded(ctx, url):
+		return errors.New("it is at a private address, to which other countries and resolvers do not connect")
 	}
 	return nil
+}
+
+// isGuarded reports whether followers of a real zone refuse to connect to an endpoint.
+func isGuarded(ctx context.Context, url string) bool {
+	guarded := fetch.NewTransport(nil)
+	c, err := client.New(url, client.Options{Transport: guarded, Timeout: tryWait})
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	_, err = c.Registry(ctx)
+	return err != nil && strings.Contains(err.Error(), ssrf.ErrProhibitedIP.Error()) // the client does not wrap its causes
 }
 
 func describe(ctx context.Context, s *cli.Session, url string) (wire.Registry, error) {
