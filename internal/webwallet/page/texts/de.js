@@ -416,8 +416,8 @@ export default {
   days: { one: '1 Tag', other: '{count} Tage' },
   'data.lead': 'Ihre Ordner, und wer sie lesen darf.',
   'data.none':
-    'Hier ist noch nichts. Legen Sie einen Ordner für eine Art von Daten an, etwa Ihre Einkäufe. Nur Sie können ihn lesen, ' +
-    'bis Sie mehr erlauben.',
+    'Hier ist noch nichts. Legen Sie einen Ordner für eine Art von Daten an, etwa Ihre Einkäufe. Kein Unternehmen erhält ihn, ' +
+    'bis Sie ja sagen.',
   'data.add': 'Ordner anlegen',
   'data.download': 'Alles herunterladen',
   'data.archive': 'meine-daten',
@@ -578,7 +578,7 @@ export default {
   'permissions.open': 'Laufend ({count})',
   'permissions.ended': 'Beendet ({count})',
   'permissions.unreached': 'Ihre Freigaben bei {vault} fehlen hier.',
-  owed: 'Bisher verdient',
+  owed: 'Das steht Ihnen bisher zu',
   'owed.atLeast': 'Mindestens {amount}',
   'owed.note': 'Das haben Unternehmen Ihnen zugesagt. Die Wallet bewegt kein Geld und weiß nicht, was gezahlt wurde.',
   'owed.count': 'Auch ältere Zugriffe zählen',

@@ -378,7 +378,7 @@ export default {
   days: { one: '1 day', other: '{count} days' },
   'data.lead': 'Your folders, and who may read them.',
   'data.none':
-    'Nothing here yet. Add a folder for one kind of data, such as your purchases. Only you can read it until you allow more.',
+    'Nothing here yet. Add a folder for one kind of data, such as your purchases. No company gets it until you say yes.',
   'data.add': 'Add a folder',
   'data.download': 'Download everything',
   'data.archive': 'my-data',
@@ -538,7 +538,7 @@ export default {
   'permissions.open': 'Current ({count})',
   'permissions.ended': 'Ended ({count})',
   'permissions.unreached': 'Your permissions at {vault} are missing here.',
-  owed: 'Earned so far',
+  owed: 'Owed to you so far',
   'owed.atLeast': 'At least {amount}',
   'owed.note': 'This is what companies have promised you. The wallet moves no money, and does not know what was paid.',
   'owed.count': 'Count older accesses too',
