@@ -1,0 +1,203 @@
+// A request, permissions, and who looked.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { check, phone, register, test, world } from '../lib/index.mjs';
+import { addFolder, filesUnder, openLink, requestLink, saved, says, sentBack, upload } from './steps-grants.mjs';
+import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
+
+const question = 'Corner Shop asks for your data';
+const markup = '"><img src=x onerror=alert(1)>';
+
+async function reopen(p, hash) {
+  await p.page.goto('about:blank');
+  await p.open(hash);
+  await comeBack(p);
+}
+
+async function connect(p) {
+  await p.page.goto(world.shop.url);
+  await follow(p, 'Connect your passport');
+}
+
+/** Presses Tab until a control has the focus, and then Enter. */
+async function byKeyboard(p, name) {
+  const control = p.page.getByRole('button', { name, exact: true }).or(p.page.getByRole('link', { name, exact: true }));
+  for (let left = 30; !await control.evaluate((element) => element === document.activeElement); left--) {
+    assert.ok(left > 0, `the key Tab does not reach ${name}`);
+    await p.page.keyboard.press('Tab');
+  }
+  await p.page.keyboard.press('Enter');
+}
+
+for (const prf of [true, false]) {
+  test(`she says no, then yes; the shop reads; she sees it, renews and revokes; the shop is refused (PRF: ${prf})`, async () => {
+    const p = await phone({ prf });
+    const see = (name) => prf && check(p.page, name);
+    await begin(p, { prf });
+    await addFolder(p, 'Purchases');
+    await upload(p, ['2026.json', '{"Shoes":38}', 'application/json']);
+    await visit(p, '#/permissions', 'Permissions');
+    await see('permissions-empty');
+    await visit(p, '#/looked', 'Who looked');
+    await see('looked-empty');
+
+    await connect(p);
+    await comeBack(p);
+    await shows(p, question);
+    await see('request');
+    const looks = await p.page.locator('.answer .actions button').evaluateAll((all) =>
+      all.map((button) => [button.className, button.offsetWidth, button.offsetTop]));
+    assert.deepEqual(looks[0], looks[1], 'no and yes look alike');
+    await byKeyboard(p, 'No, decline');
+    await p.page.getByText('You said no').waitFor();
+
+    await connect(p);
+    await comeBack(p);
+    await p.page.getByLabel('Allow it for').selectOption('7 days');
+    const uses = async () =>
+      (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials[0].signCount;
+    const before = await uses();
+    await byKeyboard(p, 'Yes, allow');
+    await press(p, 'Buy Coffee beans');
+    assert.equal(await uses(), before + 1, 'a yes asks the passkey');
+    await p.page.getByText('You have spent €52.50').waitFor();
+    const shop = p.page.url();
+
+    await reopen(p, '#/looked');
+    await says(p, 'Corner Shop read your data');
+    await says(p, 'Corner Shop added a file');
+    await says(p, 'order of all 3 receipts');
+    await says(p, /^2 accesses$/);
+    await see('looked');
+    await byKeyboard(p, 'Permissions');
+    await shows(p, 'Permissions');
+    await byKeyboard(p, 'Corner Shop');
+    await press(p, 'Renew');
+    await p.page.getByRole('dialog').getByText('for 7 days from now').waitFor();
+    await answer(p, 'Renew');
+    await p.page.getByText('The permission is renewed').waitFor();
+    await see('permission');
+    await p.page.goto(shop);
+    await p.page.getByText('You have spent €52.50').waitFor();
+
+    await reopen(p, '#/permissions');
+    await says(p, 'Current (1)');
+    await byKeyboard(p, 'Take back: Corner Shop');
+    await says(p, 'Taken back');
+    await p.page.goto(shop);
+    await p.page.getByText('You have taken your permission back').waitFor();
+  });
+}
+
+test('a newcomer comes from the shop, gets a passport, and says yes with a new folder', async () => {
+  const p = await phone();
+  await connect(p);
+  await begin(p);
+  await says(p, 'the wallet starts an empty one');
+  await check(p.page, 'request-newcomer');
+  await press(p, 'Yes, allow');
+  await press(p, 'Buy Coffee beans');
+  await p.page.getByText('You have spent €14.50').waitFor();
+});
+
+test('a bad request gets a sentence and no answer; a good one gets one grant, and all of it stays text', async () => {
+  const use = '--role recipient --domain localhost:1 --use ServicePersonalisation:PurchasesAndSpendingHabit';
+  const [p, stranger] = await Promise.all([phone(), register('Not Accredited', use, { accredited: false })]);
+  await begin(p);
+  await addFolder(p, 'Purchases');
+  await upload(p, ['a.txt', 'hello']);
+  const now = Math.floor(Date.now() / 1000);
+  const terms = (uri) => ({ uri, s256: 'A'.repeat(43) });
+  for (const [changes, sentence] of [
+    [{ by: stranger, iss: world.shop.id }, 'is forged'],
+    [{ iat: now - 700, exp: now - 100 }, 'has expired'],
+    [{ by: stranger, redirect_uri: 'http://localhost:1/' }, 'not accredited to ask'],
+    [{ iss: world.shop.id.replace(/.{8}$/, 'aaaaaaaa') }, 'not accredited to ask'],
+    [{ detail: { class: ['https://w3id.org/dpv/pd#Health'] } }, 'more than it is accredited for'],
+    [{ redirect_uri: `${world.vault.url}/` }, 'not the company’s'],
+    [{ redirect_uri: 'javascript:alert(1)' }, 'breaks the rules'],
+    [{ detail: { terms: terms('javascript:alert(1)') } }, 'breaks the rules'],
+    [{ detail: { consideration: { kind: 'money', amount: markup, currency: 'EUR', per: 'once' } } }, 'breaks the rules'],
+  ]) {
+    await visit(p, '#/data', 'My data');
+    await visit(p, await requestLink(changes), 'This request cannot be answered');
+    await complains(p, sentence);
+    assert.equal(await p.page.locator('main :is(button, img, a:not([href="#/data"]))').count(), 0);
+  }
+  await check(p.page, 'request-refused');
+
+  const link = await requestLink({ state: markup, nonce: markup, client_name: 'Your Bank', detail: {
+    actions: ['read', 'append'], frequency: '4/P30D', retention: 'P30D', onward: 'processors',
+    terms: terms('https://shop.example/terms'),
+    consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'access' },
+  } });
+  await openLink(p, link.slice(0, -9), 'Open a request');
+  await complains(p, 'cut off');
+  await check(p.page, 'paste');
+  await openLink(p, link, question);
+  for (const text of ['At most 4 times in 30 days', '€0.25 for each access', 'For at most 30 days', 'terms at shop.example']) {
+    await says(p, text);
+  }
+  assert.doesNotMatch(await p.page.locator('body').innerText(), /Your Bank|onerror/);
+  await check(p.page, 'request-terms');
+
+  // Another tab is giving a grant.
+  const tab = await p.context.newPage();
+  await tab.goto(`${world.wallet.url}/livez`);
+  await tab.evaluate(() => new Promise((held) => {
+    navigator.locks.request(`${JSON.parse(localStorage['settings/passport']).value}/task/grant`, () => new Promise(held));
+  }));
+  await press(p, 'Yes, allow');
+  await complains(p, 'Another tab');
+  await tab.close();
+
+  // The vault takes the grant, and its answer is lost. Neither a no nor a reload may then say that there is no grant.
+  await p.page.route('**/dcann/grants', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await press(p, 'Yes, allow');
+  await complains(p, 'The vault does not answer');
+  await press(p, 'No, decline');
+  await shows(p, 'You have said yes already');
+  await p.page.reload();
+  await comeBack(p);
+  await shows(p, 'You have said yes already');
+  await check(p.page, 'request-answered');
+  await press(p, 'Go back to Corner Shop');
+  const query = await sentBack(p);
+  assert.equal(query.get('state'), markup);
+  const files = await filesUnder(query.get('grant'));
+  assert.equal(await (await files.get('a.txt')).content.text(), 'hello');
+  await files.append(new Blob(['x']));
+
+  await reopen(p, '#/permissions');
+  await says(p, 'Current (1)');
+  await says(p, /^€0.50$/);
+  await check(p.page, 'permissions');
+  await visit(p, '#/looked', 'Who looked');
+  const table = readFileSync(await saved(p, 'Save as a table'), 'utf8');
+  assert.match(table, /^\ufeff"Time \(UTC\)",.*\r\n"20[^"]+Z","file added","Corner Shop","Purchases",.*\r\n.*"read".*\r\n.*\r\n$/);
+  assert.match(readFileSync(await saved(p, 'Save signed receipts'), 'utf8'), /^(ey[\w.-]+\n){4}$/);
+  assert.equal(await p.page.evaluate(async () => (await import('/page/model/export.js')).csvLine(['=1+1', ' @a', 'b;-c"', 'd-e'])),
+    `"'=1+1","' @a","b;'-c""","d-e"\r\n`);
+
+  // The vault's unsigned word counts for nothing.
+  const lie = async (route, change, hash, title, sentence) => {
+    await p.page.route(route, (r) =>
+      r.fetch().then(async (response) => r.fulfill({ response, body: change(await response.text()) })));
+    await visit(p, '#/data', 'My data');
+    await visit(p, hash, title);
+    await says(p, sentence);
+    await p.page.unrouteAll({ behavior: 'wait' });
+  };
+  const forge = (text) => text.replace(/\.[\w-]{86}"/, `.${'A'.repeat(86)}"`);
+  const receipts = /dcann\/receipts\?before=&/;
+  await lie(receipts, (text) => text.split('\n').toSpliced(1, 1).join('\n'), '#/looked', 'Who looked', 'has left out receipts');
+  await lie(receipts, forge, '#/looked', 'Who looked', 'without a valid signature');
+  await check(p.page, 'looked-fault');
+  const [holder, page] = [/dcann\/holder/, `#/permissions/${query.get('grant')}`];
+  await lie(holder, (text) => text.replace('"live"', '"revoked"'), page, 'Corner Shop', 'shows no signed receipt');
+  await lie(holder, forge, '#/permissions', 'Permissions', 'No company has');
+  await visit(p, page, 'Corner Shop');
+  await press(p, 'Take this permission back');
+  await says(p, 'has ended for good');
+  await lie(holder, (text) => text.replace(/"revoked".*?}/, '"live"}'), page, 'Corner Shop', 'but lists it again');
+});

@@ -1,0 +1,137 @@
+// A change of vault, a dead vault, and a restored one.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { check, dcann, phone, test, until, world } from '../lib/index.mjs';
+import { addFolder, filesUnder, requestLink, says, sentBack, upload } from './steps-grants.mjs';
+import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
+
+/** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. */
+async function grantOne(p, changes) {
+  await visit(p, await requestLink(changes), 'Corner Shop asks');
+  await press(p, 'Yes, allow');
+  const name = (await sentBack(p)).get('grant');
+  await p.open();
+  await comeBack(p);
+  return name;
+}
+
+for (const prf of [true, false]) {
+  test(`she changes her vault, is interrupted twice, and the shop reads on (PRF: ${prf})`, async () => {
+    const p = await phone({ prf });
+    const see = (name) => prf && check(p.page, name);
+    await begin(p, { prf });
+    await addFolder(p, 'Purchases');
+    await upload(p, ['a.json', '{"Shoes":38}'], ['b.json', '{"Socks":2}']);
+    const unwanted = await grantOne(p, { detail: { life: 'P1D' } });
+    await p.page.goto(world.shop.url);
+    await follow(p, 'Connect your passport');
+    await comeBack(p);
+    await press(p, 'Yes, allow');
+    await p.page.getByText('You have spent €40.00').waitFor();
+    const shop = p.page.url();
+
+    await p.open('#/move-vault');
+    await comeBack(p);
+    await p.page.getByLabel('Vault Two').check();
+    await see('move-vault');
+    await press(p, 'Continue');
+    await says(p, '1 folder · 2 files');
+    await p.page.locator(`input[value=${unwanted}]`).uncheck();
+    await see('move-vault-confirm');
+    await p.page.route(`${world.vault2.url}/s/*/b.json`, (route) => route.abort(), { times: 1 });
+    await press(p, 'Move now');
+    await complains(p, 'The vault does not answer');
+    await p.page.reload();
+    await comeBack(p);
+    await says(p, 'Your folders are still at Vault One');
+    await see('move-vault-resume');
+
+    // The shop adds a file after the copy, just before the passport changes. Then the deposit of the successor fails.
+    const tab = await p.context.newPage();
+    await p.page.route(`${world.xz.url}/v1/operations*`, async (route) => {
+      await tab.goto(shop);
+      await tab.getByRole('button', { name: 'Buy Coffee beans' }).click();
+      await tab.getByText('You have spent €54.50').waitFor();
+      await tab.close();
+      await route.continue();
+    }, { times: 1 });
+    await p.page.route(`${world.vault2.url}/dcann/grants`, (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await press(p, 'Finish the move');
+    await complains(p, 'The vault does not answer');
+    await p.page.reload();
+    await comeBack(p);
+    await says(p, 'Your folders are at Vault Two');
+    await press(p, 'Finish the move');
+    await shows(p, 'You have moved to Vault Two');
+    await see('move-vault-done');
+
+    await visit(p, '#/permissions', 'Permissions');
+    await says(p, 'Current (1)');
+    await assert.rejects(filesUnder(unwanted), { reason: 'revoked' });
+    await visit(p, '#/looked', 'Who looked');
+    await says(p, 'Corner Shop added a file'); // a receipt of the old vault
+    await p.page.goto(shop);
+    await p.page.getByText('You have spent €54.50').waitFor();
+  });
+}
+
+test('her vault is restored and she confirms a permission; it dies and she takes the folder out', async () => {
+  const vault = world.vault2;
+  const flag = (name, value) => vault.command.splice(vault.command.indexOf(name) + 1, 1, value);
+  const p = await phone();
+  await begin(p, { vault: 'Vault Two' });
+  await addFolder(p, 'Purchases');
+  await upload(p, ['a.txt', 'hello']);
+  const name = await grantOne(p);
+  const read = async () => (await filesUnder(name, vault)).get('a.txt');
+
+  const socket = `unix:${join(world.dir, 'vault2.sock')}`;
+  await vault.stop();
+  flag('--admin', socket);
+  await vault.start();
+  await dcann(`gate backup --admin ${socket} --to vault2.backup`);
+  await vault.stop();
+  await dcann('gate restore --data restored vault2.backup');
+  flag('--data', join(world.dir, 'restored'));
+  await vault.start();
+  await assert.rejects(read(), { reason: 'paused' });
+  await visit(p, '#/permissions', 'Permissions');
+  await says(p, 'Please check (1)');
+  await follow(p, 'Corner Shop');
+  await says(p, 'was restored from a backup');
+  await check(p.page, 'permission-paused');
+  await press(p, 'It still holds');
+  await says(p, /^Active$/);
+  await read();
+  await visit(p, '#/looked', 'Who looked');
+  await says(p, 'Your vault was restored');
+  await says(p, 'order of all 3 receipts');
+  assert.equal(await p.page.locator('main .notice').count(), 0);
+
+  await visit(p, '#/permissions', 'Permissions');
+  await vault.stop();
+  await press(p, 'Take back: Corner Shop');
+  await p.page.getByRole('dialog').waitFor();
+  await check(p.page, 'take-out');
+  await answer(p, 'Cancel');
+  await complains(p, 'not taken back yet');
+  await visit(p, '#/looked', 'Who looked');
+  await says(p, 'Receipts of Vault Two are missing');
+  await visit(p, '#/data/purchases', 'Purchases');
+  await complains(p, 'The vault does not answer');
+  await check(p.page, 'folder-dead');
+  await visit(p, '#/permissions', 'Permissions');
+  await check(p.page, 'permissions-dead');
+  await press(p, 'See how');
+  await answer(p, 'Take out of my passport');
+  await says(p, 'Nothing here yet');
+  await vault.start();
+  await until('the vault to refuse the shop', () => read().then(() => false, (error) => error.reason === 'strand-gone'));
+
+  await follow(p, 'Recently deleted');
+  await press(p, 'Bring back: Purchases');
+  await says(p, 'There is nothing to bring back');
+  await visit(p, '#/data/purchases', 'Purchases');
+  await says(p, 'a.txt');
+  await assert.rejects(read(), { reason: 'revoked' });
+});
