@@ -53,9 +53,16 @@ func JSON(text []byte) ([]byte, error) {
 	}
 }
 
-// Unmarshal decodes JSON into the struct that v points to, and refuses unknown members. The error names the line.
+// Unmarshal decodes JSON that a person has written into the struct that v points to, and refuses unknown members. An
+// unusual space becomes an ordinary one also in strings. Invisible marks stay there, since some words are spelled with
+// them. The error names the line.
 func Unmarshal(text []byte, v any) error {
-	text, err := JSON(text)
+	text, err := JSON(bytes.Map(func(r rune) rune {
+		if unicode.Is(unicode.Zs, r) {
+			return ' '
+		}
+		return r
+	}, text))
 	if err != nil {
 		return err
 	}
@@ -87,6 +94,8 @@ func explain(text []byte, err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		cause = "the text ends too early"
+	case r == '`':
+		cause = "remove the lines of backticks around it"
 	case r != '"' && strings.ContainsRune(quotes, r):
 		cause = describe(r) + ` stands where a straight " belongs`
 	case r == '/', r == '#':

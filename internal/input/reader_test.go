@@ -89,8 +89,11 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		URLs     []string `json:"urls"`
 	}
 	var e entry
-	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\"}"), &e); err != nil || e.Operator != "a\"\u00a0b" {
-		t.Errorf("%q, %v: expected the string as it is", e.Operator, err)
+	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
+		t.Errorf("%q, %v: expected a plain space, and the mark", e.Operator, err)
+	}
+	if signed, err := JSON([]byte("\u00a0\"a\u00a0b\"")); string(signed) != " \"a\u00a0b\"" {
+		t.Errorf("%q, %v: expected the string as it is", signed, err)
 	}
 	for text, want := range map[string]string{
 		" ":                         "it is empty",

@@ -42,7 +42,7 @@ func (s *Session) ReadWritten(path string, limit int, v any) error {
 	if line := saved.Guessed(); line > 0 {
 		s.Say("WARNING: line %d of %s is not UTF-8, and is read as Windows-1252: check its letters", line, path)
 	}
-	if err := input.Unmarshal(input.PlainSpaces(text), v); err != nil {
+	if err := input.Unmarshal(text, v); err != nil {
 		return Usagef("%s: %w", path, err)
 	}
 	return nil

@@ -156,7 +156,7 @@ type member struct {
 
 // openClusterDir reads a directory of dcann cluster init, and the nodes in it. It takes the country and the
 // founders from the first node's file. agree checks that the other files say the same.
-func openClusterDir(dir string) (clusterDir, []member, error) {
+func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 	d := newClusterDir(layout{Dir: dir})
 	var err error
 	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {
@@ -168,6 +168,11 @@ func openClusterDir(dir string) (clusterDir, []member, error) {
 	}
 	if err != nil {
 		return d, nil, err
+	}
+	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrSealed) {
+		if key, err = a.Unseal(authorityKeyFile, key); err != nil {
+			return d, nil, cli.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
+		}
 	}
 	if d.authority, err = peer.LoadAuthority(d.trusted, key); err != nil {
 		return d, nil, cli.Usage(fmt.Errorf("%s: %w", dir, err))
@@ -246,7 +251,7 @@ func peerList(nodes []calls.Peer) string {
 
 // addNodes adds directories for more nodes.
 func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) error {
-	d, members, err := openClusterDir(dir)
+	d, members, err := openClusterDir(a, dir)
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 		if err != nil {
 			return cli.Usage(err)
 		}
-		d, members, err := openClusterDir(dir)
+		d, members, err := openClusterDir(a, dir)
 		if err != nil {
 			return err
 		}

@@ -199,6 +199,11 @@ func (c *changes) changeCountries(p *board.Proposal) error {
 		if err := c.ReadWritten(path, federation.MaxRole, &country); err != nil {
 			return fmt.Errorf("--country (see dcann zone propose --help): %w", err)
 		}
+		if code, err := input.Country(string(country.Code)); err == nil {
+			if country.Code = code; input.Doubt(code) != "" {
+				c.Say("WARNING: %s: %s", path, input.Doubt(code))
+			}
+		}
 		p.SetCountry(country, c.why)
 	}
 	for _, text := range c.statuses {
