@@ -2,10 +2,9 @@
 package browser_test
 
 import (
-	"io/fs"
+	"flag"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"syscall"
@@ -13,9 +12,11 @@ import (
 	"time"
 )
 
+var journeys = flag.Bool("journeys", false, "play the journeys; they need Node.js and Chromium")
+
 func TestJourneys(t *testing.T) {
-	if os.Getenv("CI") != "true" {
-		t.Skip("SKIPPED: the journeys in a browser take minutes. Run npm ci in scripts/browser, and set CI=true")
+	if !*journeys {
+		t.Skip("SKIPPED: the journeys in a browser take minutes. .ci/run browser plays them")
 	}
 	if _, err := os.Stat("node_modules/playwright-core"); err != nil {
 		t.Fatal("run npm ci in scripts/browser")
@@ -26,7 +27,6 @@ func TestJourneys(t *testing.T) {
 	}) {
 		t.Fatal("put chromium or google-chrome on PATH")
 	}
-	dependOnSources(t)
 	node := exec.CommandContext(t.Context(), "node", "--test-reporter=spec", "all.mjs")
 	node.Cancel = func() error { return node.Process.Signal(syscall.SIGTERM) } // so that it ends its servers
 	node.WaitDelay = 10 * time.Second
@@ -34,21 +34,5 @@ func TestJourneys(t *testing.T) {
 	t.Logf("%s", out)
 	if err != nil || !regexp.MustCompile(`pass [1-9]`).Match(out) {
 		t.Fatalf("the journeys have failed: %v", err)
-	}
-}
-
-// dependOnSources looks at each file of the repository. Otherwise go test would keep a result after the page or a
-// program has changed: it does not see what other processes read.
-func dependOnSources(t *testing.T) {
-	t.Helper()
-	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && (entry.Name() == ".git" || entry.Name() == "node_modules") {
-			return fs.SkipDir
-		}
-		_, _ = os.Lstat(path) // another test may have removed it
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
