@@ -78,6 +78,17 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   const open = await fetch(`${address}a_20b_.txt`);
   assert.deepEqual([await open.text(), open.headers.get('link')],
     ['second', '<https://creativecommons.org/licenses/by/4.0/>; rel="license"']);
+
+  // A new licence replaces the old one.
+  await visit(p, '#/data/my-cafe/publish', 'Open to everyone');
+  const licence = p.page.locator('input[name="licence"]:not(:checked)').first();
+  const uri = await licence.getAttribute('value');
+  await p.page.locator(`input[value="${uri}"]`).check();
+  await press(p, 'Open it to everyone');
+  await says(p, 'Who has permission');
+  assert.equal((await fetch(`${address}a_20b_.txt`)).headers.get('link'), `<${uri}>; rel="license"`);
+  await visit(p, '#/permissions', 'Permissions');
+  await says(p, 'Current (1)');
   await visit(p, '#/data', 'My data');
   await says(p, 'Open to everyone');
   await check(p.page, 'data');
@@ -86,6 +97,13 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await check(p.page, 'folder-edit');
   await press(p, 'Save');
   await answer(p, 'Save');
-  await says(p, 'On hold');
+  await shows(p, 'My cafe');
+  assert.equal((await fetch(`${address}a_20b_.txt`)).ok, false);
+
+  // To list it in public opens no files.
+  await visit(p, '#/data/my-cafe/edit', 'Edit');
+  await p.page.getByLabel('Listed in public').check();
+  await press(p, 'Save');
+  await shows(p, 'My cafe');
   assert.equal((await fetch(`${address}a_20b_.txt`)).ok, false);
 });

@@ -100,6 +100,27 @@ test('a newcomer comes from the shop, gets a passport, and says yes with a new f
   await p.page.getByText('You have spent €14.50').waitFor();
 });
 
+test('the empty folder of a yes is not one that she has taken out of her passport', async () => {
+  const p = await phone();
+  await begin(p);
+  await addFolder(p, '');
+  await upload(p, ['old.txt', 'private']);
+  const folder = new URL(p.page.url()).hash;
+  await visit(p, '#/data', 'My data');
+  await p.page.route(`${world.vault.url}/**`, (route) => route.abort());
+  await visit(p, folder, /Purchases/);
+  await press(p, 'Take out of my passport');
+  await answer(p, 'Take out of my passport');
+  await shows(p, 'My data');
+  await p.page.unrouteAll({ behavior: 'wait' });
+
+  await openLink(p, await requestLink(), question);
+  await says(p, 'the wallet starts an empty one');
+  await press(p, 'Yes, allow');
+  const files = await filesUnder((await sentBack(p)).get('grant'));
+  await assert.rejects(files.get('old.txt'), { status: 404 });
+});
+
 test('a bad request gets a sentence and no answer; a good one gets one grant, and all of it stays text', async () => {
   const use = '--role recipient --domain localhost:1 --use ServicePersonalisation:PurchasesAndSpendingHabit';
   const [p, stranger] = await Promise.all([phone(), register('Not Accredited', use, { accredited: false })]);

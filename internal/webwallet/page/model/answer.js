@@ -3,7 +3,7 @@ import { covers, isOpen } from '../../../../registry/client/js/index.js'
 import { activeGateOf, currentParty } from './parties.js'
 import { day, give, grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
-import { editStrand, samePlace } from './vaults.js'
+import { editStrand, revokeGrantsOf, samePlace } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../registry/client/js/index.js' */
 /** @import { Session, Signer } from './session.js' */
@@ -58,7 +58,7 @@ export const sayYes = (session, request, { signer, strands, days }) =>
   })
 
 /**
- * Makes a strand public, and lets anyone read it under a licence. It can be repeated.
+ * Makes a strand public, and lets anyone read it under a licence, which replaces any earlier one. It can be repeated.
  * @param {Session} session
  * @param {Strand} strand
  * @param {{ signer: Signer, licence: string, days: number }} choice
@@ -66,9 +66,8 @@ export const sayYes = (session, request, { signer, strands, days }) =>
 export const publish = (session, strand, { signer, licence, days }) =>
   session.exclusive('grant', async () => {
     const { gate } = await activeGateOf(session, strand.provider)
+    await revokeGrantsOf(session, strand, isOpen)
     await editStrand(session, { ...strand, visibility: 'public' })
-    const open = (await grantsAt(session, strand.provider)).filter((g) => isOpen(g.content) && g.status === 'live')
-    if (open.some(({ content }) => content.paths.includes(strand.path) && content.terms?.uri === licence)) return
     const iat = Math.floor(gate.now())
     await give(session, signer, {
       aud: strand.provider, grantee: { id: 'anyone' }, iat, exp: iat + days * day, paths: [strand.path],

@@ -5,7 +5,7 @@ import { Transfer, wholeList } from './copy.js'
 import { activeGateOf, gateOf } from './parties.js'
 import { describe, grantsAt, revokeAll, succeed } from './permissions.js'
 import { Problem } from './problem.js'
-import { filesOf, samePlace, setStrands, strandOf } from './vaults.js'
+import { filesOf, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../registry/client/js/index.js' */
 /** @import { Session, Signer } from './session.js' */
@@ -66,6 +66,7 @@ export const move = (session, plan, { signer, progress }) =>
       const { path } = arrived ? present : await target.place(old.id, plan.invitation ? { invitation: plan.invitation } : {})
       session.steps.begin(task, plan)
       const strand = { ...present, provider: plan.to, path }
+      if (!arrived) await revokeGrantsOf(session, strand) // an earlier place with this id may still have grants
       const transfer = await Transfer.open(session, old, strand, progress)
       if (!arrived) await transfer.copyAll()
       transfers.push(transfer)

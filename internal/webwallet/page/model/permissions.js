@@ -157,7 +157,7 @@ async function end(session, grant, successor) {
 }
 
 /**
- * Ends a grant for good, and all that have succeeded it.
+ * Ends a grant for good, all that have succeeded it, and those before it that an interrupted renewal or move has left.
  * @param {Session} session
  * @param {Permit} grant
  */
@@ -167,6 +167,7 @@ export async function revoke(session, grant) {
   if (provider && !next.some((g) => g.name === successor)) // another tab or device has signed it since
     next = [...next, ...(await grantsAt(session, provider)).filter((g) => g.content.replaces === grant.name)]
   for (const g of next) await revoke(session, g)
+  for (let old = grant.replaced; old; old = old.replaced) if (!old.ended) await end(session, old)
 }
 
 /** Ends the grants that have not ended, but not their successors. @param {Session} session @param {Permit[]} grants */

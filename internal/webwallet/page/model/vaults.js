@@ -1,10 +1,11 @@
 // Her strands and their places at vaults. The screens call a strand a folder.
-import { disclose, Files, readDisclosure } from '../../../../registry/client/js/index.js'
+import { disclose, Files, isOpen, readDisclosure } from '../../../../registry/client/js/index.js'
 import { activeGateOf, atEachVault, gateOf, nameOf } from './parties.js'
 import { grantsAt, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
 
 /** @import { Disclosure, Strand } from '../../../../registry/client/js/index.js' */
+/** @import { Grant } from '../../../../registry/client/js/grants.js' */
 /** @import { Deleted } from '../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
@@ -56,14 +57,17 @@ export async function addStrand(session, wanted, invitation) {
 }
 
 /**
- * Changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes.
+ * Changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. A change of
+ * visibility ends its open grants: they would otherwise open the files again whenever it is public.
  * @param {Session} session
  * @param {Strand} strand
  */
-export const editStrand = (session, strand) =>
-  setStrands(session, [strand], (old) => {
+export async function editStrand(session, strand) {
+  if (strandOf(session, strand.id)?.visibility !== strand.visibility) await revokeGrantsOf(session, strand, isOpen)
+  await setStrands(session, [strand], (old) => {
     if (!old || !samePlace(old, strand)) throw new Problem('error.folder.changed')
   })
+}
 
 /**
  * Puts strands into the passport with one operation, each in the place of the one with its id. A gate gets a disclosure
@@ -97,9 +101,10 @@ export async function setStrands(session, strands, check) {
 const showToGate = async (session, { strand, text }) =>
   (await gateOf(session, strand.provider)).place(strand.id, { disclosure: text })
 
-/** @param {Session} session @param {Strand} strand */
-async function revokeGrantsOf(session, { provider, path }) {
-  await revokeAll(session, (await grantsAt(session, provider)).filter((g) => g.content.paths.includes(path)))
+/** @param {Session} session @param {Strand} strand @param {(content: Grant['content']) => boolean} [only] */
+export async function revokeGrantsOf(session, { provider, path }, only = () => true) {
+  const grants = await grantsAt(session, provider)
+  await revokeAll(session, grants.filter(({ content }) => content.paths.includes(path) && only(content)))
 }
 
 /**
@@ -125,15 +130,17 @@ export const takeOut = (session, places) =>
   })
 
 /**
- * Revokes all grants and deletes all places at her vaults. It leaves the passport as it is, and can be repeated.
+ * Revokes all grants and deletes all places at her vaults, also at those that she has left. It leaves the passport as it is,
+ * and can be repeated.
  * @param {Session} session
  */
 export async function deleteAll(session) {
-  const { unreached } = await atEachVault(session, async (provider) => {
+  const { unreached, former } = await atEachVault(session, async (provider) => {
     const gate = await gateOf(session, provider)
     for (const place of (await gate.holder()).places) await gate.deletePlace(place)
   })
-  if (unreached.length > 0) throw new Problem('error.vault.undeleted', { vault: unreached[0].name })
+  const [failed] = [...unreached, ...former]
+  if (failed) throw new Problem('error.vault.undeleted', { vault: failed.name })
 }
 
 /** @typedef {Partial<Deleted> & { provider: string, vault: string, place: string, path: string }} Gone no id if only taken out */

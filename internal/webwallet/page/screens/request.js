@@ -1,7 +1,7 @@
 // A company's request. Nothing of it is shown, and she is sent nowhere, unless it has passed every check.
 import { GrantRequest, Refusal } from '../../../../registry/client/js/index.js'
 import { checkRequest, earlierYes, fitting, sayYes } from '../model/answer.js'
-import { nameOf } from '../model/parties.js'
+import { gateOf, nameOf } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
 import { addStrand, strandOf } from '../model/vaults.js'
 import { actions, button, form, link } from '../ui/actions.js'
@@ -100,8 +100,13 @@ async function answerForm(session, request, company) {
 async function newFolder(session, request, provider, invitation) {
   const [kind] = request.permission.class
   const name = labelOf(kindName(kind)).slice(0, 29).replace(/^(?![a-z])/, 'data')
+  // A folder that she has taken out of her passport still has its files, and the vault would return it for the same id.
+  const { places } = await (await gateOf(session, provider)).holder()
+  const known = session.known.map((d) => d.strand).filter((strand) => strand.provider === provider)
+  const used = [...known, ...places.filter((place) => place.disclosure)]
   for (let id = name, n = 2; ; id = `${name}-${n++}`) {
     const old = strandOf(session, id)
+    if (!old && used.some((place) => place.id === id)) continue
     if (!old || (old.provider === provider && old.visibility === 'granted' && !old.tags && old.class?.join() === kind))
       return addStrand(session, { id, provider, class: [kind], visibility: 'granted' }, invitation)
   }

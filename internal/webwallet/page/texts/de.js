@@ -760,9 +760,7 @@ export default {
   'error.move.omitted':
     'Ihr Tresor kann die Namen einiger Einträge ({count}) nicht weitergeben; ein Umzug würde sie verlieren. Bitten Sie ihn ' +
     'erst, sie umzubenennen.',
-  'error.vault.undeleted':
-    '{vault} hat das Löschen Ihrer Daten nicht bestätigt. Versuchen Sie es später noch einmal oder nehmen Sie seine Ordner ' +
-    'unter Meine Daten aus Ihrem Pass.',
+  'error.vault.undeleted': '{vault} hat das Löschen Ihrer Daten nicht bestätigt. Versuchen Sie es später noch einmal.',
   'error.request.noFolder': 'Wählen Sie mindestens einen Ordner aus.',
   'error.request.twoVaults': 'Eine Freigabe gilt für einen Tresor. Wählen Sie nur Ordner im selben Tresor.',
   'error.request.no-request': 'Dieser Link enthält keine Anfrage. Kopieren Sie den ganzen Link des Unternehmens noch einmal.',

@@ -702,9 +702,7 @@ export default {
   'error.zip.large': 'One archive holds at most 4 GB and 65,000 files. Download folders or files one by one.',
   'error.move.omitted':
     'Your vault cannot pass on the names of some items ({count}), so a move would lose them. Ask it to rename them first.',
-  'error.vault.undeleted':
-    '{vault} has not confirmed that your data is deleted. Try again later, or take its folders out of your passport under My ' +
-    'data.',
+  'error.vault.undeleted': '{vault} has not confirmed that your data is deleted. Try again later.',
   'error.request.noFolder': 'Tick at least one folder to share.',
   'error.request.twoVaults': 'One permission is for one vault. Tick only folders that are at the same vault.',
   'error.request.no-request': 'This link has no request in it. Copy the whole link from the company again.',
