@@ -22,7 +22,7 @@ const explorerAnswers = 1000
 func (n *Node) serveExplorer(s *session) {
 	c := explorer.Config{Trust: ownLog{n, s}, Zone: func() *federation.Zone { return nil },
 		Countries: func() []registry.Country { return []registry.Country{n.Country()} },
-		Clients:   limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
+		Clients:   &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
 		Basis:     "this node itself, which is no protection against its operator"}
 	if n.zone != nil {
 		c.Trust, c.Zone, c.Countries = n.zone.Follower, n.zone.Zone, func() []registry.Country { return nil }

@@ -34,6 +34,9 @@ keys that are in the wallet directory. A star marks the passport of dcann wallet
 				return errNoWallet
 			}
 			list, damage := holder.Passports(a.Wallet)
+			for _, p := range list {
+				p.Registry = outbound.Redact(p.Registry)
+			}
 			if len(list) == 0 && damage == nil {
 				a.Say("the wallet directory %s knows no passport: see dcann wallet init, or dcann wallet recover", a.Wallet)
 			}

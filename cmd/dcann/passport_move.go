@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -62,7 +63,7 @@ exit code is 3. A passport can move four times.`,
 		"granted strands leave no trace in the new log; their providers must accept them again")
 	a.zone.Add(f)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if m.to, err = registry.ParseCountry(*to); err != nil {
+		if m.to, err = input.Country(*to); err != nil {
 			return cli.Usagef("--to: %w", err)
 		}
 		if m.id, err = cli.ParseID(args[0]); err != nil {

@@ -31,7 +31,7 @@ func (r *resolveFlags) proving(ctx context.Context, a *app, backoff bool) (*prov
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
-		if hint, err = registry.ParseCountry(strings.ToLower(input.Token(r.hint))); err != nil {
+		if hint, err = input.Country(r.hint); err != nil {
 			return nil, cli.Usagef("--hint %q: expected the two letters of a country", r.hint)
 		}
 	}

@@ -202,7 +202,8 @@ deletes them too.`,
 			if err != nil || !a.asks() {
 				return err
 			}
-			if err = a.preview(ctx, at, d); err == nil { // a revocation is final, so the question comes first
+			// A revocation is final, so the question comes first. A key that the registry will refuse is not asked.
+			if err = a.preview(ctx, at, d); err == nil && a.approved != nil {
 				a.revokeStrand(ctx, args[0], which)
 			}
 			return err

@@ -43,7 +43,7 @@ type Config struct {
 	// Basis names where Trust has its keys from without a root zone, as in "this resolver's trust file".
 	Basis string
 
-	Clients   limit.Clients
+	Clients   *limit.Clients
 	Transport http.RoundTripper // for a registry that Trust gives none
 }
 

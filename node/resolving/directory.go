@@ -55,7 +55,7 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 
 func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
 	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
-		Clients: limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
+		Clients: &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
 		Zone:    func() *federation.Zone { return nil },
 		Countries: func() (codes []registry.Country) {
 			for _, c := range s.Countries(context.Background()) {

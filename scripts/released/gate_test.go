@@ -33,13 +33,13 @@ func (s *site) startGate() (g grants) {
 	for _, id := range []string{vault, shop} {
 		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
+	s.run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
 	g.gate = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
 		vault, address)
 	g.readyz = "http://" + address + "/dcann/readyz"
 	s.start("gate", "%s", g.gate)
 	s.awaitText(g.readyz, "")
 
-	s.run("wallet init --sheet sheet.txt")
 	s.run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", vault)
 	for _, name := range []string{"kept", "deleted"} {
 		s.save(name, "the file "+name)

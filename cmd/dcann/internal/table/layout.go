@@ -138,7 +138,7 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 		switch {
 		case c.Holds(cell), strings.Count(cell, ":") > 1: // a value, or what is left of one
 		case list:
-			if named(row) {
+			if named(row) && len(cell) < 50 { // a longer cell is a damaged identifier
 				best = row
 			}
 		case numbers && (best.several() || !named(row)): // a header has words above numbers
@@ -146,7 +146,7 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 			if row.several() || named(row) || best.Cells == nil {
 				best = row
 			}
-		case cell != "" && (named(row) && !named(best) || row.extent() > best.extent() && named(row) == named(best)):
+		case cell != "" && row.extent() > best.extent() && (named(row) || !named(best)):
 			best = row // the earlier one is a title of several cells
 		}
 	}
