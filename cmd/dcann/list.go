@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,7 +24,11 @@ import (
 const printsCSV = "csv"
 
 func (a *app) checkOutput(c *cobra.Command) error {
-	switch csv := c.Annotations[printsCSV] != ""; {
+	csv, out := c.Annotations[printsCSV] != "", c.Flags().Lookup("out")
+	if csv && out != nil && a.Output == "text" && !c.Flags().Changed("output") && strings.EqualFold(filepath.Ext(out.Value.String()), ".csv") {
+		a.Output = "csv"
+	}
+	switch {
 	case a.Output == "text", a.Output == "json", a.Output == "csv" && csv:
 		return nil
 	case csv:

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wallet"
@@ -64,9 +65,10 @@ func (o *orgFlags) apply(r *registry.Record, f *pflag.FlagSet) error {
 	}
 	if f.Changed("role") {
 		r.Roles = nil
-		for _, role := range o.roles {
-			if !slices.Contains(roles, role) {
-				return cli.Usagef("--role %q: expected %s", role, strings.Join(roles, ", "))
+		for _, typed := range o.roles {
+			role, err := input.OneOf(typed, roles...)
+			if err != nil {
+				return cli.Usagef("--role %q: %v", typed, err)
 			}
 			r.Roles = append(r.Roles, registry.Role(role))
 		}
