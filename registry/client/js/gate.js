@@ -34,6 +34,7 @@ const slowestUpload = 10 // bytes in a ms; fetch does not tell how far an upload
 /** The gate of one provider. Get it from Gate.discover. */
 export class Gate {
   #options
+  #refusedAt = 0 // the gate's time at its last 401
   #ahead = 0 // how far the gate's clock is ahead of ours, in seconds
 
   /** @param {string} provider @param {string} issuer @param {GateOptions} options */
@@ -74,6 +75,15 @@ export class Gate {
    * @param {Signer} by an auth key for the scope holder, else a sign key @param {string} scope @returns {Promise<Token>} */
   async token(by, scope) {
     const iat = Math.floor(this.#options.now() + this.#ahead)
+    return this.#token(by, scope, iat).catch((error) => {
+      // A gate that was just restored refuses an assertion of an earlier second, and our clock may lag.
+      if (error?.status === 401 && this.#refusedAt > iat) return this.#token(by, scope, this.#refusedAt)
+      throw error
+    })
+  }
+
+  /** @param {Signer} by @param {string} scope @param {number} iat @returns {Promise<Token>} */
+  async #token(by, scope, iat) {
     const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
     const claims = { iss: by.id, sub: by.id, aud: this.issuer, jti, iat, exp: iat + 60 }
     const form = new URLSearchParams({
@@ -127,6 +137,7 @@ export class Gate {
     } finally {
       clearTimeout(timer)
     }
+    if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
     if (!response.ok) throw await refusalIn(response.status, body)
     return { headers: response.headers, body }
   }
