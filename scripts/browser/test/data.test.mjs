@@ -22,7 +22,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await check(p.page, 'folder-add');
   await visit(p, '#/data', 'My data');
   await addFolder(p, ' My Café! ', { tags: `Food, ${markup}` });
-  await shows(p, 'My cafe');
+  await shows(p, /^My cafe$/);
   await says(p, '#img-src-x-onerror-alert-1');
 
   const picture = await p.page.screenshot({ clip: { x: 0, y: 0, width: 360, height: 200 } });
@@ -47,7 +47,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await check(p.page, 'file-picture');
   assert.deepEqual(readFileSync(await saved(p, 'Download')), picture);
   await press(p, 'Delete file');
-  await shows(p, 'My cafe');
+  await shows(p, /^My cafe$/);
 
   await visit(p, '#/data', 'My data');
   const zip = await saved(p, 'Download everything');
@@ -97,13 +97,13 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await check(p.page, 'folder-edit');
   await press(p, 'Save');
   await answer(p, 'Save');
-  await shows(p, 'My cafe');
+  await shows(p, /^My cafe$/);
   assert.equal((await fetch(`${address}a_20b_.txt`)).ok, false);
 
   // To list it in public opens no files.
   await visit(p, '#/data/my-cafe/edit', 'Edit');
   await p.page.getByLabel('Listed in public').check();
   await press(p, 'Save');
-  await shows(p, 'My cafe');
+  await shows(p, /^My cafe$/);
   assert.equal((await fetch(`${address}a_20b_.txt`)).ok, false);
 });
