@@ -114,6 +114,7 @@ func installModules(t *testing.T) string {
 	archive := filepath.Join(t.TempDir(), "interop.tar")
 	script(t, "interop", nil, "tar", "-cf", archive, "--exclude", "node_modules", ".") // those of solid/ are large
 	script(t, dir, nil, "tar", "-xf", archive)
+	script(t, "../registry/client/js", nil, "cp", "-R", ".", filepath.Join(dir, "client")) // over the files that forward to it
 	script(t, dir, nil, "npm", "ci", "--no-audit", "--no-fund", "--loglevel=error")
 	return dir
 }
