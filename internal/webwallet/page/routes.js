@@ -5,6 +5,7 @@ export const tabs = [
   { name: 'data', icon: 'folder' },
   { name: 'permissions', icon: 'key' },
   { name: 'looked', icon: 'eye' },
+  { name: 'benefits', icon: 'star' },
   { name: 'safety', icon: 'shield' },
 ]
 
@@ -24,6 +25,9 @@ export const routes = [
   { hash: /^#\/permissions$/, tab: 'permissions', load: () => import('./screens/permissions.js') },
   { hash: /^#\/permissions\/(\w+)$/, tab: 'permissions', load: () => import('./screens/permission.js') },
   { hash: /^#\/looked$/, tab: 'looked', load: () => import('./screens/looked.js') },
+
+  // What her passport brings her.
+  { hash: /^#\/benefits$/, tab: 'benefits', load: () => import('./screens/benefits.js') },
 
   // Her passport.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },

@@ -9,6 +9,7 @@ export default {
   'tab.data': 'Meine Daten',
   'tab.permissions': 'Freigaben',
   'tab.looked': 'Zugriffe',
+  'tab.benefits': 'Vorteile',
   'tab.safety': 'Sicherheit',
   lock: 'Sperren',
   back: 'Zurück',
@@ -688,6 +689,15 @@ export default {
   'fault.forked': '{vault} hat Belege signiert, die einander widersprechen.',
   'fault.after-end': '{vault} hat ein Unternehmen nach dem Ende seiner Freigabe eingelassen.',
   'fault.advice': 'Speichern Sie unten die signierten Belege als Nachweis und erwägen Sie einen anderen Tresor.',
+
+  // Benefits: offers, wishes, and what she is owed
+  'benefits.lead': 'Was Ihnen Ihr Pass bringt.',
+  'offers.title': 'Angebote',
+  'offers.hint': 'Was Unternehmen für Ihre Daten geben',
+  'wishes.title': 'Meine Wünsche',
+  'wishes.hint': 'Was Sie suchen. Das sehen nur Sie',
+  'statement.title': 'Was mir zusteht',
+  'statement.hint': 'Eine Abrechnung für jedes Unternehmen',
 
   // Another vault
   'moveVault.title': 'Tresor wechseln',

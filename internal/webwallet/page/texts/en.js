@@ -9,6 +9,7 @@ export default {
   'tab.data': 'My data',
   'tab.permissions': 'Permissions',
   'tab.looked': 'Who looked',
+  'tab.benefits': 'Benefits',
   'tab.safety': 'Safety',
   lock: 'Lock',
   back: 'Back',
@@ -639,6 +640,15 @@ export default {
   'fault.forked': '{vault} has signed receipts that contradict each other.',
   'fault.after-end': '{vault} has let a company in after its permission had ended.',
   'fault.advice': 'Save the signed receipts below as evidence, and think about moving to another vault.',
+
+  // Benefits: offers, wishes, and what she is owed
+  'benefits.lead': 'What your passport brings you.',
+  'offers.title': 'Offers',
+  'offers.hint': 'What companies give for your data',
+  'wishes.title': 'My wishes',
+  'wishes.hint': 'What you are looking for. Only you see it',
+  'statement.title': 'What I am owed',
+  'statement.hint': 'A statement for each company',
 
   // Another vault
   'moveVault.title': 'Move to another vault',

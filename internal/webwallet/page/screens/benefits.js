@@ -1,0 +1,17 @@
+// What her passport brings her. Each row leads to a screen of its own.
+import { list, page, row } from '../ui/parts.js'
+import { t } from '../ui/text.js'
+
+export default function benefits() {
+  return page({ title: t('tab.benefits'), lead: t('benefits.lead') },
+    list(
+      row({ icon: 'tag', href: '#/offers', title: t('offers.title'), detail: t('offers.hint') }),
+      row({ icon: 'star', href: '#/wishes', title: t('wishes.title'), detail: t('wishes.hint') }),
+      row({ icon: 'sheet', href: '#/owed', title: t('statement.title'), detail: t('statement.hint') }),
+    ),
+    list(
+      // Compare
+
+      // Confirmed identities
+    ))
+}
