@@ -54,9 +54,9 @@ type requestClaims struct {
 // Sign returns the request, good from now for the time valid. by is a sign key of the company. The errors are
 // those of ParseRequest.
 func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, error) {
-	d, err := json.Marshal(detail{DetailType, a.Permission, a.Life})
+	details, err := a.details()
 	if err != nil {
-		return nil, invalid("%v", err)
+		return nil, err
 	}
 	m, err := by.sign(TypRequest, struct {
 		Iss registry.ID `json:"iss"`
@@ -65,7 +65,7 @@ func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, erro
 		Exp int64       `json:"exp"`
 		requestClaims
 	}{by.ID, WalletAudience, now.Unix(), now.Add(valid).Unix(),
-		requestClaims{by.ID, "none", a.RedirectURI, a.State, a.Nonce, []jsontext.Value{d}}})
+		requestClaims{by.ID, "none", a.RedirectURI, a.State, a.Nonce, details}})
 	if err != nil {
 		return nil, err
 	}
@@ -107,21 +107,38 @@ func ParseRequest(text string) (*Request, error) {
 		return nil, invalid("aud %.80q: expected %s", t.Aud, WalletAudience)
 	case c.ResponseType != "none":
 		return nil, invalid("response_type %.16q: expected none", c.ResponseType)
-	case len(c.Details) != 1:
-		return nil, invalid("authorization_details has %d entries: expected one, of type %s", len(c.Details), DetailType)
 	}
-	var d detail // read strictly: a misspelt member must not drop a promise (RFC 9396, section 5)
-	if err := jws.DecodeJSON(c.Details[0], &d); err != nil {
-		return nil, invalid("authorization_details[0]: %v", err)
+	r := &Request{Ask{RedirectURI: c.RedirectURI, State: c.State, Nonce: c.Nonce}, t.Iss, time.Unix(int64(t.Exp), 0), t}
+	if err := r.readDetails(c.Details); err != nil {
+		return nil, err
 	}
-	if d.Type != DetailType {
-		return nil, invalid("authorization_details[0].type %.40q: expected %s", d.Type, DetailType)
-	}
-	r := &Request{Ask{d.Permission, d.Life, c.RedirectURI, c.State, c.Nonce}, t.Iss, time.Unix(int64(t.Exp), 0), t}
 	if err := r.Ask.check(); err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+func (a Ask) details() ([]jsontext.Value, error) {
+	d, err := json.Marshal(detail{DetailType, a.Permission, a.Life})
+	if err != nil {
+		return nil, invalid("%v", err)
+	}
+	return []jsontext.Value{d}, nil
+}
+
+func (a *Ask) readDetails(details []jsontext.Value) error {
+	if len(details) != 1 {
+		return invalid("authorization_details has %d entries: expected one, of type %s", len(details), DetailType)
+	}
+	var d detail // read strictly: a misspelt member must not drop a promise (RFC 9396, section 5)
+	if err := jws.DecodeJSON(details[0], &d); err != nil {
+		return invalid("authorization_details[0]: %v", err)
+	}
+	if d.Type != DetailType {
+		return invalid("authorization_details[0].type %.40q: expected %s", d.Type, DetailType)
+	}
+	a.Permission, a.Life = d.Permission, d.Life
+	return nil
 }
 
 func (a Ask) check() error {
@@ -211,6 +228,9 @@ func (r *Request) back(answer string) string {
 	separator := "?"
 	if strings.Contains(r.RedirectURI, "?") {
 		separator = "&"
+	}
+	if r.State == "" { // an offer
+		return r.RedirectURI + separator + answer[1:]
 	}
 	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
 }

@@ -1,0 +1,215 @@
+package grant
+
+import (
+	"bytes"
+	"crypto/rand"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/names"
+)
+
+// The fixed values and the limits of offers (DESIGN 16.2).
+const (
+	TypOffer   = "dcann-offer+jwt"
+	PathOffers = "/.well-known/dcann-offers" // on the company's accredited domain
+
+	MaxOfferLife = 30 * 24 * time.Hour
+	MaxTitle     = 100       // characters
+	MaxOffers    = 20        // of one company
+	MaxOfferFile = 256 << 10 // bytes at PathOffers
+)
+
+// Listing is what a company offers to anybody. State and Nonce of its Ask are empty.
+type Listing struct {
+	Ask
+	ID    string   // a label, such as "city-bike". A renewed offer keeps it
+	Title string   // the company's own text: never show it as markup, or as the company's name
+	Tags  []string // 1 to registry.MaxTags, of the form that those of a strand have
+}
+
+// Offer is an offer of the right form. It may still be forged: see Check. Do not modify it.
+type Offer struct {
+	Listing
+	Company         registry.ID
+	Issued, Expires time.Time
+	jwt             jwt
+}
+
+type offerClaims struct {
+	V           int              `json:"v"`
+	Iss         registry.ID      `json:"iss"`
+	ID          string           `json:"id"`
+	Iat         int64            `json:"iat"`
+	Exp         int64            `json:"exp"`
+	Title       string           `json:"title"`
+	Tags        []string         `json:"tags"`
+	RedirectURI string           `json:"redirect_uri"`
+	Details     []jsontext.Value `json:"authorization_details"`
+}
+
+// Sign returns the offer, good from now for the time valid. by is a sign key of the company. The errors are those
+// of ParseOffer.
+func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, error) {
+	if l.State != "" || l.Nonce != "" {
+		return nil, invalid("an offer is for anybody, so it has no state and no nonce")
+	}
+	details, err := l.details()
+	if err != nil {
+		return nil, err
+	}
+	m, err := by.sign(TypOffer,
+		offerClaims{1, by.ID, l.ID, now.Unix(), now.Add(valid).Unix(), l.Title, l.Tags, l.RedirectURI, details})
+	if err != nil {
+		return nil, err
+	}
+	return ParseOffer(m.Compact())
+}
+
+// ParseOffer checks the size and form of an offer. The error's kind is TooLarge or Invalid.
+func ParseOffer(text string) (*Offer, error) {
+	var c offerClaims
+	m, err := parseStrict(text, TypOffer, &c)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := keyIDIn(m.Header().Kid, c.Iss); err != nil {
+		return nil, err
+	}
+	if err := c.check(); err != nil {
+		return nil, err
+	}
+	o := &Offer{Listing: Listing{Ask{RedirectURI: c.RedirectURI}, c.ID, c.Title, c.Tags}, Company: c.Iss,
+		Issued: time.Unix(c.Iat, 0), Expires: time.Unix(c.Exp, 0)}
+	if o.jwt, err = parseJWT(text, &struct{}{}); err != nil {
+		return nil, err
+	}
+	if err := o.readDetails(c.Details); err != nil {
+		return nil, err
+	}
+	asked := o.Ask
+	asked.State, asked.Nonce = "-", "-" // all else has the form that it has in a request
+	if err := asked.check(); err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+var tagPattern = regexp.MustCompile(`^[a-z0-9-]{1,32}$`)
+
+func (c *offerClaims) check() error {
+	switch n := utf8.RuneCountInString(c.Title); {
+	case c.V != 1:
+		return invalid("v is %d: expected 1; a later release may know it", c.V)
+	case !registry.ValidLabel(c.ID):
+		return invalid("id %.40q: expected a letter, and up to 31 more of a-z, 0-9 and -", c.ID)
+	case c.Iat <= 0 || c.Exp <= c.Iat || c.Exp-c.Iat > int64(MaxOfferLife/time.Second):
+		return invalid("iat is %d and exp %d: expected seconds since 1970, at most 30 days apart", c.Iat, c.Exp)
+	case n == 0 || n > MaxTitle:
+		return invalid("title has %d characters: expected 1 to %d", n, MaxTitle)
+	case len(c.Tags) == 0 || len(c.Tags) > registry.MaxTags:
+		return invalid("tags has %d entries: expected 1 to %d", len(c.Tags), registry.MaxTags)
+	}
+	if err := names.CheckText(c.Title); err != nil {
+		return invalid("title: %v", err)
+	}
+	for i, tag := range c.Tags {
+		if !tagPattern.MatchString(tag) || slices.Contains(c.Tags[:i], tag) {
+			return invalid("tags[%d] %.40q: expected 1 to 32 of a-z, 0-9 and -, and no tag twice", i, tag)
+		}
+	}
+	return nil
+}
+
+// Text returns the offer as it was signed.
+func (o *Offer) Text() string { return o.jwt.text }
+
+// Check is what a host does before it passes an offer on, and a wallet before it lets a person accept one. company is
+// the proved record of o.Company. The errors are those of Request.Check, and Expired.
+func (o *Offer) Check(company Party, now time.Time) error {
+	switch {
+	case !now.Before(o.Expires):
+		return Errorf(Expired, "the offer %s expired at %s", o.ID, date(o.Expires.Unix()))
+	case o.Issued.After(now.Add(ClockSkew)):
+		return invalid("the offer %s is dated %s, and the time here is %s", o.ID, date(o.Issued.Unix()), date(now.Unix()))
+	}
+	return o.Request().Check(company, now)
+}
+
+// Request returns the question that the offer puts to one person. It has a new random nonce, which names the offer,
+// and no state. Its Text is that of the offer.
+func (o *Offer) Request() *Request {
+	r := &Request{Ask: o.Ask, Company: o.Company, Expires: o.Expires, jwt: o.jwt}
+	r.Nonce = "offer:" + o.ID + ":" + rand.Text()
+	return r
+}
+
+// OfferID returns the id of the offer that the grant accepts, or "" if its nonce names none.
+func (c *Content) OfferID() string {
+	if parts := strings.Split(c.Nonce, ":"); len(parts) == 3 && parts[0] == "offer" && registry.ValidLabel(parts[1]) {
+		return parts[1]
+	}
+	return ""
+}
+
+// AcceptedBy checks that a grant accepts this offer, with its terms. The error's kind is Invalid.
+func (o *Offer) AcceptedBy(g *Content) error {
+	if g.OfferID() != o.ID {
+		return invalid("the grant does not accept the offer %s", o.ID)
+	}
+	asked := o.Ask
+	asked.Nonce = g.Nonce
+	return asked.AnsweredBy(g, o.Company)
+}
+
+// OffersURL returns where a company with this accredited domain serves its offers.
+func OffersURL(domain string) string {
+	if strings.HasPrefix(domain, "localhost:") {
+		return "http://" + domain + PathOffers
+	}
+	return "https://" + domain + PathOffers
+}
+
+// OfferLine is a line of the file at PathOffers.
+type OfferLine struct {
+	Number int    // from 1
+	Offer  *Offer // nil if the line has the wrong form
+	Err    error  // why a wallet leaves the line out
+}
+
+// CheckOffers judges each line of a company's file of offers. It skips a byte order mark, empty lines and those that
+// begin with #. Only the first MaxOffers other lines count, good or bad, so a file costs a bounded number of
+// signatures: one more entry stands for all the rest. Of offers with one id, the first counts.
+func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []OfferLine {
+	var all []OfferLine
+	number, seen := 0, map[string]bool{}
+	for text := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) {
+		number++
+		if text = bytes.TrimSpace(text); len(text) == 0 || text[0] == '#' {
+			continue
+		}
+		l := OfferLine{Number: number}
+		if len(all) == MaxOffers {
+			l.Err = registry.Errorf(registry.TooLarge, "wallets read only the first %d offers of a file", MaxOffers)
+			return append(all, l)
+		}
+		switch l.Offer, l.Err = ParseOffer(string(text)); {
+		case l.Err != nil:
+		case l.Offer.Company != id:
+			l.Err = registry.Errorf(registry.Forbidden, "the offer %s is one of %s, and not of %s", l.Offer.ID, l.Offer.Company, id)
+		case seen[l.Offer.ID]:
+			l.Err = invalid("an earlier line has an offer with the id %s", l.Offer.ID)
+		default:
+			l.Err = l.Offer.Check(company, now)
+			seen[l.Offer.ID] = l.Err == nil
+		}
+		all = append(all, l)
+	}
+	return all
+}

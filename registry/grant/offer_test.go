@@ -1,0 +1,130 @@
+package grant_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func listing() grant.Listing {
+	l := grant.Listing{Ask: ask(), ID: "city-bike", Title: "Money for your purchases", Tags: []string{"bicycle", "sport"}}
+	l.State, l.Nonce = "", ""
+	return l
+}
+
+func offer() *grant.Offer { return must(listing().Sign(shop, now, grant.MaxOfferLife)) }
+
+func payloadOf(text string) string { return string(must(jws.DecodeBase64(strings.Split(text, ".")[1]))) }
+
+// offerWith signs offer() again, with a change in its payload.
+func offerWith(by grant.Signer, typ, old, new string) string {
+	payload := strings.Replace(payloadOf(offer().Text()), old, new, 1)
+	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, []byte(payload))).Compact()
+}
+
+func TestOfferVector(t *testing.T) {
+	want := fmt.Sprintf("The offer's payload:\n\n    %s\n\nThe offer's signature:\n\n    %s\n",
+		payloadOf(offer().Text()), strings.Split(offer().Text(), ".")[2])
+	if !strings.Contains(string(must(os.ReadFile("../FORMAT.md"))), want) {
+		t.Errorf("FORMAT.md should have\n%s", want)
+	}
+}
+
+func TestAnOfferIsNoOtherText(t *testing.T) {
+	const issuer = "https://vault.example/"
+	assertion := must(grant.Assert(shop, issuer, now))
+	for _, text := range []string{request().Text(), assertion} {
+		asOffer := must(jws.Sign(shop.Key, string(shop.ID)+"#sign-1", grant.TypOffer, []byte(payloadOf(text)))).Compact()
+		_, asRequest := grant.ParseRequest(asOffer)
+		_, asAssertion := grant.ParseAssertion(asOffer, issuer, now)
+		if _, err := grant.ParseOffer(text); err == nil || asRequest == nil || asAssertion == nil {
+			t.Errorf("%s: as an offer %v; with an offer's typ %v and %v", payloadOf(text), err, asRequest, asAssertion)
+		}
+	}
+	for _, typ := range []string{grant.TypRequest, "JWT"} {
+		if _, err := grant.ParseOffer(offerWith(shop, typ, "", "")); err == nil {
+			t.Errorf("an offer with the typ %s is read", typ)
+		}
+	}
+}
+
+func TestBadOffersAreLeftOut(t *testing.T) {
+	with := func(old, new string) string { return offerWith(shop, grant.TypOffer, old, new) }
+	forger := grant.Signer{ID: shop.ID, KeyID: shop.KeyID, Key: vault.Key}
+	for name, c := range map[string]struct {
+		line string
+		want error
+	}{
+		"markup stays text": {with("Money", "<b>Money</b>"), nil},
+		"forged":            {offerWith(forger, grant.TypOffer, "", ""), registry.BadSignature},
+		"another's":         {must(listing().Sign(vault, now, time.Hour)).Text(), registry.Forbidden},
+		"expired":           {must(listing().Sign(shop, now.Add(-time.Hour), time.Hour)).Text(), grant.Expired},
+		"in the future":     {must(listing().Sign(shop, now.Add(time.Hour), time.Hour)).Text(), registry.Invalid},
+		"endless":           {with(`"exp":1797592000`, `"exp":1797592001`), registry.Invalid},
+		"another class":     {with(purchases, health), grant.UseNotAccredited},
+		"beyond a bound":    {with(`"life":"P90D"`, `"life":"P91D"`), grant.UseNotAccredited},
+		"elsewhere":         {with("shop.example", "evil.example"), registry.Forbidden},
+		"huge":              {with("Money", strings.Repeat("x", grant.MaxText)), registry.TooLarge},
+		"a long title":      {with("Money", strings.Repeat("x", grant.MaxTitle)), registry.Invalid},
+		"an escape":         {with("Money", `\u001b[2J`), registry.Invalid},
+		"right to left":     {with("Money", `\u202eMoney`), registry.Invalid},
+		"markup in a tag":   {with("sport", "<b>"), registry.Invalid},
+		"a tag twice":       {with("sport", "bicycle"), registry.Invalid},
+		"a colon in the id": {with("city-bike", "a:b"), registry.Invalid},
+		"a nonce":           {with(`"v":1`, `"v":1,"nonce":"n"`), registry.Invalid},
+		"a later version":   {with(`"v":1`, `"v":2`), registry.Invalid},
+	} {
+		lines := grant.CheckOffers([]byte("\ufeff# a note\r\n\r\n "+c.line+" \r\n"), shop.ID, company(), now)
+		if len(lines) != 1 || lines[0].Number != 3 {
+			t.Fatalf("%s: got %v", name, lines)
+		}
+		if err := lines[0].Err; !errors.Is(err, c.want) && (err == nil || !errors.Is(registry.KindOf(err), c.want)) {
+			t.Errorf("%s: got %v, expected %v", name, err, c.want)
+		}
+	}
+	suspended := company()
+	suspended.Standing = registry.OrgSuspended
+	if err := offer().Check(suspended, now); !errors.Is(err, grant.GranteeInactive) {
+		t.Errorf("of a suspended company: %v", err)
+	}
+	lines := grant.CheckOffers([]byte(strings.Repeat(offer().Text()+"\n", 30)), shop.ID, company(), now)
+	if len(lines) != 21 || lines[0].Err != nil || lines[1].Err == nil || !errors.Is(lines[20].Err, registry.TooLarge) {
+		t.Errorf("30 lines with one id: %v", lines)
+	}
+}
+
+func TestAGrantNamesItsOffer(t *testing.T) {
+	o := offer()
+	r := o.Request()
+	g := must(r.Approve(vault.ID, []string{"s/1"}, 4, 0, now).Sign(alice))
+	if err := o.AcceptedBy(&g.Content); err != nil || r.Nonce == o.Request().Nonce {
+		t.Errorf("%v; the nonce is %s", err, r.Nonce)
+	}
+	if back := r.Approved(g); !strings.HasPrefix(back, "https://shop.example/back?provider=") {
+		t.Errorf("she returns to %s", back)
+	}
+	richer := g.Content
+	richer.Consideration = &grant.Consideration{Kind: "discount", Percent: 100}
+	if o.AcceptedBy(&given().Content) == nil || o.AcceptedBy(&richer) == nil {
+		t.Error("the answer to a request, or a grant with other terms, accepts the offer")
+	}
+}
+
+func FuzzOffer(f *testing.F) {
+	fuzzParts(f, offer().Text(), func(t *testing.T, text string) {
+		o, err := grant.ParseOffer(text)
+		if err != nil {
+			return
+		}
+		if err := o.Check(company(), now); (err == nil) != (text == offer().Text()) || strings.ContainsAny(o.Title, "\x1b\r\n") {
+			t.Errorf("%q: %v", o.Title, err)
+		}
+	})
+}
