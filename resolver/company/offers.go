@@ -1,0 +1,136 @@
+package company
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// OfferEnded is the reason for a grant that accepts an offer which was withdrawn, or has expired.
+const OfferEnded grant.Reason = "offer-ended"
+
+const (
+	offerGrace = time.Hour // after an offer's end, for a person who accepted it in time to come back
+	offerLife  = 7 * 24 * time.Hour
+	offerAge   = 24 * time.Hour // at which Offers signs again
+)
+
+// Offer signs an offer that anybody can accept for the time valid, at most grant.MaxOfferLife. Serve its Text as a line
+// of grant.PathOffers, or let Publish do both.
+//
+// Offer checks the offer as a wallet will, with the company's proved record. The errors are those of
+// grant.Listing.Sign and grant.Offer.Check.
+func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duration) (*grant.Offer, error) {
+	now := time.Now()
+	o, err := l.Sign(c.by, now, valid)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.withParty(ctx, c.by.ID, func(self grant.Party) error { return o.Check(self, now) }); err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// AcceptOffer takes the query with which a browser has come to the redirect URI of one of these offers: provider and
+// grant. It fetches the grant from its vault, verifies it, and returns the offer that it accepts.
+//
+// Attach the grant to no session and to no account that the browser has: nothing shows that the grant is this person's,
+// since anybody can send his answer to another. Store it under Grant().Iss, and show the browser nothing that you read
+// under it. An answer can come twice, and a person can accept twice: count what you give by passport and offer.
+//
+// The reason is WrongAnswer, OfferEnded, or one that Resume gives. With grant.Replaced, the error names the successor.
+func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
+	provider, name, err := readAnswer(new(grant.Request), answer)
+	if err != nil {
+		return nil, nil, err
+	}
+	conn, err := c.connect(ctx, provider, name, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	id := conn.grant.OfferID()
+	if id == "" {
+		return nil, nil, grant.Errorf(WrongAnswer, "the grant answers a request, and accepts no offer")
+	}
+	err = grant.Errorf(OfferEnded, "the offer %s was withdrawn, or has expired", id)
+	for _, o := range offers {
+		if o.ID != id || time.Since(o.Expires) > offerGrace {
+			continue
+		}
+		if err = o.AcceptedBy(&conn.grant.Content); err == nil {
+			return newAccess(c, conn), o, nil
+		}
+		err = grant.Errorf(WrongAnswer, "%v", err)
+	}
+	return nil, nil, err
+}
+
+// Offers serves a company's offers, for as long as the program runs. Mount it at grant.PathOffers on the accredited
+// domain. It is safe for concurrent use.
+type Offers struct {
+	company *Company
+
+	mu     sync.Mutex
+	signed []*grant.Offer
+}
+
+// Publish signs offers for a week, and again each day. It does no I/O, so it checks only their form: Offer checks the
+// rest. The error's kind is Invalid or TooLarge.
+func (c *Company) Publish(listings ...grant.Listing) (*Offers, error) {
+	if len(listings) > grant.MaxOffers {
+		return nil, registry.Errorf(registry.TooLarge, "%d offers: wallets read at most %d", len(listings), grant.MaxOffers)
+	}
+	p := &Offers{company: c}
+	for _, l := range listings {
+		if slices.ContainsFunc(p.signed, func(o *grant.Offer) bool { return o.ID == l.ID }) {
+			return nil, registry.Errorf(registry.Invalid, "two offers have the id %s: give each its own", l.ID)
+		}
+		o, err := l.Sign(c.by, time.Now(), offerLife)
+		if err != nil {
+			return nil, err
+		}
+		p.signed = append(p.signed, o)
+	}
+	return p, nil
+}
+
+// current signs those offers again that are old. One that cannot be signed now stays as it is, for its week.
+func (p *Offers) current() []*grant.Offer {
+	p.mu.Lock()
+	all := slices.Clone(p.signed)
+	p.mu.Unlock()
+	for i, o := range all {
+		if time.Since(o.Issued).Abs() < offerAge {
+			continue
+		}
+		if renewed, err := o.Sign(p.company.by, time.Now(), offerLife); err == nil {
+			all[i] = renewed
+			p.mu.Lock()
+			p.signed[i] = renewed
+			p.mu.Unlock()
+		}
+	}
+	return all
+}
+
+// ServeHTTP answers with the offers, one on each line.
+func (p *Offers) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	w.Header().Set("Cache-Control", "max-age=60")
+	for _, o := range p.current() {
+		_, _ = io.WriteString(w, o.Text()+"\n") // an error means that the reader has gone
+	}
+}
+
+// Accept is Company.AcceptOffer for these offers. Read its warning about sessions.
+func (p *Offers) Accept(ctx context.Context, answer url.Values) (*Access, *grant.Offer, error) {
+	return p.company.AcceptOffer(ctx, p.current(), answer)
+}

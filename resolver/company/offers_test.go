@@ -1,0 +1,72 @@
+package company_test
+
+import (
+	"net/http/httptest"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/scripts/lies/rogue"
+)
+
+func listing(id string) grant.Listing {
+	return grant.Listing{Ask: ask(), ID: id, Title: "Coffee for less", Tags: []string{"coffee"}}
+}
+
+func served(p *company.Offers) *grant.Offer {
+	answer := httptest.NewRecorder()
+	p.ServeHTTP(answer, nil)
+	return rogue.Must(grant.ParseOffer(answer.Body.String()[:answer.Body.Len()-1]))
+}
+
+func TestAcceptedOffers(t *testing.T) {
+	s := newScene(t)
+	beyond := listing("long")
+	beyond.Life = 101
+	s.is(grant.UseNotAccredited, second(s.company.Offer(s.Context(), beyond, time.Hour)))
+
+	published := rogue.Must(s.company.Publish(listing("coffee")))
+	s.request = served(published).Request()
+	g := s.alice.Give(s.vault, s.yes())
+	answer := query(s.request.Approved(g))
+	access, offer, err := published.Accept(s.Context(), answer)
+	if s.is("", err); offer.ID != "coffee" || access.Grant().Name != g.Name {
+		t.Fatalf("got the offer %s and the grant %s", offer.ID, access.Grant().Name)
+	}
+	s.is("", read(access, access.Locations()[0]))
+
+	accept := func(o *grant.Offer, g *grant.Grant) error {
+		_, _, err := s.company.AcceptOffer(s.Context(), []*grant.Offer{o}, query(s.request.Approved(g)))
+		return err
+	}
+	s.is(company.OfferEnded, accept(rogue.Must(s.company.Offer(s.Context(), listing("tea"), time.Hour)), g))
+	s.is(company.OfferEnded, accept(rogue.Must(listing("coffee").Sign(s.shop.Signer, s.Now().Add(-3*time.Hour), time.Hour)), g))
+	greedy, asked := s.yes(), s.yes()
+	greedy.Consideration, asked.Nonce = &grant.Consideration{Kind: "discount", Percent: 100}, "of-a-session"
+	s.is(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, greedy)))
+	s.is(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, asked)))
+
+	// Nor does the grant of an offer answer the request of a session.
+	session := rogue.Must(s.company.Request(s.Context(), ask(), time.Hour))
+	s.is(company.WrongAnswer, second(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
+}
+
+func TestPublishedOffersAreRenewed(t *testing.T) {
+	by := grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf([]byte("shop")))), KeyID: "sign-1",
+		Key: rogue.Must(jws.GenerateKey(jws.Ed25519))}
+	c := company.New(by, nil, company.Options{})
+	if _, err := c.Publish(listing("coffee"), listing("coffee")); err == nil {
+		t.Error("two offers with one id are published")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		published := rogue.Must(c.Publish(listing("coffee")))
+		time.Sleep(40 * 24 * time.Hour)
+		if left := time.Until(served(published).Expires); left < 6*24*time.Hour {
+			t.Errorf("after 40 days the offer has %s left", left)
+		}
+	})
+}
