@@ -1,15 +1,15 @@
 // Measures how soon the wallet shows its screens to a holder with 64 strands, 1,000 grants and 100,000 receipts.
-// Run: node bench.mjs [GRANTS]. Each grant names all strands, and gets 100 receipts from a real gate.
+// Run: node bench.mjs [GRANTS [RECEIPTS]]. Each grant names all strands, and gets RECEIPTS receipts from a real gate.
 import assert from 'node:assert/strict';
 import * as client from '../../registry/client/js/index.js';
 import { phone, test, until, world } from './lib/index.mjs';
-import { personalisation, purchases, requestLink, signerOf } from './test/steps-grants.mjs';
+import { personalisation, purchases, requestLink, says, signerOf } from './test/steps-grants.mjs';
 import { begin } from './test/steps-passport.mjs';
 
 const grants = Number(process.argv[2] ?? 1000);
-const [strands, receiptsOfGrant, rounds] = [64, 100, 5];
+const [strands, receiptsOfGrant, rounds] = [64, Number(process.argv[3] ?? 100), 5];
 
-/** Fills her passport and her vault, as another device of hers and the shop would. */
+/** Fills her passport and her vault, as another device of hers and the shop would. It returns the name of a grant. */
 async function fill({ id, words }) {
   const list = await (await fetch(`${world.wallet.url.replace('dcann-wallet.', '')}/words.json`)).json();
   const registry = new client.Registry(world.xz.url);
@@ -36,7 +36,7 @@ async function fill({ id, words }) {
   }
 
   const [shop, paths, iat] = [await signerOf(world.shop), disclosures.map((d) => d.strand.path), Math.floor(gate.now())];
-  let begun = 0;
+  let [begun, last] = [0, ''];
   await Promise.all(Array.from({ length: 32 }, async () => {
     while (begun++ < grants) {
       const grant = await client.signGrant(by, {
@@ -45,6 +45,7 @@ async function fill({ id, words }) {
         consideration: { kind: 'money', amount: '0.01', currency: 'EUR', per: 'access' },
       });
       await holder.deposit(grant);
+      last = grant.name;
       const session = new client.GateSession(gate, shop, `grant:${grant.name}`);
       for (let i = 0; i < receiptsOfGrant - 1; i++) {
         const files = new client.Files(session, paths[i % strands]);
@@ -52,9 +53,10 @@ async function fill({ id, words }) {
       }
     }
   }));
+  return last;
 }
 
-/** Loads the page anew at a route, and returns the ms from the navigation until the screen has rows. The passkey answers at once. */
+/** Loads the page anew at a route, and returns the ms from the navigation to the first rows. The passkey answers at once. */
 async function measure(p, hash, title) {
   await p.page.goto('about:blank');
   await p.open(hash);
@@ -71,7 +73,7 @@ function watch() {
       const open = [...main?.querySelectorAll('button') ?? []].find((button) => button.textContent === 'Open my passport');
       if (open && !pressed) open.click();
       pressed ||= Boolean(open);
-      if (main?.querySelector('[role=alert]') || (pressed && !open && main?.querySelector('.row'))) {
+      if (main?.querySelector('[role=alert]') || (pressed && !open && main?.querySelector('.row, .facts, .points'))) {
         requestAnimationFrame(() => done({ shown: performance.now(), heading: main.querySelector('h1').textContent }));
       }
     }).observe(document, { childList: true, subtree: true });
@@ -80,16 +82,23 @@ function watch() {
 
 test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts`, async () => {
   const p = await phone();
-  await fill(await begin(p));
+  await p.open();
+  await p.page.getByRole('link', { name: 'Get a passport' }).waitFor();
+  const bytes = await p.page.evaluate(() => performance.getEntries().reduce((sum, e) => sum + (e.encodedBodySize ?? 0), 0));
+  console.log(`first load: ${Math.ceil(bytes / 1000)} KB compressed`);
+  const grant = await fill(await begin(p));
   await p.page.addInitScript(watch);
   console.log(`ms from the navigation to the first rows, with signing in: least, median and most of ${rounds} loads`);
   for (const [name, hash, title = name] of [
-    ['A request', await requestLink(), 'Corner Shop asks for your data'], ['My data', '#/data'],
+    ['Link to question', await requestLink(), 'Corner Shop asks for your data'], ['My data', '#/data'],
     ['A folder', '#/data/folder-1', 'Folder 1'], ['Permissions', '#/permissions'], ['Who looked', '#/looked'],
+    ['A permission', `#/permissions/${grant}`, 'Corner Shop'], ['Safety', '#/safety'], ['History', '#/history'],
   ]) {
     const times = [];
     for (let i = 0; i < rounds; i++) times.push(await measure(p, hash, title));
     times.sort((a, b) => a - b);
-    console.log(name.padEnd(12), times[0], times[rounds >> 1], times.at(-1));
+    console.log(name.padEnd(17), times[0], times[rounds >> 1], times.at(-1));
   }
+  await measure(p, '#/permissions', 'Permissions');
+  await says(p, `Current (${grants.toLocaleString('en')})`);
 });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import axe from 'axe-core';
+import { keyboardFaults } from './keyboard.mjs';
 import { phoneSize } from './phone.mjs';
 
 /** @import { Page } from 'playwright-core' */
@@ -23,8 +24,8 @@ async function violations(page, options) {
 }
 
 /**
- * Checks what the page shows now: axe-core finds nothing serious, also in dark mode, and nothing scrolls sideways at
- * 360 px. If JOURNEY_SHOTS names a directory, it gets NAME-phone.png, NAME-dark.png and NAME-desk.png.
+ * Checks what the page shows now: axe-core finds nothing serious, also in dark mode, nothing scrolls sideways at 360 px, and
+ * the keyboard reaches all. If JOURNEY_SHOTS names a directory, it gets NAME-phone.png, NAME-dark.png and NAME-desk.png.
  * @param {Page} page
  * @param {string} name
  */
@@ -51,5 +52,6 @@ export async function check(page, name) {
     await shoot('desk');
   }
   await page.setViewportSize(before);
+  found.push(...await keyboardFaults(page));
   assert.ok(found.length === 0, `the screen ${name}:\n${found.join('\n')}`);
 }

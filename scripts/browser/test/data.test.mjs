@@ -92,7 +92,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await visit(p, '#/data', 'My data');
   await says(p, 'Open to everyone');
   await check(p.page, 'data');
-  await visit(p, '#/data/my-cafe/edit', 'Edit');
+  await visit(p, '#/data/my-cafe/edit', 'Edit “My cafe”');
   await p.page.getByLabel('Private').check();
   await check(p.page, 'folder-edit');
   await press(p, 'Save');
@@ -101,7 +101,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   assert.equal((await fetch(`${address}a_20b_.txt`)).ok, false);
 
   // To list it in public opens no files.
-  await visit(p, '#/data/my-cafe/edit', 'Edit');
+  await visit(p, '#/data/my-cafe/edit', 'Edit “My cafe”');
   await p.page.getByLabel('Listed in public').check();
   await press(p, 'Save');
   await shows(p, /^My cafe$/);

@@ -69,6 +69,10 @@ for (const prf of [true, false]) {
     await says(p, 'order of all 3 receipts');
     await says(p, /^2 accesses$/);
     await see('looked');
+    assert.doesNotMatch(await p.page.locator('main').innerText(), /\.json/);
+    await byKeyboard(p, /^Corner Shop added a file/);
+    await shows(p, /^Added on \d+ \w+ 20\d\d/);
+    await says(p, 'Coffee beans');
     await byKeyboard(p, 'Permissions');
     await shows(p, 'Permissions');
     await byKeyboard(p, 'Corner Shop');

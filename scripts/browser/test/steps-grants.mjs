@@ -15,12 +15,13 @@ export const personalisation = 'https://w3id.org/dpv#ServicePersonalisation';
 /** Waits for a text on the present screen. @type {(p: Phone, text: string | RegExp) => Promise<void>} */
 export const says = (p, text) => p.page.locator('main:not([inert])').getByText(text).first().waitFor();
 
-/** @param {Phone} p @param {string} name @param {{kind?: string, tags?: string}} [more] */
-export async function addFolder(p, name, { kind = 'Purchases and spending', tags = '' } = {}) {
+/** @param {Phone} p @param {string} name @param {{kind?: string, tags?: string, vault?: string}} [more] */
+export async function addFolder(p, name, { kind = 'Purchases and spending', tags = '', vault } = {}) {
   await visit(p, '#/add', 'Add a folder');
   await p.page.getByLabel('Kind of data').selectOption({ label: kind });
   await p.page.getByLabel('Name (optional)').fill(name);
   await p.page.getByLabel('Tags (optional)').fill(tags);
+  if (vault) await p.page.getByLabel(vault).check();
   await press(p, 'Add the folder');
   await says(p, 'This folder is empty');
 }

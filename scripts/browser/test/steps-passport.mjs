@@ -14,8 +14,9 @@ export const answer = (p, name) => p.page.getByRole('dialog').getByRole('button'
 /** @type {(p: Phone, name: string | RegExp) => Promise<void>} */
 export const follow = (p, name) => p.page.getByRole('link', { name }).click();
 
-/** Waits for the screen with this title. @type {(p: Phone, name: string | RegExp) => Promise<void>} */
-export const shows = (p, name) => p.page.locator('main:not([inert])').getByRole('heading', { level: 1, name }).waitFor();
+/** Waits for the screen with exactly this title. @type {(p: Phone, name: string | RegExp) => Promise<void>} */
+export const shows = (p, name) =>
+  p.page.locator('main:not([inert])').getByRole('heading', { level: 1, name, exact: true }).waitFor();
 
 /** Waits for an error. @type {(p: Phone, text: string | RegExp) => Promise<void>} */
 export const complains = (p, text) => p.page.getByRole('alert').filter({ hasText: text }).waitFor();

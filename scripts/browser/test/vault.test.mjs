@@ -7,7 +7,7 @@ import { answer, begin, comeBack, complains, follow, press, shows, visit } from 
 
 /** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. */
 async function grantOne(p, changes) {
-  await visit(p, await requestLink(changes), 'Corner Shop asks');
+  await visit(p, await requestLink(changes), 'Corner Shop asks for your data');
   await press(p, 'Yes, allow');
   const name = (await sentBack(p)).get('grant');
   await p.open();
@@ -134,4 +134,60 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   await visit(p, '#/data/purchases', 'Purchases');
   await says(p, 'a.txt');
   await assert.rejects(read(), { reason: 'revoked' });
+});
+
+test('no old permission outlives a revocation or comes back with a move, and leaving deletes at a former vault', async () => {
+  const p = await phone();
+  async function takeOut(vault) {
+    await p.page.route(`${vault.url}/**`, (route) => route.abort());
+    await visit(p, '#/data/purchases', 'Purchases');
+    await press(p, 'Take out of my passport');
+    await answer(p, 'Take out of my passport');
+    await shows(p, 'My data');
+    await p.page.unrouteAll({ behavior: 'wait' });
+  }
+  async function renew(name) {
+    await visit(p, `#/permissions/${name}`, 'Corner Shop');
+    await press(p, 'Renew');
+    await answer(p, 'Renew');
+  }
+  await begin(p, { vault: 'Vault Two' });
+  await addFolder(p, 'Purchases');
+  const stranded = await grantOne(p); // Vault Two never hears of its end
+  await takeOut(world.vault2);
+  await addFolder(p, 'Purchases', { vault: 'Vault One' });
+  const [renewed, interrupted] = [await grantOne(p), await grantOne(p)];
+
+  // A renewal stops after its deposit, so that two grants are live. She takes back the newer one.
+  await p.page.route(`${world.vault.url}/dcann/grants/${interrupted}?*`, (route) => route.abort(), { times: 1 });
+  await renew(interrupted);
+  await complains(p, 'The vault does not answer');
+  await visit(p, '#/permissions', 'Permissions');
+  await says(p, 'Current (4)');
+  const known = [stranded, renewed, interrupted].map((name) => `[href$=${name}]`);
+  await p.page.locator(`li:has(a:not(${known})) button`).click();
+  await says(p, 'Current (2)');
+  await assert.rejects(filesUnder(interrupted), { reason: 'revoked' });
+
+  await renew(renewed);
+  await p.page.getByText('The permission is renewed').waitFor();
+  await visit(p, '#/move-vault', 'Move to another vault');
+  await p.page.getByLabel('Vault Two').check();
+  await press(p, 'Continue');
+  await says(p, 'Permissions to keep');
+  assert.equal(await p.page.getByRole('checkbox').count(), 1, 'a revoked or replaced grant is offered');
+  await press(p, 'Move now');
+  await shows(p, 'You have moved to Vault Two');
+  await assert.rejects(filesUnder(stranded, world.vault2), { reason: 'revoked' });
+  await visit(p, '#/permissions', 'Permissions');
+  await says(p, 'Current (1)');
+
+  await takeOut(world.vault2);
+  await visit(p, '#/leave', 'Close my passport');
+  const deleted = p.page.waitForResponse((r) =>
+    r.request().method() === 'DELETE' && r.url().startsWith(`${world.vault2.url}/dcann/places/purchases`) && r.ok());
+  await press(p, 'Delete and close');
+  await answer(p, 'Delete and close');
+  await deleted;
+  await shows(p, 'Your passport is closed');
 });

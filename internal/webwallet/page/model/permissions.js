@@ -7,6 +7,7 @@ import { Problem } from './problem.js'
 
 /** @import { Draft, Grant } from '../../../../registry/client/js/grants.js' */
 /** @import { ReceiptContent } from '../../../../registry/client/js/receipts.js' */
+/** @import { Held } from '../../../../registry/client/js/session.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /**
@@ -25,23 +26,26 @@ import { Problem } from './problem.js'
 
 export const day = 86400
 
-/**
- * Her grants at one vault, newest first. One that she has not signed is left out: otherwise a vault could make one up, and
- * have her sign its successor.
- * @param {Session} session
- * @param {string} provider
- */
+/** Her grants at one vault, newest first. @param {Session} session @param {string} provider */
 export async function grantsAt(session, provider) {
   const { grants: listed } = await (await gateOf(session, provider)).holder()
-  const signed = await Promise.all(listed.map((held) => hers(session, held.grant).catch(() => undefined)))
   const noted = session.store.get('ends') ?? {}
-  const all = await Promise.all(listed.map(async ({ status, receipt }, i) => {
-    const grant = signed[i]
-    if (grant?.content.aud !== provider) return []
-    const end = noted[grant.name] ?? (receipt && (await endIn(session, grant, receipt)))
-    return [judge(session, { ...grant, held: status, end, ended: false, status: '', company: '', successors: [] })]
-  }))
-  return link(all.flat())
+  const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, noted)))
+  return link(all.filter((grant) => grant !== undefined))
+}
+
+/**
+ * A grant that a vault lists, unless she has not signed it. Otherwise a vault could make one up, and have her sign its successor.
+ * @param {Session} session
+ * @param {string} provider
+ * @param {Held} held
+ * @param {Record<string, Permit['end']>} noted the ends that this browser has seen
+ */
+export async function permitOf(session, provider, { grant: text, status, receipt }, noted) {
+  const grant = await hers(session, text).catch(() => undefined)
+  if (grant?.content.aud !== provider) return undefined
+  const end = noted[grant.name] ?? (receipt ? await endIn(session, grant, receipt) : undefined)
+  return judge(session, { ...grant, held: status, end, ended: false, status: '', company: '', successors: [] })
 }
 
 /** @param {Session} session @param {string} text */
@@ -59,8 +63,8 @@ async function endIn(session, { name, content: { aud } }, text) {
   return fits && (await isSignedBy(session, aud, receipt).catch(() => false)) ? receipt.content : undefined
 }
 
-/** @param {Permit[]} grants */
-function link(grants) {
+/** Sets successors and replaced, and returns the grants newest first. @param {Permit[]} grants */
+export function link(grants) {
   const byName = new Map(grants.map((grant) => [grant.name, Object.assign(grant, { successors: /** @type {Permit[]} */ ([]) })]))
   for (const grant of byName.values()) (grant.replaced = byName.get(grant.content.replaces ?? ''))?.successors.push(grant)
   return [...byName.values()].sort((a, b) => b.content.iat - a.content.iat || b.successors.length - a.successors.length)

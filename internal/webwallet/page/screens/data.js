@@ -1,12 +1,13 @@
 // My data: her folders.
 import { isOpen } from '../../../../registry/client/js/index.js'
 import { archive } from '../model/export.js'
+import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { allGrants } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { badge, download, empty, list, page, row, section } from '../ui/parts.js'
+import { whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { dotted, folderName, kindName, listOf } from '../ui/words.js'
 
@@ -20,8 +21,10 @@ export default async function data({ session, signal }) {
   const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
   // Her vaults may be slow or silent, so who may read follows later.
   const marks = strands.map((strand) => h('span', { class: 'marks' }, audience(strand, [])))
-  allGrants(session).then(({ grants }) =>
-    signal.aborted || strands.forEach((strand, i) => replace(marks[i], audience(strand, grants))))
+  whenShown(signal, async () => {
+    const grants = await (await Listing.open(session)).all(signal)
+    if (!signal.aborted) strands.forEach((strand, i) => replace(marks[i], audience(strand, grants)))
+  })
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
   return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
     strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [

@@ -7,13 +7,13 @@ import { missing, paged } from '../ui/lists.js'
 import { empty, page, row } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { dotted, folderName } from '../ui/words.js'
+import { dotted, fileName, folderName } from '../ui/words.js'
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function deleted({ session }) {
   const { gone, unreached } = await listGone(session)
   const rows = (/** @type {typeof gone} */ some) => some.map((item) => {
-    const title = String(item.name ?? folderName(item.place))
+    const title = item.name ? fileName(String(item.name)) : folderName(item.place)
     const until = Date.parse(item.until ?? '')
     return row({
       title,

@@ -7,7 +7,7 @@ import { h } from '../ui/dom.js'
 import { download, empty, note, page } from '../ui/parts.js'
 import { go } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
-import { dotted, size } from '../ui/words.js'
+import { dotted, fileName, size } from '../ui/words.js'
 import { named } from './folder.js'
 
 const mostText = 100_000
@@ -36,7 +36,8 @@ export default async function file({ session, params: [id, name], signal }) {
     ]
   }
   const back = `#/data/${id}`
-  return page({ title: name, back, lead: dotted(size(item.size), item.modified && dateTime(Date.parse(item.modified))) },
+  const lead = dotted(size(item.size), item.modified && dateTime(Date.parse(item.modified)))
+  return page({ title: fileName(name), back, lead },
     view,
     actions(
       button(t('file.download'), async () => download(name.slice(name.lastIndexOf('/') + 1), (await place.get(name)).content),

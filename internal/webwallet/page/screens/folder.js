@@ -12,7 +12,7 @@ import { paged } from '../ui/lists.js'
 import { empty, list, notice, page, row, section } from '../ui/parts.js'
 import { go, redraw } from '../ui/router.js'
 import { date, t } from '../ui/text.js'
-import { dotted, folderName, kindName, listOf, size } from '../ui/words.js'
+import { dotted, fileName, folderName, kindName, listOf, size } from '../ui/words.js'
 import { audience, downloadButton, grantsOf } from './data.js'
 import { grantList } from './permissions.js'
 
@@ -63,7 +63,7 @@ async function contents(session, strand) {
   const rows = (/** @type {typeof files} */ some) => some.map((file) => row({
     icon: 'file',
     href: `#/data/${strand.id}/file/${encodeURIComponent(file.name)}`,
-    title: file.name,
+    title: fileName(file.name),
     detail: dotted(size(file.size), file.modified && date(Date.parse(file.modified))),
   }))
   return [

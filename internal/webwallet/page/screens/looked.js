@@ -1,16 +1,19 @@
 // Who looked: a timeline and a chart from the checked receipts, and their export.
 import { isAccess } from '../../../../registry/client/js/index.js'
 import { csvLine } from '../model/export.js'
+import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { allGrants, describe, listGrants } from '../model/permissions.js'
+import { describe, listGrants } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { checkedUnasked, Ledger } from '../model/receipts.js'
+import { samePlace, strandOf } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { growing, missing } from '../ui/lists.js'
 import { card, download, empty, note, notice, page, row, section } from '../ui/parts.js'
+import { whenShown } from '../ui/router.js'
 import { date, dateTime, t } from '../ui/text.js'
-import { dotted, folderAt, granteeName, listOf } from '../ui/words.js'
+import { folderAt, granteeName, listOf } from '../ui/words.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Entry } from '../model/receipts.js' */
@@ -24,12 +27,12 @@ const icons = { granted: 'check', read: 'eye', appended: 'plus', revoked: 'close
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function looked({ session, signal }) {
-  const [ledger, { grants }] = await Promise.all([Ledger.open(session), allGrants(session)])
+  const [ledger, listing] = await Promise.all([Ledger.open(session), Listing.open(session)])
   const head = { title: t('tab.looked') }
   if (ledger.entries.length + ledger.faults.length === 0)
     return page(head, missing(ledger.unreached, 'looked.unreached'),
       !ledger.unreached[0] && empty('eye', h('p', null, t('looked.none'))))
-  const byName = new Map(grants.map((grant) => [grant.name, grant]))
+  let grants = listing.short ? await listing.all(signal) : []
   const [warnings, chart, state] = [h('div', { class: 'stack' }), card(), h('p', { class: 'note' })]
   const rest = actions(button(t('looked.checkAll'), () => ledger.readTo(Infinity, signal, draw)))
   const draw = async () => {
@@ -45,6 +48,7 @@ export default async function looked({ session, signal }) {
     await ledger.readTo(to, signal)
     await draw()
     const some = ledger.entries.slice(from, to)
+    const byName = new Map((await listing.named(some.map((entry) => entry.grant))).map((grant) => [grant.name, grant]))
     await describe(session, [...new Set(some.flatMap((entry) => byName.get(entry.grant) ?? []))])
     return some.map((entry) => {
       const grant = byName.get(entry.grant)
@@ -52,13 +56,17 @@ export default async function looked({ session, signal }) {
       const event = entry.event === 'granted' && grant?.content.replaces ? 'continued' : entry.event
       return row({
         icon: icons[entry.event],
-        href: grant && `#/permissions/${grant.name}`,
+        href: addedFile(session, entry) ?? (grant && `#/permissions/${grant.name}`),
         title: t(`event.${event}`, { company }),
-        detail: [h('div', { class: 'clamp' }, dotted(folders, entry.file)), dateTime(entry.iat * 1000)],
+        detail: [h('div', { class: 'clamp' }, folders), dateTime(entry.iat * 1000)],
       })
     })
   }, (shown) => shown < ledger.entries.length || !ledger.done)
-  ledger.readTo(checkedUnasked, signal, draw)
+  whenShown(signal, async () => {
+    await ledger.readTo(checkedUnasked, signal, draw)
+    grants = await listing.all(signal)
+    await draw()
+  })
   return page({ ...head, lead: t('looked.lead') }, warnings, chart, state, rest,
     section(t('looked.timeline'), timeline),
     section(t('looked.export'), note(t('looked.export.note')), actions(
@@ -71,6 +79,12 @@ const about = (session, { iss, path }, grant) => [
   grant ? granteeName(grant) : t('event.unlisted'),
   listOf((path ? [path] : (grant?.content.paths ?? [])).map((p) => folderAt(session, iss, p))),
 ]
+
+/** The route of the file that a company has added, while she has its folder. @param {Session} session @param {Entry} entry */
+function addedFile(session, { iss, path = '', file }) {
+  const id = file && session.known.find((d) => samePlace(d.strand, { provider: iss, path }))?.strand.id
+  return id && strandOf(session, id) ? `#/data/${id}/file/${encodeURIComponent(file)}` : undefined
+}
 
 /** One warning for each vault and kind of fault. @param {Session} session @param {Ledger} ledger @param {Permit[]} grants */
 async function faults(session, ledger, grants) {

@@ -1,6 +1,7 @@
 // One permission: what it allows, how it stands, and what she can do with it.
+import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { allGrants, confirmGrant, day, describe, firstLife, renew } from '../model/permissions.js'
+import { confirmGrant, day, describe, firstLife, renew } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -16,9 +17,9 @@ import { owedCard, stop } from './permissions.js'
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function permission({ session, host, params: [name], signal }) {
-  const [{ grants, unreached }, { classes }] = await Promise.all([allGrants(session), host.file('vocabulary.json')])
-  const grant = grants.find((g) => g.name === name)
-  if (!grant) throw unreached[0]?.error ?? new Problem('error.grant.missing')
+  const [listing, { classes }] = await Promise.all([Listing.open(session), host.file('vocabulary.json')])
+  const grant = (await listing.named([name])).find((g) => g.name === name)
+  if (!grant) throw listing.unreached[0]?.error ?? new Problem('error.grant.missing')
   const { content } = grant
   const [vault] = await Promise.all([nameOf(session, content.aud), describe(session, [grant])])
   const { status, ended, successors: [next] } = grant

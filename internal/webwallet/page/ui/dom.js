@@ -64,6 +64,19 @@ export const svg = (tag, attributes, ...children) =>
  */
 export const replace = (element, ...children) => element.replaceChildren(...nodes(children))
 
+/**
+ * As replace, for a newer version of the same content. The focus goes to the same control of the same row.
+ * @param {Element} element
+ * @param {Children} children
+ */
+export function renew(element, ...children) {
+  const nameOf = (/** @type {Element} */ control) => `${control.tagName} ${control.closest('li')?.querySelector('a')?.href}`
+  const focused = document.activeElement && element.contains(document.activeElement) && nameOf(document.activeElement)
+  replace(element, children)
+  const controls = /** @type {HTMLElement[]} */ ([...element.querySelectorAll('a, button')])
+  if (focused) (controls.find((control) => nameOf(control) === focused) ?? controls[0])?.focus({ preventScroll: true })
+}
+
 let ids = 0
 
 /** An id that no other element has. */

@@ -5,12 +5,14 @@ import { explain } from './errors.js'
 import { list, notice } from './parts.js'
 import { t } from './text.js'
 
+export const firstRows = 25
+
 /**
  * A list that shows its first rows, and more when she asks.
  * @param {(from: number, to: number) => HTMLElement[] | Promise<HTMLElement[]>} rowsOf
  * @param {(shown: number) => boolean} hasMore
  */
-export async function growing(rowsOf, hasMore, step = 25) {
+export async function growing(rowsOf, hasMore, step = firstRows) {
   const rows = list(await rowsOf(0, step))
   const more = actions(button(t('more'), async () => {
     const added = await rowsOf(rows.children.length, rows.children.length + 2 * step)

@@ -150,6 +150,19 @@ export async function redraw() {
   if (screen && !signal.aborted) show(screen)
 }
 
+/**
+ * Runs what is left to do for a screen after its first rows are painted, so that it does not hold them up.
+ * @param {AbortSignal} signal of the screen
+ * @param {() => unknown} task
+ */
+export function whenShown(signal, task) {
+  requestAnimationFrame(() => {
+    if (signal.aborted) return
+    if (main.inert || main.querySelector(':scope > .loading')) whenShown(signal, task)
+    else setTimeout(task)
+  })
+}
+
 /** @param {string} [part] */
 function decode(part = '') {
   try {

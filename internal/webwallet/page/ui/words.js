@@ -30,6 +30,12 @@ export const dotted = (...parts) => parts.filter(Boolean).join(' · ')
 /** @param {string} id of a strand */
 export const folderName = (id) => String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
 
+/** The name of a file. A gate names what a company adds by the time and some random letters. @param {string} name */
+export function fileName(name) {
+  const time = Date.parse(name.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)-[a-z2-7]{10}(\.\w+)?$|^.*$/s, '$1-$2-$3:$4:$5'))
+  return time ? t('file.added', { time: new Date(time) }) : name
+}
+
 /** What she has typed, as the id of a strand or as a tag. @param {string} text */
 export const labelOf = (text) =>
   text.normalize('NFKD').toLowerCase().replaceAll('ß', 'ss').replace(/\p{M}|['’]/gu, '').replace(/[^a-z0-9]+/g, '-')

@@ -1,0 +1,48 @@
+// What a person needs who has only a keyboard. Enter and Space are the browser's, so all controls must be native ones.
+
+/** Runs in the page. It notes the controls, and then how each looks when it gets the focus. */
+function watchFocus() {
+  const native = 'a[href], button, input, select, textarea, summary';
+  const root = document.querySelector('dialog:modal') ?? document.body;
+  const name = (e) => `<${e.localName}> ${(e.ariaLabel || e.labels?.[0]?.textContent || e.textContent).trim().slice(0, 40)}`;
+  const stop = (e) => (e.type === 'radio' ? e.name : e); // arrow keys lead through a group
+  const usable = () => [...root.querySelectorAll(native)].filter((e) => e.checkVisibility() && !e.disabled);
+  const [controls, before, { scrollX, scrollY }] = [usable(), document.activeElement, window];
+  const faults = [...root.querySelectorAll('*')]
+    .filter((e) => getComputedStyle(e).cursor === 'pointer' && !e.closest(`${native}, label`))
+    .map((e) => `${name(e)} looks like a control, and is none`);
+  if (before === document.body && document.querySelector('h1[tabindex]')) faults.push('nothing has the focus');
+  const reached = new Set();
+  const note = () => {
+    const e = document.activeElement;
+    const { outlineStyle, boxShadow } = getComputedStyle(e);
+    if (e !== document.body && outlineStyle === 'none' && boxShadow === 'none') faults.push(`${name(e)} does not show the focus`);
+    reached.add(stop(e));
+  };
+  addEventListener('keyup', note);
+  if (controls[0]?.tabIndex >= 0) reached.add(stop(controls[0]));
+  controls[0]?.focus();
+  return {
+    count: controls.length,
+    done: () => !controls.length || reached.has(stop(controls.at(-1))),
+    finish() {
+      removeEventListener('keyup', note);
+      if (before === document.body) document.activeElement.blur();
+      else before.focus({ preventScroll: true });
+      scrollTo(scrollX, scrollY);
+      const missed = usable().filter((e) => controls.includes(e) && !reached.has(stop(e)));
+      return [...faults, ...missed.map((e) => `the key Tab does not reach ${name(e)}`)];
+    },
+  };
+}
+
+/**
+ * Presses Tab from the first control to the last, and returns what is wrong. The focus ends where it was.
+ * @param {import('playwright-core').Page} page
+ */
+export async function keyboardFaults(page) {
+  const watch = await page.evaluateHandle(watchFocus);
+  const most = 4 * await watch.evaluate((w) => w.count); // a date has four stops
+  for (let i = 0; i < most && !await watch.evaluate((w) => w.done()); i++) await page.keyboard.press('Tab');
+  return watch.evaluate((w) => w.finish());
+}
