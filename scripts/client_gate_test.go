@@ -21,6 +21,7 @@ func TestJavaScriptClientReadsGrants(t *testing.T) {
 	t.Parallel()
 	needNode(t)
 	script(t, "../registry/client/js/test", nil, "node", "grants.mjs")
+	script(t, "../registry/client/js/test", nil, "node", "links.mjs")
 }
 
 // TestJavaScriptClientAtAGate lets the package be a holder and a company at a real gate.

@@ -101,11 +101,18 @@ export function keyIdIn(kid, iss) {
 /** Reads a grant or a receipt by the strict rules. Its signature may still be wrong.
  * @param {string} text @param {string} typ @returns {Promise<SignedText & {content: any}>} */
 export async function readStrictly(text, typ) {
+  const signed = await readSigned(text, typ)
+  demand(signed.content.v === 1, `v is ${quote(signed.content.v)}: expected 1; a later release may know it`)
+  return signed
+}
+
+/** As readStrictly, for a text without the member v.
+ * @param {string} text @param {string} typ @returns {Promise<SignedText & {content: any}>} */
+export async function readSigned(text, typ) {
   const { header, payload, signature, input } = split(text)
   demandOnly(header, 'the header', ['alg', 'kid', 'typ'])
   demand(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
   demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
-  demand(payload.v === 1, `v is ${quote(payload.v)}: expected 1; a later release may know it`)
   return {
     text,
     content: payload,

@@ -34,11 +34,14 @@ const slowestUpload = 10 // bytes in a ms; fetch does not tell how far an upload
 /** The gate of one provider. Get it from Gate.discover. */
 export class Gate {
   #options
+  #noun
   #refusedAt = 0 // the gate's time at its last 401
   #ahead = 0 // how far the gate's clock is ahead of ours, in seconds
 
-  /** @param {string} provider @param {string} issuer @param {GateOptions} options */
-  constructor(provider, issuer, options) {
+  /** An attestor is called in the same way. noun names the server in errors.
+   * @param {string} provider @param {string} issuer @param {GateOptions} options */
+  constructor(provider, issuer, options, noun = 'vault') {
+    this.#noun = noun
     this.provider = provider
     this.issuer = issuer
     this.#options = { now: () => Date.now() / 1000, fetch: globalThis.fetch.bind(globalThis), patience: 30_000, ...options }
@@ -53,16 +56,21 @@ export class Gate {
     const issuer = record?.endpoints?.[0]?.url
     if (!issuer) throw new Refusal('provider-inactive', `${id} is not a provider with an endpoint`)
     const gate = new Gate(id, issuer, options)
-    const { origin, pathname } = new URL(issuer)
-    const answer = await gate.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`).catch((error) => {
+    const said = await gate.metadata().catch((error) => {
       throw error.reason === 'not-found' ? gate.wrong('does not exist') : error
     })
-    const said = await gate.json(answer)
     if (said.dcann_provider !== id || said.issuer !== issuer)
       throw gate.wrong(`is that of ${quote(said.dcann_provider)}, not of ${id}`)
-    const ahead = Date.parse(answer.headers.get('date') ?? '') / 1000 - gate.#options.now()
-    if (Math.abs(ahead) > 15) gate.#ahead = ahead
     return gate
+  }
+
+  /** Fetches what the server says of itself (RFC 8414), and notes its clock. */
+  async metadata() {
+    const { origin, pathname } = new URL(this.issuer)
+    const answer = await this.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`)
+    const ahead = Date.parse(answer.headers.get('date') ?? '') / 1000 - this.#options.now()
+    if (Math.abs(ahead) > 15) this.#ahead = ahead
+    return this.json(answer)
   }
 
   /** The time at the gate, in seconds. Sign grants with it, since people's clocks are often wrong. It is at most a day from
@@ -84,15 +92,8 @@ export class Gate {
 
   /** @param {Signer} by @param {string} scope @param {number} iat @returns {Promise<Token>} */
   async #token(by, scope, iat) {
-    const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
-    const claims = { iss: by.id, sub: by.id, aud: this.issuer, jti, iat, exp: iat + 60 }
-    const form = new URLSearchParams({
-      grant_type: 'client_credentials',
-      scope,
-      client_id: by.id,
-      client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
-      client_assertion: (await signText(by.key, 'JWT', claims, `${by.id}#${by.keyId}`)).jws,
-    })
+    const assertion = await clientAssertion(by, this.issuer, iat)
+    const form = new URLSearchParams({ grant_type: 'client_credentials', scope, ...assertion })
     const headers = { 'content-type': 'application/x-www-form-urlencoded' }
     /** @type {Token} */
     const token = await this.json(await this.send(`${this.issuer}dcann/token`, { method: 'POST', headers, body: String(form) }))
@@ -133,12 +134,13 @@ export class Gate {
       })
       body = await new Response(response.body?.pipeThrough(watched)).blob()
     } catch (error) {
-      throw new Refusal('unreachable', `the vault at ${this.issuer} does not answer: ${/** @type {Error} */ (error).message}`)
+      const { message } = /** @type {Error} */ (error)
+      throw new Refusal('unreachable', `the ${this.#noun} at ${this.issuer} does not answer: ${message}`)
     } finally {
       clearTimeout(timer)
     }
     if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
-    if (!response.ok) throw await refusalIn(response.status, body)
+    if (!response.ok) throw await refusalIn(response.status, body, this.#noun)
     return { headers: response.headers, body }
   }
 
@@ -155,6 +157,16 @@ export class Gate {
   }
 }
 
+/** The parameters by which a client signs in (RFC 7523). @param {Signer} by @param {string} aud @param {number} iat */
+export async function clientAssertion(by, aud, iat) {
+  const claims = { iss: by.id, sub: by.id, aud, jti: toBase64(crypto.getRandomValues(new Uint8Array(16))), iat, exp: iat + 60 }
+  return {
+    client_id: by.id,
+    client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
+    client_assertion: (await signText(by.key, 'JWT', claims, `${by.id}#${by.keyId}`)).jws,
+  }
+}
+
 /** @param {Blob} body */
 async function objectIn(body) {
   try {
@@ -165,11 +177,11 @@ async function objectIn(body) {
   }
 }
 
-/** @param {number} status @param {Blob} body */
-async function refusalIn(status, body) {
+/** @param {number} status @param {Blob} body @param {string} noun */
+async function refusalIn(status, body, noun) {
   const problem = (await objectIn(body)) ?? {}
   const said = [problem.detail, problem.error_description].find((text) => typeof text === 'string')
   const reason = isLabel(problem.reason) ? problem.reason : (reasons[status] ?? 'unreachable')
   const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : undefined
-  return new Refusal(reason, plain(said?.slice(0, 600) ?? `the vault answered with status ${status}`), { status, retryAfter })
+  return new Refusal(reason, plain(said?.slice(0, 600) ?? `the ${noun} answered with status ${status}`), { status, retryAfter })
 }

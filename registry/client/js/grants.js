@@ -1,4 +1,5 @@
 // Grants (FORMAT.md, "Grant").
+import { readAttestation } from './attestation.js'
 import { toBase64 } from './bytes.js'
 import {
   day,
@@ -23,12 +24,14 @@ import { checkPermission, maxLifeDays, permissionMembers } from './permission.js
  * @import { Permission } from './permission.js'
  *
  * @typedef {Permission & {aud: string, grantee: {id: string, epoch?: number}, nonce?: string, jti?: string, iat: number,
- *   exp: number, replaces?: string, paths: string[]}} Draft What a grant is to say. Times are seconds since 1970.
- * @typedef {SignedText & {content: Draft & {v: 1, iss: string}}} Grant Of the right form. Its signature may still be wrong.
+ *   exp: number, replaces?: string, paths: string[], links?: string[]}} Draft What a grant is to say. Times are seconds since
+ *   1970. For links alone, paths, actions and class are empty here, and absent from the signed text.
+ * @typedef {SignedText & {content: Draft & {v: 1, iss: string}, shown?: import('./attestation.js').Attestation[]}} Grant
+ *   Of the right form. Its signature may still be wrong. shown has its links.
  */
 
 const typ = 'dcann-grant+jwt'
-const members = ['v', 'iss', 'aud', 'grantee', 'nonce', 'jti', 'iat', 'exp', 'replaces', 'paths', ...permissionMembers]
+const members = ['v', 'iss', 'aud', 'grantee', 'nonce', 'jti', 'iat', 'exp', 'replaces', 'paths', 'links', ...permissionMembers]
 
 /** Whether anyone may read under a grant. @param {Draft} content */
 export const isOpen = (content) => content.grantee.id === 'anyone'
@@ -36,6 +39,7 @@ export const isOpen = (content) => content.grantee.id === 'anyone'
 /** Signs a grant with a grant key of the passport. @param {Signer} by @param {Draft} draft */
 export async function signGrant(by, draft) {
   const { aud, grantee, nonce, jti = toBase64(crypto.getRandomValues(new Uint8Array(16))), ...rest } = draft
+  if (rest.links && rest.paths?.length === 0) Object.assign(rest, { paths: undefined, actions: undefined, class: undefined })
   const { jws } = await signText(by.key, typ, { v: 1, iss: by.id, aud, grantee, nonce, jti, ...rest }, `${by.id}#${by.keyId}`)
   return readGrant(jws)
 }
@@ -60,9 +64,22 @@ export async function readGrant(text) {
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
   demand(c.replaces === undefined || isName(c.replaces), 'replaces: expected the name of a grant')
-  demand(isSet(c.paths, 64, isPath), 'paths: expected 1 to 64 paths of strands, none twice')
-  checkPermission(c, isOpen(c))
-  return grant
+  const alone = c.links !== undefined && c.paths === undefined
+  demand(alone || isSet(c.paths, 64, isPath), 'paths: expected 1 to 64 paths of strands, none twice')
+  checkPermission(c, isOpen(c), alone)
+  if (c.links === undefined) return grant
+  return { ...grant, content: { paths: [], actions: [], class: [], ...c }, shown: await readLinks(c) }
+}
+
+/** @param {Grant['content']} c */
+async function readLinks(c) {
+  demand(!isOpen(c) && Array.isArray(c.links) && c.links.length > 0, 'links: expected attestations, and none in an open grant')
+  const shown = await Promise.all(c.links.map((text, i) => readAttestation(text).catch((error) => {
+    throw new Refusal('invalid', `links[${i}]: ${error.message}`)
+  })))
+  demand(shown.every(({ content }) => content.sub === c.iss), `links: expected attestations about ${c.iss}`)
+  demand(new Set(shown.map(({ kind }) => kind)).size === shown.length, 'links: expected each kind once')
+  return shown
 }
 
 /**

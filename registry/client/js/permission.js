@@ -5,8 +5,8 @@ import { day, demand, demandOnly, isDigest, isSet, matches, quote, Refusal } fro
  * @typedef {{kind: 'money', amount: string, currency: string, per: string} | {kind: 'discount', percent: number}} Consideration
  *
  * @typedef {object} Permission The gate enforces actions, class and frequency. The rest is the company's signed promise.
- * @property {('read' | 'append')[]} actions
- * @property {string[]} class
+ * @property {('read' | 'append')[]} actions empty for links alone
+ * @property {string[]} class likewise
  * @property {string} [purpose] none in an open grant
  * @property {string} [frequency] such as 4/P30D
  * @property {string} [retention] such as P90D
@@ -51,9 +51,13 @@ export function webURL(text, what) {
 
 /** Checks the form of a permission. Whether its terms are in the vocabulary shows in the accreditation, and at the gate.
  * @param {Record<string, any>} p @param {boolean} open */
-export function checkPermission(p, open) {
-  demand(isSet(p.actions, 2, matches(/^(read|append)$/)), `actions ${quote(p.actions)}: expected read, append or both`)
-  demand(isSet(p.class, 16, matches(/^https:\/\/w3id\.org\/dpv\/pd#\w+$/)), 'class: expected 1 to 16 classes, none twice')
+export function checkPermission(p, open, linksAlone = false) {
+  if (linksAlone) {
+    demand(['actions', 'class', 'frequency'].every((m) => p[m] === undefined), 'links alone have no actions, class or frequency')
+  } else {
+    demand(isSet(p.actions, 2, matches(/^(read|append)$/)), `actions ${quote(p.actions)}: expected read, append or both`)
+    demand(isSet(p.class, 16, matches(/^https:\/\/w3id\.org\/dpv\/pd#\w+$/)), 'class: expected 1 to 16 classes, none twice')
+  }
   if (p.terms !== undefined) {
     demandOnly(p.terms, 'terms', ['uri', 's256'])
     webURL(p.terms.uri, 'terms.uri')
@@ -90,7 +94,7 @@ function checkConsideration(c) {
 }
 
 /** Whether an organisation is accredited now, with this role.
- * @param {Party} party @param {'provider' | 'recipient'} role */
+ * @param {Party} party @param {'provider' | 'recipient' | 'attestor'} role */
 export const isActive = (party, role) => party.organisation?.status === 'active' && Boolean(party.record?.roles.includes(role))
 
 /** Refuses a permission for so many seconds, unless it lies within one accredited use of an active recipient.
@@ -98,7 +102,8 @@ export const isActive = (party, role) => party.organisation?.status === 'active'
 export function checkAccredited(p, life, company) {
   if (!isActive(company, 'recipient'))
     throw new Refusal('grantee-inactive', `${company.id} is not an active, accredited recipient`)
-  const uses = (company.accreditedUses ?? []).filter((use) => use.purpose.includes(p.purpose ?? '') && covers(use, p.class))
+  const uses = (company.accreditedUses ?? []).filter((use) =>
+    use.purpose.includes(p.purpose ?? '') && p.class.every((c) => use.class.includes(c)))
   const exceeded = uses.map((use) => beyond(p, life, use.max))
   if (exceeded.includes('')) return
   const why = uses.length
@@ -115,7 +120,7 @@ function beyond(p, life, max = {}) {
     return `a retention of at most ${max.retention}`
   // An average would not do: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
   const [bound, asked] = [frequencyOf(max.frequency), frequencyOf(p.frequency)]
-  if (bound && (!asked || asked.times * Math.ceil(bound.days / asked.days) > bound.times))
+  if (bound && p.actions.length > 0 && (!asked || asked.times * Math.ceil(bound.days / asked.days) > bound.times))
     return `a frequency of at most ${max.frequency}`
   return ''
 }

@@ -62,13 +62,21 @@ const lag = 600_000 // how long news of a retirement may take to reach a gate
  * A record lacks the keys that were dropped, so pass the keyring for a receipt that may be older than a rotation.
  * @param {Receipt} receipt @param {string} provider @param {KeySpan[]} keyring */
 export async function verifyReceipt(receipt, provider, keyring) {
-  const { iss, iat, seq, grant } = receipt.content
-  const at = iat * 1000
-  for (const { id, key, from = 0, until = 0, stolen, retired = iat } of iss === provider ? keyring : []) {
-    const counts = iat <= retired && at + lag >= from && (stolen ? at < until : !until || at - lag <= until)
-    if (id === receipt.keyId && counts && (await receipt.signedBy(key))) return
-  }
+  const { iss, seq, grant } = receipt.content
+  if (iss === provider && (await isSignedInTime(receipt, keyring))) return
   throw new Refusal('bad-signature', `receipt ${seq} of grant ${grant} is not signed with a key that ${provider} had in use then`)
+}
+
+/** Whether a text is signed with a key that counts at its iat.
+ * @param {SignedText & {content: {iat: number}}} text @param {KeySpan[]} keyring */
+export async function isSignedInTime(text, keyring) {
+  const { iat } = text.content
+  const at = iat * 1000
+  for (const { id, key, from = 0, until = 0, stolen, retired = iat } of keyring) {
+    const counts = iat <= retired && at + lag >= from && (stolen ? at < until : !until || at - lag <= until)
+    if (id === text.keyId && counts && (await text.signedBy(key))) return true
+  }
+  return false
 }
 
 /**

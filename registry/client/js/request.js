@@ -1,12 +1,16 @@
 // A company's request, and the answer to it (FORMAT.md, "Request"). Other people's libraries make requests, so they are
 // read leniently.
+import { fitsAsk, showClaims } from './attestation.js'
 import { utf8 } from './bytes.js'
+import { readLinkAsks, withClaims } from './claims.js'
 import { day, demand, demandOnly, isNonce, keyIdIn, maxText, quote, Refusal, split } from './form.js'
 import { lowS, verify } from './keys.js'
 import { checkAccredited, checkPermission, daysOf, isActive, maxLifeDays, permissionMembers, webURL } from './permission.js'
 
 /** @import { Party, Permission } from './permission.js' */
 /** @import { Grant, Draft } from './grants.js' */
+
+/** @typedef {{attestation: import('./attestation.js').Attestation, agreed?: string[]}} LinkChoice agreed has optional claims */
 
 const skew = 60
 const maxRequestLife = 30 * day
@@ -19,19 +23,22 @@ export class GrantRequest {
   constructor(text) {
     const { header, payload } = (this.#signed = split(text))
     checkEnvelope(header, payload)
-    const [detail] = payload.authorization_details
+    const [detail, ...links] = payload.authorization_details
     // A misspelt member must not drop a promise.
     demandOnly(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
     const { type, life, ...permission } = detail
-    demand(type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
+    const alone = type === 'urn:dcann:purpose' && links.length > 0
+    demand(alone || type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
     demand(daysOf(life) && daysOf(life) <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
-    checkPermission(permission, false)
+    checkPermission(permission, false, alone)
 
     this.text = text
     this.keyId = keyIdIn(String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`, payload.iss)
     this.company = /** @type {string} */ (payload.iss)
     this.nonce = /** @type {string} */ (payload.nonce)
-    this.permission = /** @type {Permission} */ (permission)
+    this.permission = /** @type {Permission} */ (alone ? { actions: [], class: [], ...permission } : permission)
+    /** The identity links that the company asks for. */
+    this.links = readLinkAsks(links)
     /** For how long the company asks. */
     this.days = daysOf(life)
   }
@@ -63,7 +70,8 @@ export class GrantRequest {
     if (signature.length !== 64 || !(await verify(key.key, alg, alg === 'ES256' ? lowS(signature) : signature, utf8(input))))
       throw new Refusal('bad-signature', `${this.company} has not signed this request`)
     checkTime(payload, now)
-    checkAccredited(this.permission, this.days * day, company)
+    const claims = this.links.flatMap((ask) => [...ask.claims, ...ask.optional])
+    checkAccredited(withClaims(this.permission, claims), this.days * day, company)
     const domain = company.record?.domain
     if (!onDomain(new URL(payload.redirect_uri), domain))
       throw new Refusal(
@@ -72,12 +80,15 @@ export class GrantRequest {
       )
   }
 
-  /** What signGrant needs for a yes. epoch is the company's. More days than were asked for mean those that were.
-   * @param {{provider: string, paths: string[], epoch: number, days?: number, now: number}} choice @returns {Draft} */
-  approve({ provider, paths, epoch, days = this.days, now }) {
+  /** What signGrant needs for a yes. epoch is the company's. More days than were asked for mean those that were. Of the links,
+   * only the claims go out that are demanded, or optional and agreed to. The reason link-missing says that none fits an ask.
+   * @param {{provider: string, paths: string[], epoch: number, days?: number, now: number, links?: LinkChoice[]}} choice
+   * @returns {Draft} */
+  approve({ provider, paths, epoch, days = this.days, now, links = [] }) {
     const iat = Math.floor(now)
     const exp = iat + Math.min(days, this.days) * day
-    return { aud: provider, grantee: { id: this.company, epoch }, nonce: this.nonce, iat, exp, paths, ...this.permission }
+    const draft = { aud: provider, grantee: { id: this.company, epoch }, nonce: this.nonce, iat, exp, paths, ...this.permission }
+    return this.links.length > 0 ? { ...draft, links: this.links.map((ask) => answerAsk(ask, links)) } : draft
   }
 
   /** The address that tells the company where its grant is. @param {Grant} grant */
@@ -117,10 +128,17 @@ function checkEnvelope({ typ = 'JWT', alg, kid, crit }, claims) {
     `aud ${quote(aud)}: expected urn:dcann:wallet`,
   )
   demand(claims.response_type === 'none', `response_type ${quote(claims.response_type)}: expected none`)
-  demand(Array.isArray(details) && details.length === 1, 'authorization_details: expected one entry')
+  demand(Array.isArray(details) && details.length > 0, 'authorization_details: expected an entry')
   webURL(claims.redirect_uri, 'redirect_uri')
   demand(!claims.redirect_uri.includes('#'), 'redirect_uri: expected no fragment')
   demand(isNonce(claims.state) && isNonce(claims.nonce), 'state and nonce: expected 1 to 256 printable ASCII characters each')
+}
+
+/** @param {import('./claims.js').LinkAsk} ask @param {LinkChoice[]} choices */
+function answerAsk(ask, choices) {
+  const choice = choices.find(({ attestation }) => fitsAsk(attestation, ask))
+  if (!choice) throw new Refusal('link-missing', `the request asks for a link of the kind ${ask.kind}, and none fits`)
+  return showClaims(choice.attestation, [...ask.claims, ...ask.optional.filter((claim) => choice.agreed?.includes(claim))])
 }
 
 /** @param {Record<string, any>} claims @param {number} now */

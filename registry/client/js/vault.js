@@ -1,4 +1,7 @@
-// What the package exports of requests, grants, receipts and gates.
+// What the package exports of requests, grants, receipts, gates and identity links.
+export { fitsAsk, readAttestation, showClaims, verifyAttestation } from './attestation.js'
+export { Attestor } from './attestor.js'
+export { linkKinds } from './claims.js'
 export { Files, isFileName } from './files.js'
 export { Refusal } from './form.js'
 export { Gate } from './gate.js'

@@ -1,0 +1,109 @@
+// The login by which a holder gets an attestation (FORMAT.md, "The attestor's routes").
+import { readAttestation } from './attestation.js'
+import { sha256, toBase64, utf8 } from './bytes.js'
+import { linkKinds, vctOf } from './claims.js'
+import { plain, Refusal } from './form.js'
+import { clientAssertion, Gate } from './gate.js'
+import { isActive } from './permission.js'
+
+/**
+ * @import { LinkKind } from './claims.js'
+ * @typedef {{attestor: string, kind: LinkKind, redirect: string, state: string, verifier: string}} Login
+ *   What a wallet keeps until the browser comes back. It is JSON.
+ */
+
+const random = (/** @type {number} */ length) => toBase64(crypto.getRandomValues(new Uint8Array(length)))
+const listIn = (/** @type {unknown} */ value) => (Array.isArray(value) ? value : [])
+
+/** An attestor that has a login. Get it from Attestor.discover. */
+export class Attestor {
+  #server
+  #wallets
+
+  /** @param {Gate} server @param {Record<string, any>} metadata */
+  constructor(server, metadata) {
+    this.#server = server
+    this.#wallets = listIn(metadata.dcann_wallets)
+    this.id = server.provider
+    /** What it attests. */
+    this.kinds = /** @type {LinkKind[]} */ (Object.keys(linkKinds))
+      .filter((kind) => listIn(metadata.scopes_supported).includes(vctOf(kind)))
+  }
+
+  /**
+   * All addresses come from the domain in the attestor's proved record. The reason of an error is attestor-inactive, no-login or
+   * unreachable.
+   * @param {import('./permission.js').Party} attestor @param {import('./gate.js').GateOptions} [options]
+   */
+  static async discover(attestor, options = {}) {
+    const { id, record } = attestor
+    if (!isActive(attestor, 'attestor')) throw new Refusal('attestor-inactive', `${id} is not an active, accredited attestor`)
+    const none = new Refusal('no-login', `${id} has no login under its domain`)
+    if (!record?.domain) throw none
+    const origin = `${record.domain.startsWith('localhost:') ? 'http' : 'https'}://${record.domain}`
+    const server = new Gate(id, `${origin}/dcann/attestor/`, options, 'attestor')
+    const metadata = await server.metadata().catch((error) => {
+      throw error.reason === 'not-found' ? none : error
+    })
+    if (metadata.dcann_attestor !== id || metadata.issuer !== server.issuer) throw none
+    return new Attestor(server, metadata)
+  }
+
+  /**
+   * Keep login, and send the browser to url. It comes back to redirect, with the answer in the fragment. The reason of an
+   * error is other-kind or foreign-redirect.
+   * @param {{passport: string, kind: LinkKind, redirect: string}} wanted
+   * @returns {Promise<{login: Login, url: string}>}
+   */
+  async begin({ passport, kind, redirect }) {
+    if (!this.kinds.includes(kind)) throw new Refusal('other-kind', `${this.id} attests no link of the kind ${kind}`)
+    const { protocol, hostname } = new URL(redirect)
+    const loopback = protocol === 'http:' && /^(127\.0\.0\.1|\[::1\]|(.+\.)?localhost)$/.test(hostname)
+    if (!loopback && !this.#wallets.includes(redirect))
+      throw new Refusal('foreign-redirect', `${this.id} does not list the wallet ${redirect}`)
+    const login = { attestor: this.id, kind, redirect, state: random(16), verifier: random(32) }
+    const query = new URLSearchParams({
+      response_type: 'code',
+      response_mode: 'fragment',
+      client_id: passport,
+      scope: vctOf(kind),
+      redirect_uri: redirect,
+      state: login.state,
+      code_challenge: toBase64(await sha256(utf8(login.verifier))),
+      code_challenge_method: 'S256',
+    })
+    return { login, url: `${this.#server.issuer}authorize?${query}` }
+  }
+
+  /**
+   * Exchanges the answer for an attestation, which is still to be verified. That works once. The reason of an error is
+   * foreign-login, login-denied, login-failed, account-linked, unreachable, or one of readAttestation.
+   * @param {Login} login @param {URLSearchParams} answer @param {import('./form.js').Signer} by an auth key of the passport
+   */
+  async finish(login, answer, by) {
+    const server = this.#server
+    if (login.attestor !== this.id || answer.get('state') !== login.state || answer.get('iss') !== server.issuer)
+      throw new Refusal('foreign-login', 'the answer belongs to another login, or comes from another attestor')
+    const code = answer.get('code')
+    if (!code) {
+      const said = plain(answer.get('error_description') ?? 'no code').slice(0, 600)
+      const reason = answer.get('error') === 'access_denied' ? 'login-denied' : 'login-failed'
+      throw new Refusal(reason, `the login has failed: ${said}`)
+    }
+    const form = new URLSearchParams({
+      grant_type: 'authorization_code',
+      code,
+      redirect_uri: login.redirect,
+      code_verifier: login.verifier,
+      ...(await clientAssertion(by, server.issuer, Math.floor(server.now()))),
+    })
+    const call = { method: 'POST', headers: { 'content-type': 'application/x-www-form-urlencoded' }, body: String(form) }
+    const sent = await server.send(`${server.issuer}token`, call).catch((error) => {
+      throw error.temporary || error.reason === 'account-linked' ? error : new Refusal('login-failed', error.message, error)
+    })
+    const attestation = await readAttestation((await server.json(sent)).attestation)
+    if (attestation.content.iss !== this.id || attestation.kind !== login.kind)
+      throw new Refusal('login-failed', `${this.id} gave another attestation than was asked for`)
+    return attestation
+  }
+}
