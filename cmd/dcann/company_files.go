@@ -27,6 +27,9 @@ func fileURL(location, name string) string { return location + (&url.URL{Path: n
 // onlyLocation returns the location of a grant for one strand. instead says what to type for another grant.
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
+	if access.Grant().LinksAlone() {
+		return "", cli.Usagef("the grant shows identity links, and has no strand")
+	}
 	if len(access.Grant().Paths) > 1 {
 		return "", cli.Usagef("the grant has several strands, so %s: %s", instead, strings.Join(all, " "))
 	}

@@ -21,7 +21,7 @@ type Party struct {
 	Standing registry.OrgStatus
 	Epoch    uint64
 	Uses     []registry.Purpose // the accredited ones
-	Keyring  registry.Keyring   // for Receipt.VerifyAt
+	Keyring  registry.Keyring   // for Receipt.VerifyAt and Attestation.Verify
 }
 
 func (p *Party) active(role registry.Role) bool {
@@ -37,6 +37,9 @@ func (p *Party) notARecipient(id registry.ID) error {
 
 // ActiveProvider reports whether the party is proved to be an active, accredited provider.
 func (p *Party) ActiveProvider() bool { return p.Unproved == nil && p.active(registry.RoleProvider) }
+
+// ActiveAttestor reports whether the party is proved to be an active, accredited attestor.
+func (p *Party) ActiveAttestor() bool { return p.Unproved == nil && p.active(registry.RoleAttestor) }
 
 // Lists reports whether the party lists a key for a use, and has not retired it.
 func (p *Party) Lists(key jws.Multikey, use registry.Use) bool {
@@ -105,6 +108,7 @@ type Facts struct {
 	Now     time.Time
 	Deposit Deposit
 
+	// For links alone, Path is empty, and Strands are those of all her places.
 	Path     string       // of the strand
 	Action   Action       // empty for a deposit or a token, which are no accesses
 	TokenKey jws.Multikey // the grantee's key that got the token; empty for a deposit and for an open grant
@@ -146,7 +150,7 @@ func CheckScope(g *Content, f *Facts) error {
 		return Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(g.Exp))
 	case d.Stopped != "":
 		return Errorf(Paused, "the vault was restored from a backup; the grant is paused until its holder confirms it")
-	case !slices.Contains(g.Paths, f.Path):
+	case !slices.Contains(g.Paths, f.Path) && !(g.LinksAlone() && f.Path == "" && f.Action == ""):
 		return Errorf(OutsideGrant, "the grant does not have this path: use the locations that came with the token")
 	case f.Action != "" && !g.Allows(f.Action):
 		return Errorf(OutsideGrant, "the grant allows %v, and nothing else", g.Actions)
@@ -165,15 +169,15 @@ func checkParties(g *Content, f *Facts) error {
 	if !f.Provider.active(registry.RoleProvider) {
 		return Errorf(ProviderInactive, "the vault's provider %s is not active", g.Aud)
 	}
-	switch {
+	switch needs := g.needs(); {
 	case g.Open():
 	case !f.Grantee.active(registry.RoleRecipient):
 		return f.Grantee.notARecipient(g.Grantee.ID)
 	case f.Grantee.Epoch != g.Grantee.Epoch:
 		return Errorf(EpochChanged, "the grant is for epoch %d of %s, which is in epoch %d now: after a sale or a merger, ask again",
 			g.Grantee.Epoch, g.Grantee.ID, f.Grantee.Epoch)
-	case !g.within(f.Grantee.Uses, g.Exp-g.Iat):
-		return g.notAccredited(g.Grantee.ID, f.Grantee.Uses, g.Exp-g.Iat)
+	case !needs.within(f.Grantee.Uses, g.Exp-g.Iat):
+		return needs.notAccredited(g.Grantee.ID, f.Grantee.Uses, g.Exp-g.Iat)
 	}
 	switch {
 	case f.Holder.Moving:
@@ -209,6 +213,9 @@ func checkStrand(g *Content, f *Facts) error {
 		ready, covered = true, covered && g.Covers(s.Class)
 	}
 	switch {
+	case g.LinksAlone() && !ready:
+		return Errorf(StrandGone, "the passport has no strand at this vault now")
+	case g.LinksAlone():
 	case !ready:
 		return Errorf(StrandGone, "the passport has no strand at %s now", f.Path)
 	case !covered:

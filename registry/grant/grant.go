@@ -29,7 +29,8 @@ type Content struct {
 	Iat      int64       `json:"iat"`
 	Exp      int64       `json:"exp"`
 	Replaces Name        `json:"replaces,omitzero"`
-	Paths    []string    `json:"paths"` // of strands at the provider
+	Paths    []string    `json:"paths,omitempty"` // of strands at the provider; none for links alone
+	Links    []string    `json:"links,omitempty"` // attestations, with the claims that she shows: see Shown
 	Permission
 }
 
@@ -131,6 +132,12 @@ func (c *Content) check() error {
 	}
 	if _, err := ParseName(string(c.Replaces)); err != nil && c.Replaces != "" {
 		return invalid("replaces: %v", err)
+	}
+	if err := c.checkLinks(); err != nil {
+		return err
+	}
+	if c.LinksAlone() {
+		return c.Permission.checkAlone()
 	}
 	if n := len(c.Paths); n == 0 || n > registry.MaxStrands {
 		return invalid("paths has %d entries: expected 1 to %d", n, registry.MaxStrands)

@@ -27,10 +27,10 @@ const (
 )
 
 // Permission is what a request asks for and a grant gives. The gate enforces Actions, Class and Frequency.
-// The rest is the company's signed promise.
+// The rest is the company's signed promise. For links alone, those three are empty.
 type Permission struct {
-	Actions       []Action           `json:"actions"`
-	Class         []string           `json:"class"`            // DPV personal data
+	Actions       []Action           `json:"actions,omitempty"`
+	Class         []string           `json:"class,omitempty"`  // DPV personal data
 	Purpose       string             `json:"purpose,omitzero"` // a DPV purpose; none in an open grant
 	Frequency     registry.Frequency `json:"frequency,omitzero"`
 	Retention     registry.Days      `json:"retention,omitzero"`
@@ -90,6 +90,7 @@ func (p Permission) beyond(b *registry.Bounds, life int64) string {
 		return "a life of at most " + b.Life.String()
 	case b.Retention != 0 && (p.Retention == 0 || p.Retention > b.Retention):
 		return "a retention of at most " + b.Retention.String()
+	case len(p.Actions) == 0: // links alone have no accesses
 	case !b.Frequency.IsZero() && (p.Frequency.IsZero() || mostIn(p.Frequency, b.Frequency.Per) > b.Frequency.N):
 		return "a frequency of at most " + b.Frequency.String()
 	}
@@ -107,8 +108,12 @@ func (p Permission) notAccredited(company registry.ID, uses []registry.Purpose, 
 			return Errorf(UseNotAccredited, "%s is accredited for this use only with %s", company, p.beyond(u.Max, life))
 		}
 	}
-	return Errorf(UseNotAccredited, "%s has no accredited use with the purpose %s and all of the classes %s: "+
-		"the company must add that use to its record, and have it accredited", company, p.Purpose, strings.Join(p.Class, ", "))
+	use := p.Purpose
+	if len(p.Class) > 0 {
+		use += " and all of the classes " + strings.Join(p.Class, ", ")
+	}
+	return Errorf(UseNotAccredited, "%s has no accredited use with the purpose %s: "+
+		"the company must add that use to its record, and have it accredited", company, use)
 }
 
 func seconds(d registry.Days) int64 { return int64(d) * 24 * 60 * 60 }
@@ -135,6 +140,18 @@ func (p Permission) check(open bool) error {
 			return invalid("class[%d] %.80q: expected a class that FORMAT.md lists under Terms, and none twice", i, c)
 		}
 	}
+	return p.checkPromises(open)
+}
+
+// checkAlone is check for links alone.
+func (p Permission) checkAlone() error {
+	if p.Actions != nil || p.Class != nil || !p.Frequency.IsZero() {
+		return invalid("links alone go with no actions, class or frequency")
+	}
+	return p.checkPromises(false)
+}
+
+func (p Permission) checkPromises(open bool) error {
 	if p.Terms != nil {
 		if err := p.Terms.check(open); err != nil {
 			return err

@@ -25,6 +25,10 @@ type Ask struct {
 	RedirectURI string        // on the company's accredited domain
 	State       string        // comes back in the answer; ties it to the browser's session
 	Nonce       string        // comes back in the grant; ties it to this request
+
+	// Links are identities that she must show, at most one of each kind. For links alone, leave Actions, Class and
+	// Frequency empty.
+	Links []LinkAsk
 }
 
 // Request is a request object (RFC 9101) of the right form. It may still be forged: see Check. Do not modify
@@ -119,25 +123,46 @@ func ParseRequest(text string) (*Request, error) {
 }
 
 func (a Ask) details() ([]jsontext.Value, error) {
-	d, err := json.Marshal(detail{DetailType, a.Permission, a.Life})
-	if err != nil {
-		return nil, invalid("%v", err)
+	all := []any{detail{a.detailType(), a.Permission, a.Life}}
+	for _, l := range a.Links {
+		all = append(all, l.detail())
 	}
-	return []jsontext.Value{d}, nil
+	details := make([]jsontext.Value, len(all))
+	for i, d := range all {
+		var err error
+		if details[i], err = json.Marshal(d); err != nil {
+			return nil, invalid("%v", err)
+		}
+	}
+	return details, nil
+}
+
+func (a Ask) detailType() string {
+	if a.LinksAlone() {
+		return purposeDetailType
+	}
+	return DetailType
 }
 
 func (a *Ask) readDetails(details []jsontext.Value) error {
-	if len(details) != 1 {
-		return invalid("authorization_details has %d entries: expected one, of type %s", len(details), DetailType)
+	if len(details) == 0 {
+		return invalid("authorization_details has no entries: expected one of type %s", DetailType)
 	}
 	var d detail // read strictly: a misspelt member must not drop a promise (RFC 9396, section 5)
 	if err := jws.DecodeJSON(details[0], &d); err != nil {
 		return invalid("authorization_details[0]: %v", err)
 	}
-	if d.Type != DetailType {
-		return invalid("authorization_details[0].type %.40q: expected %s", d.Type, DetailType)
-	}
 	a.Permission, a.Life = d.Permission, d.Life
+	for i, text := range details[1:] {
+		l, err := readLinkDetail(text)
+		if err != nil {
+			return invalid("authorization_details[%d], which can only ask for a link: %v", i+1, err)
+		}
+		a.Links = append(a.Links, l)
+	}
+	if d.Type != a.detailType() {
+		return invalid("authorization_details[0].type %.40q: expected %s", d.Type, a.detailType())
+	}
 	return nil
 }
 
@@ -156,6 +181,12 @@ func (a Ask) check() error {
 	}
 	if err := checkNonce("nonce", a.Nonce); err != nil {
 		return err
+	}
+	if err := checkLinkAsks(a.Links); err != nil {
+		return err
+	}
+	if a.LinksAlone() {
+		return a.Permission.checkAlone()
 	}
 	return a.Permission.check(false)
 }
@@ -185,8 +216,8 @@ func (r *Request) Check(company Party, now time.Time) error {
 	if err := r.jwt.checkTime(now.Unix(), int64(MaxRequestLife/time.Second)); err != nil {
 		return invalid("the request is not valid now, so ask the company for a new link: %v", err)
 	}
-	if !r.within(company.Uses, seconds(r.Life)) {
-		return r.notAccredited(r.Company, company.Uses, seconds(r.Life))
+	if p := r.needs(); !p.within(company.Uses, seconds(r.Life)) {
+		return p.notAccredited(r.Company, company.Uses, seconds(r.Life))
 	}
 	if domain := company.Record.Domain; !onDomain(r.RedirectURI, domain) {
 		return registry.Errorf(registry.Forbidden, "redirect_uri %.80q is not on the accredited domain of %s, which is %q",
@@ -207,7 +238,8 @@ func onDomain(address, domain string) bool {
 }
 
 // Approve returns the content of the grant that says yes, for strands at one provider. epoch is the
-// company's. A life of 0, or one above what was asked, means what was asked.
+// company's. A life of 0, or one above what was asked, means what was asked. If links were asked for, set Links in
+// the result: see Attestation.Show.
 func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, life registry.Days, now time.Time) Content {
 	if life <= 0 || life > r.Life {
 		life = r.Life
@@ -235,7 +267,8 @@ func (r *Request) back(answer string) string {
 	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
 }
 
-// AnsweredBy checks that a grant is the answer to what this company asked. The error's kind is Invalid.
+// AnsweredBy checks that a grant is the answer to what this company asked. It does not verify the grant's links. The
+// error's kind is Invalid.
 func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	switch {
 	case g.Grantee.ID != company:
@@ -247,5 +280,5 @@ func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	case g.Exp-g.Iat > seconds(a.Life):
 		return invalid("the grant lives longer than the %d days of the request", a.Life)
 	}
-	return nil
+	return g.Answers(a.Links)
 }

@@ -17,20 +17,37 @@ type Words struct {
 }
 
 // Words returns what the company asks for.
-func (a Ask) Words() Words { return a.words("They", "for "+days(a.Life)) }
+func (a Ask) Words() Words { return a.words("They", "for "+days(a.Life)).with(a.Links) }
 
 // Words returns what the grant gives.
 func (c *Content) Words() Words {
 	until := "until " + time.Unix(c.Exp, 0).UTC().Format("2 January 2006")
 	if !c.Open() {
-		return c.words("They", until)
+		var links []LinkAsk
+		for _, a := range c.Shown() {
+			links = append(links, LinkAsk{Kind: a.Kind, Claims: a.claimNames()})
+		}
+		return c.words("They", until).with(links)
 	}
 	w := c.words("Anyone", until)
 	return Words{Enforced: []string{w.Enforced[0], w.Enforced[1], "You do not see who reads, and copies that were made stay."},
 		Promised: []string{"Readers are told that the licence is " + c.Terms.URI}}
 }
 
+func (w Words) with(links []LinkAsk) Words {
+	var first []string
+	for _, l := range links {
+		first = append(first, l.sentence())
+	}
+	w.Enforced = append(first, w.Enforced...)
+	return w
+}
+
 func (p Permission) words(who, howLong string) (w Words) {
+	if len(p.Actions) == 0 {
+		return Words{[]string{"They can fetch that " + howLong + ", unless you revoke it earlier, and read none of your files."},
+			p.promises()}
+	}
 	what := "read"
 	if p.Allows(Append) && p.Allows(Read) {
 		what = "read and add to"

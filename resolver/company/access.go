@@ -19,6 +19,7 @@ type Access struct {
 	company  *Company
 	renewing chan struct{} // holds a value while one caller gets a token for all
 	state    atomic.Pointer[state]
+	links    []*grant.Attestation // verified when the grant was accepted
 }
 
 // state is the present connection of an Access, and where its earlier locations lead. It is immutable.
@@ -57,7 +58,8 @@ func (s *state) next(conn *connection) *state {
 func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 
 // Locations returns the URLs of the granted strands that the gate allowed at the last token. There is at least one,
-// and each ends in "/". After a change of vault there are new ones, and this Access takes the old ones for them.
+// unless the grant is for links alone. Each ends in "/". After a change of vault there are new ones, and this
+// Access takes the old ones for them.
 func (a *Access) Locations() (locations []string) {
 	s := a.state.Load()
 	for _, path := range s.usable {

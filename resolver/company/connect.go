@@ -57,7 +57,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 			conn.usable = append(conn.usable, path)
 		}
 	}
-	if conn.usable == nil {
+	if conn.usable == nil && !g.LinksAlone() {
 		return nil, grant.Errorf(vault.WrongGate, "the gate at %s names no location of the grant", gate.Issuer)
 	}
 	return conn, nil

@@ -36,13 +36,14 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 }
 
 // Accept takes the answer to a request: the query with which the browser has come to the redirect URI. It fetches the
-// grant from its vault, and verifies it. Grant().Iss is then the person's passport.
+// grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Link gives the identities that
+// were asked for.
 //
 // Take request from the session of that browser, by its cookie, and then remove it there. Never look it up by a value
 // in answer: somebody could send his answer to another person, whose account would then get his grant.
 //
-// The reason is Denied if she said no, WrongAnswer, or one that Resume gives. It is grant.Replaced if she has replaced
-// the grant already: nothing then shows whose the successor must be, so ask again.
+// The reason is Denied if she said no, WrongAnswer, or one that Resume or VerifyLinks gives. It is grant.Replaced if
+// she has replaced the grant already: nothing then shows whose the successor must be, so ask again.
 func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url.Values) (*Access, error) {
 	provider, name, err := readAnswer(request, answer)
 	if err != nil {
@@ -58,7 +59,7 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 	if err := request.AnsweredBy(&conn.grant.Content, c.by.ID); err != nil {
 		return nil, grant.Errorf(WrongAnswer, "%v", err)
 	}
-	return newAccess(c, conn), nil
+	return c.accepted(ctx, conn, request.Links)
 }
 
 func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.Name, error) {

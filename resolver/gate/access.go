@@ -33,7 +33,12 @@ func (g *Gate) allow(ctx context.Context, name grant.Name, key jws.Multikey, act
 			return err
 		}
 		recall(t, accounts+string(content.Iss), &holder)
-		if p := (place{}); recall(t, places+f.Path, &p) && p.belongsTo(content.Iss) && !holder.Blocked {
+		switch p := (place{}); {
+		case holder.Blocked:
+		case content.LinksAlone():
+			p = t.allPlaces(content.Iss)
+			f.Strands = p.strands()
+		case recall(t, places+f.Path, &p) && p.belongsTo(content.Iss):
 			f.Strands = p.strands()
 		}
 		recall(t, a.accessesKey(), &f.Accesses)

@@ -78,6 +78,12 @@ func (g *Gate) checkDeposit(c *call, who *client, given *grant.Grant) (d grant.D
 	}
 	var all []place
 	err = g.store.view(ctx, func(t *rows) error {
+		if given.LinksAlone() {
+			all = []place{t.allPlaces(who.id)}
+			if all[0].inRecord(who.Record) == nil {
+				return grant.Errorf(grant.NotYours, "this passport has no ready place here: deposit the grant at a vault of hers")
+			}
+		}
 		for _, path := range given.Paths {
 			p, ok := t.placeOf(who.id, path)
 			if !ok || p.inRecord(who.Record) == nil {
@@ -116,6 +122,17 @@ func (p *place) strands() []grant.Strand {
 	all := make([]grant.Strand, len(p.Strands))
 	for i, s := range p.Strands {
 		all[i] = s.Strand
+	}
+	return all
+}
+
+// allPlaces returns a place without a path that has the disclosures of all her places. A grant for links alone holds
+// while one of them is in her record.
+func (t *rows) allPlaces(holder registry.ID) (all place) {
+	for _, p := range t.placesOf(holder) {
+		if p.belongsTo(holder) {
+			all.Strands = append(all.Strands, p.Strands...)
+		}
 	}
 	return all
 }
@@ -182,7 +199,11 @@ func (g *Gate) confirm(t *rows, given *grant.Grant, row grantRow) (string, error
 	}
 	var signed grantTexts
 	t.get(texts+string(given.Name), &signed)
-	return signed.Granted, grant.CheckScope(&given.Content, &grant.Facts{Now: g.now(), Deposit: row.Deposit, Path: given.Paths[0]})
+	f := grant.Facts{Now: g.now(), Deposit: row.Deposit}
+	if !given.LinksAlone() {
+		f.Path = given.Paths[0]
+	}
+	return signed.Granted, grant.CheckScope(&given.Content, &f)
 }
 
 // grantsOf returns a page of a holder's grants, and the cursor of the next one.

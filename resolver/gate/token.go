@@ -95,6 +95,13 @@ func (g *Gate) grantToken(c *call, name grant.Name, a *grant.Assertion, answer *
 	if err != nil {
 		return "", err
 	}
+	if row.Content.LinksAlone() {
+		if _, err := g.allow(ctx, name, key, "", func([]string) string { return "" }); err != nil {
+			return "", err
+		}
+		answer.Grant = signed.Grant
+		return key, nil
+	}
 	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
 	var refusal error
 	for _, path := range row.Content.Paths {

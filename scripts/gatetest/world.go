@@ -182,6 +182,18 @@ func (w *World) Provider(endpoint string) Organisation {
 		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}})
 }
 
+// Attestor returns an attestor with this domain, and no server.
+func (w *World) Attestor(domain string) Organisation {
+	return w.organisation(registry.Record{Name: "Telecom", Domain: domain, Roles: []registry.Role{registry.RoleAttestor}})
+}
+
+// Attest returns an attestation of the mobile number +33612345678, for 30 days from now.
+func (o Organisation) Attest(p Passport) *grant.Attestation {
+	now := o.w.Now().Unix()
+	return rogue.Must(grant.Attested{Sub: p.ID, Kind: grant.LinkMobile, Assurance: grant.AssuranceSubstantial, Iat: now,
+		Exp: now + 30*86400, Claims: map[string]any{"phone_number": "+33612345678"}}.Sign(o.Signer))
+}
+
 // Passport is a passport with the keys grant-1 and auth-1.
 type Passport struct {
 	*Record

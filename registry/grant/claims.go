@@ -1,0 +1,178 @@
+package grant
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dcann/dcann/registry/dpv"
+)
+
+// LinkKind is the kind of identity that an attestor confirms.
+type LinkKind string
+
+// The kinds. FORMAT.md lists their claims.
+const (
+	LinkPassport  LinkKind = "passport" // a state's passport or identity card
+	LinkMobile    LinkKind = "mobile"
+	LinkBroadband LinkKind = "broadband"
+	LinkBank      LinkKind = "bank"
+)
+
+const vctPrefix = LinkDetailType + ":"
+
+var linkKinds = map[LinkKind]struct {
+	label  string
+	claims []string
+}{
+	LinkPassport:  {"passport or identity card", []string{"given_name", "family_name", "birthdate", "age_over_18"}},
+	LinkMobile:    {"mobile contract", []string{"phone_number"}},
+	LinkBroadband: {"broadband contract", []string{"name", "address"}},
+	LinkBank:      {"bank account", []string{"name", "iban"}},
+}
+
+// ParseLinkKind reads a kind, or its vct. The error's kind is Invalid.
+func ParseLinkKind(s string) (LinkKind, error) {
+	k := LinkKind(strings.TrimPrefix(s, vctPrefix))
+	if _, ok := linkKinds[k]; !ok {
+		return "", invalid("%.40q is no kind of link: expected passport, mobile, broadband or bank", s)
+	}
+	return k, nil
+}
+
+// kindOf reads the vct of a signed text.
+func kindOf(vct string) (LinkKind, error) {
+	k, err := ParseLinkKind(vct)
+	if err != nil || k.VCT() != vct {
+		return "", invalid("vct %.40q: expected %s and passport, mobile, broadband or bank", vct, vctPrefix)
+	}
+	return k, nil
+}
+
+// VCT returns the kind's name in signed texts.
+func (k LinkKind) VCT() string { return vctPrefix + string(k) }
+
+// Claims returns the names of the claims that the kind may have.
+func (k LinkKind) Claims() []string { return slices.Clone(linkKinds[k].claims) }
+
+func (k LinkKind) checkName(claim string) error {
+	if all := linkKinds[k].claims; !slices.Contains(all, claim) {
+		return invalid("a link of the kind %s has no claim %.40q: expected %s", k, claim, strings.Join(all, ", "))
+	}
+	return nil
+}
+
+// CheckClaim checks that the kind has the claim, and that the value is of its form: a string, a bool, or for an
+// address a map[string]any of strings. The error's kind is Invalid. It does not repeat the value.
+func (k LinkKind) CheckClaim(claim string, value any) error {
+	if err := k.checkName(claim); err != nil {
+		return err
+	}
+	if c := linkClaims[claim]; !c.valid(value) {
+		return invalid("the claim %s: expected %s", claim, c.form)
+	}
+	return nil
+}
+
+// Assurance says how well an attestor has checked a person.
+type Assurance string
+
+// The levels of eIDAS, the lowest first.
+const (
+	AssuranceLow         Assurance = "low"
+	AssuranceSubstantial Assurance = "substantial"
+	AssuranceHigh        Assurance = "high"
+)
+
+// ParseAssurance reads a level. The error's kind is Invalid.
+func ParseAssurance(s string) (Assurance, error) {
+	if Assurance(s).rank() < 0 {
+		return "", invalid("assurance %.20q: expected low, substantial or high", s)
+	}
+	return Assurance(s), nil
+}
+
+func (a Assurance) rank() int {
+	return slices.Index([]Assurance{AssuranceLow, AssuranceSubstantial, AssuranceHigh}, a)
+}
+
+const textForm = "a text of 1 to 200 bytes, without control characters"
+
+var linkClaims = map[string]struct {
+	label, class, form string
+	valid              func(any) bool
+}{
+	"given_name":   {"first name", "Name", textForm, isText},
+	"family_name":  {"last name", "Name", textForm, isText},
+	"name":         {"name", "Name", textForm, isText},
+	"birthdate":    {"date of birth", "BirthDate", "a date such as 1990-12-31", isDate},
+	"age_over_18":  {"being 18 or older", "AgeRange", "true or false", func(v any) bool { _, ok := v.(bool); return ok }},
+	"phone_number": {"mobile number", "TelephoneNumber", "+ and 7 to 15 digits, such as +33612345678", isPhoneNumber},
+	"iban":         {"IBAN", "BankAccount", "an IBAN in upper case, without spaces, with right check digits", isIBAN},
+	"address": {"address", "PhysicalAddress",
+		"some of street_address, postal_code, locality, region, country and formatted, each " + textForm, isAddress},
+}
+
+// withClasses returns the permission as the company's accredited use must cover it: with the classes of these claims.
+func (p Permission) withClasses(claims []string) Permission {
+	for _, claim := range claims {
+		if class := dpv.PersonalDataPrefix + linkClaims[claim].class; !slices.Contains(p.Class, class) {
+			p.Class = append(slices.Clip(p.Class), class)
+		}
+	}
+	return p
+}
+
+var (
+	phonePattern = regexp.MustCompile(`^\+[1-9][0-9]{6,14}$`)
+	ibanPattern  = regexp.MustCompile(`^[A-Z]{2}[0-9]{2}[A-Z0-9]{11,30}$`)
+)
+
+func isText(v any) bool {
+	s, _ := v.(string)
+	return s != "" && len(s) <= 200 && utf8.ValidString(s) && !strings.ContainsFunc(s, func(c rune) bool {
+		return unicode.IsControl(c) || 0x202a <= c && c <= 0x202e || 0x2066 <= c && c <= 0x2069
+	})
+}
+
+func isDate(v any) bool {
+	s, _ := v.(string)
+	_, err := time.Parse(time.DateOnly, s)
+	return err == nil
+}
+
+func isPhoneNumber(v any) bool {
+	s, _ := v.(string)
+	return phonePattern.MatchString(s)
+}
+
+// isIBAN checks the digits by ISO 7064, mod 97-10.
+func isIBAN(v any) bool {
+	s, _ := v.(string)
+	if !ibanPattern.MatchString(s) {
+		return false
+	}
+	rest := 0
+	for _, c := range s[4:] + s[:4] {
+		if c <= '9' {
+			rest = (rest*10 + int(c-'0')) % 97
+		} else {
+			rest = (rest*100 + int(c-'A') + 10) % 97
+		}
+	}
+	return rest == 1
+}
+
+func isAddress(v any) bool {
+	parts, _ := v.(map[string]any)
+	for name, part := range parts {
+		known := []string{"street_address", "postal_code", "locality", "region", "country", "formatted"}
+		if !slices.Contains(known, name) || !isText(part) {
+			return false
+		}
+	}
+	return len(parts) > 0
+}

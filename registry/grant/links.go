@@ -1,0 +1,194 @@
+package grant
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// The types of the authorization details that ask for links.
+const (
+	LinkDetailType    = "urn:dcann:link"
+	purposeDetailType = "urn:dcann:purpose" // in place of DetailType, in a request for links alone
+)
+
+// LinkAsk asks for one identity link (DESIGN 16.1). Without claims, the company learns only that an attestor knows
+// the holder. The company's accredited use must have the class of each claim.
+type LinkAsk struct {
+	Kind      LinkKind  `json:"kind"`
+	Claims    []string  `json:"claims,omitempty"`   // that she must show
+	Optional  []string  `json:"optional,omitempty"` // that she may withhold
+	Assurance Assurance `json:"assurance,omitzero"` // the lowest that is taken; empty for any
+}
+
+type linkDetail struct {
+	Type      string    `json:"type"`
+	VCT       string    `json:"vct"`
+	Claims    []string  `json:"claims,omitempty"`
+	Optional  []string  `json:"optional,omitempty"`
+	Assurance Assurance `json:"assurance,omitzero"`
+}
+
+func (l LinkAsk) detail() linkDetail {
+	return linkDetail{LinkDetailType, l.Kind.VCT(), l.Claims, l.Optional, l.Assurance}
+}
+
+func readLinkDetail(text jsontext.Value) (LinkAsk, error) {
+	var d linkDetail
+	switch err := jws.DecodeJSON(text, &d); {
+	case err != nil:
+		return LinkAsk{}, err
+	case d.Type != LinkDetailType:
+		return LinkAsk{}, invalid("type %.40q: expected %s", d.Type, LinkDetailType)
+	case empty(d.Claims) || empty(d.Optional):
+		return LinkAsk{}, invalid("claims or optional is empty: leave it out")
+	}
+	kind, err := kindOf(d.VCT)
+	return LinkAsk{kind, d.Claims, d.Optional, d.Assurance}, err
+}
+
+// empty reports whether a member is there, with an array of nothing.
+func empty[T any](s []T) bool { return s != nil && len(s) == 0 }
+
+func checkLinkAsks(links []LinkAsk) error {
+	for i, l := range links {
+		if slices.ContainsFunc(links[:i], func(o LinkAsk) bool { return o.Kind == l.Kind }) {
+			return invalid("the link of the kind %s is asked for twice", l.Kind)
+		}
+		if _, err := ParseAssurance(string(l.Assurance)); err != nil && l.Assurance != "" {
+			return err
+		}
+		all := l.all()
+		for j, claim := range all {
+			if err := l.Kind.checkName(claim); err != nil {
+				return err
+			}
+			if slices.Contains(all[:j], claim) {
+				return invalid("the claim %s is asked for twice", claim)
+			}
+		}
+	}
+	return nil
+}
+
+func (l LinkAsk) all() []string { return slices.Concat(l.Claims, l.Optional) }
+
+// Fits checks that an attestation has the kind, the level and the claims that are demanded. It does not verify it.
+// The error's kind is Invalid.
+func (l LinkAsk) Fits(a *Attestation) error {
+	switch {
+	case a.Kind != l.Kind:
+		return invalid("the link is of the kind %s: expected %s", a.Kind, l.Kind)
+	case a.Assurance.rank() < l.Assurance.rank():
+		return invalid("the %s link has the assurance %s: expected at least %s", a.Kind, a.Assurance, l.Assurance)
+	}
+	for _, claim := range l.Claims {
+		if _, ok := a.Claims[claim]; !ok {
+			return invalid("the %s link lacks the claim %s", a.Kind, claim)
+		}
+	}
+	return nil
+}
+
+// LinksAlone reports whether the company asks for links, and for no strand.
+func (a Ask) LinksAlone() bool { return len(a.Links) > 0 && len(a.Actions) == 0 }
+
+// LinksAlone reports whether the grant shows links, and gives no strand.
+func (c *Content) LinksAlone() bool { return len(c.Links) > 0 && len(c.Paths) == 0 }
+
+// needs returns the permission that an accredited use must cover.
+func (a Ask) needs() Permission {
+	p := a.Permission
+	for _, l := range a.Links {
+		p = p.withClasses(l.all())
+	}
+	return p
+}
+
+func (c *Content) needs() Permission {
+	p := c.Permission
+	for _, a := range c.Shown() {
+		p = p.withClasses(a.claimNames())
+	}
+	return p
+}
+
+// Shown returns the attestations in Links. They may still be forged: see Attestation.Verify. In content that Parse
+// has not checked, those of a wrong form are left out.
+func (c *Content) Shown() (all []*Attestation) {
+	for _, text := range c.Links {
+		if a, err := ParseAttestation(text); err == nil {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+func (c *Content) checkLinks() error {
+	switch {
+	case empty(c.Links) || c.Links != nil && empty(c.Paths):
+		return invalid("links or paths is empty: leave it out")
+	case c.Links != nil && c.Open():
+		return invalid("an open grant has no links")
+	}
+	var kinds []LinkKind
+	for i, text := range c.Links {
+		switch a, err := ParseAttestation(text); {
+		case err != nil:
+			return invalid("links[%d]: %v", i, err)
+		case a.Sub != c.Iss:
+			return invalid("links[%d] is about %s: expected an attestation of %s", i, a.Sub, c.Iss)
+		case slices.Contains(kinds, a.Kind):
+			return invalid("links[%d]: expected at most one link of the kind %s", i, a.Kind)
+		default:
+			kinds = append(kinds, a.Kind)
+		}
+	}
+	return nil
+}
+
+// Answers checks that the grant shows exactly the links that were asked for, and no claim beyond them. It does not
+// verify them. The error's kind is Invalid.
+func (c *Content) Answers(asked []LinkAsk) error {
+	shown := c.Shown()
+	for _, l := range asked {
+		i := slices.IndexFunc(shown, func(a *Attestation) bool { return a.Kind == l.Kind })
+		if i < 0 {
+			return invalid("the grant shows no link of the kind %s", l.Kind)
+		}
+		if err := l.Fits(shown[i]); err != nil {
+			return err
+		}
+		if !subset(shown[i].claimNames(), l.all()) {
+			return invalid("the %s link shows a claim that was not asked for", l.Kind)
+		}
+	}
+	if len(c.Links) != len(asked) {
+		return invalid("the grant shows a link that was not asked for")
+	}
+	return nil
+}
+
+// sentence says what the company sees of a link.
+func (l LinkAsk) sentence() string {
+	labels := func(claims []string) string {
+		var all []string
+		for _, claim := range claims {
+			all = append(all, linkClaims[claim].label)
+		}
+		return strings.Join(all, ", ")
+	}
+	s := "They see who has confirmed your " + linkKinds[l.Kind].label + ", and "
+	if len(l.Claims) == 0 {
+		s += "none of its details"
+	} else {
+		s += "of its details only: " + labels(l.Claims)
+	}
+	if len(l.Optional) > 0 {
+		s += "; if you agree, also: " + labels(l.Optional)
+	}
+	return s + "."
+}

@@ -1,0 +1,207 @@
+package grant_test
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+var bank = grant.Signer{ID: idOf("bank"), KeyID: "sign-1", Key: seeded(11)}
+
+const iban = "DE89370400440532013000"
+
+func attested() grant.Attested {
+	return grant.Attested{Iss: bank.ID, Sub: alice.ID, Kind: grant.LinkBank, Assurance: grant.AssuranceSubstantial, Iat: now.Unix(),
+		Exp: now.Unix() + 90*86400, Claims: map[string]any{"name": "Zoë <b>", "iban": iban}}
+}
+
+func attestor() grant.Party {
+	return grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleAttestor}}, Standing: registry.OrgActive,
+		Keyring: registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}}}
+}
+
+func TestAttestationsOfTheWrongForm(t *testing.T) {
+	a, other := must(attested().Sign(bank)), must(attested().Sign(bank))
+	if again := must(grant.ParseAttestation(a.Text())); !reflect.DeepEqual(again.Attested, attested()) {
+		t.Fatalf("read again: %+v", again.Attested)
+	}
+	bare := a.Show()
+	own, foreign := strings.TrimPrefix(a.Show("iban"), bare), strings.TrimPrefix(other.Show("iban"), other.Show())
+	plain := string(must(jws.DecodeBase64(strings.TrimSuffix(own, "~"))))
+	altered := jws.EncodeBase64([]byte(strings.Replace(plain, iban, "GB82WEST12345698765432", 1)))
+	with := func(typ, old, by string) string {
+		payload := strings.Replace(string(must(jws.DecodeBase64(strings.Split(bare, ".")[1]))), old, by, 1)
+		return must(jws.Sign(bank.Key, string(bank.ID)+"#sign-1", typ, []byte(payload))).Compact() + "~"
+	}
+	for text, want := range map[string]string{
+		bare + altered + "~":             "altered",
+		bare + own + own:                 "twice",
+		bare + foreign:                   "another attestation",
+		bare + "~":                       "altered",
+		bare + own + "a.b.c":             "key binding",
+		strings.TrimSuffix(bare, "~"):    "does not end",
+		bare + strings.Repeat("~", 4096): "at most 4096",
+
+		with(grant.TypGrant, "", ""):                                      "header.typ",
+		with(grant.TypAttestation, "1802776000", "1802776001"):            "at most 90 days",
+		with(grant.TypAttestation, "urn:dcann:link:bank", "bank"):         "vct",
+		with(grant.TypAttestation, "link:bank", "link:mobile") + own:      "has no claim",
+		with(grant.TypAttestation, "substantial", "total"):                "assurance",
+		with(grant.TypAttestation, "sha-256", "md5"):                      "_sd_alg",
+		with(grant.TypAttestation, `"_sd":[`, `"iban":"x","_sd":[`):       "iban",
+		with(grant.TypAttestation, `"iss":"did:dcann:xz`, `"iss":"did:x`): "iss",
+	} {
+		if _, err := grant.ParseAttestation(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v: expected %q", err, want)
+		}
+	}
+}
+
+func TestTheValuesOfClaims(t *testing.T) {
+	for _, c := range []struct {
+		kind  grant.LinkKind
+		claim string
+		good  any
+		bad   []any
+	}{
+		{grant.LinkMobile, "phone_number", "+33612345678", []any{"0612345678", "+33 6 12", "+33612345678\n", 33612345678.0}},
+		{grant.LinkBank, "iban", iban, []any{"DE88370400440532013000", strings.ToLower(iban)}},
+		{grant.LinkPassport, "birthdate", "2000-02-29", []any{"2001-02-29", "2000-2-9", "2000"}},
+		{grant.LinkPassport, "age_over_18", false, []any{"true", nil}},
+		{grant.LinkPassport, "given_name", "李", []any{"", "a\x1b[2J", "\u202eb", strings.Repeat("x", 201), "\xff"}},
+		{grant.LinkBroadband, "address", map[string]any{"locality": "Lyon"},
+			[]any{"Lyon", map[string]any{}, map[string]any{"town": "Lyon"}, map[string]any{"postal_code": 69001.0}}},
+	} {
+		a := attested()
+		a.Kind = c.kind
+		for i, value := range append([]any{c.good}, c.bad...) {
+			a.Claims = map[string]any{c.claim: value}
+			if _, err := a.Sign(bank); (err == nil) != (i == 0) {
+				t.Errorf("%s %q: %v", c.claim, value, err)
+			}
+		}
+	}
+}
+
+func TestWhenAnAttestationCounts(t *testing.T) {
+	a, hour := must(attested().Sign(bank)), registry.MillisOf(now.Add(time.Hour))
+	for name, c := range map[string]struct {
+		edit  func(*grant.Party)
+		after time.Duration
+		want  grant.Reason
+	}{
+		"at its end":       {after: 90*24*time.Hour - time.Second},
+		"after its end":    {after: 90 * 24 * time.Hour, want: grant.LinkExpired},
+		"before it begins": {after: -61 * time.Second, want: grant.LinkExpired},
+		"suspended":        {edit: func(p *grant.Party) { p.Standing = registry.OrgSuspended }, want: grant.AttestorInactive},
+		"no such role":     {edit: func(p *grant.Party) { p.Record = company().Record }, want: grant.AttestorInactive},
+		"no proof":         {edit: func(p *grant.Party) { p.Unproved = grant.Errorf(grant.Unverifiable, "") }, want: grant.Unverifiable},
+		"another key":      {edit: func(p *grant.Party) { p.Keyring[0].Key = shop.Key.Public().Multikey() }, want: grant.FalseLink},
+		"retired later":    {edit: func(p *grant.Party) { p.Keyring[0].Until = hour }},
+		"retired earlier":  {edit: func(p *grant.Party) { p.Keyring[0].Until = hour.Add(-2 * time.Hour) }, want: grant.KeyGone},
+		"stolen later":     {edit: func(p *grant.Party) { p.Keyring[0].Until, p.Keyring[0].Stolen = hour, true }, want: grant.KeyGone},
+	} {
+		p := attestor()
+		if c.edit != nil {
+			c.edit(&p)
+		}
+		if err := a.Verify(p, alice.ID, now.Add(c.after)); grant.ReasonOf(err) != c.want || (err == nil) != (c.want == "") {
+			t.Errorf("%s: got %v, expected %q", name, err, c.want)
+		}
+	}
+	if err := a.Verify(attestor(), idOf("bob"), now); !errors.Is(err, grant.NotYours) {
+		t.Errorf("for another passport: %v", err)
+	}
+}
+
+func askAlone() grant.Ask {
+	a := ask()
+	a.Permission = grant.Permission{Purpose: purpose}
+	a.Links = []grant.LinkAsk{{Kind: grant.LinkBank, Claims: []string{"iban"}, Optional: []string{"name"}, Assurance: "substantial"}}
+	return a
+}
+
+func TestAskingForLinks(t *testing.T) {
+	r, accredited := must(askAlone().Sign(shop, now, time.Minute)), company()
+	if !reflect.DeepEqual(r.Ask, askAlone()) || !strings.Contains(r.Words().Enforced[0], "only: IBAN; if you agree, also: name") {
+		t.Errorf("%+v: %q", r.Ask, r.Words())
+	}
+	accredited.Uses[0].Max.Frequency = registry.Frequency{N: 1, Per: 30}
+	for i, class := range []string{"BankAccount", "Name"} {
+		accredited.Uses[0].Class = append(accredited.Uses[0].Class, "https://w3id.org/dpv/pd#"+class)
+		if err := r.Check(accredited, now); (i == 0) != errors.Is(err, grant.UseNotAccredited) || i == 1 && err != nil {
+			t.Errorf("accredited up to %s: %v", class, err)
+		}
+	}
+	for want, edit := range map[string]func(*grant.Ask){
+		"kind bank is asked for twice": func(a *grant.Ask) { a.Links = append(a.Links, a.Links[0]) },
+		"iban is asked for twice":      func(a *grant.Ask) { a.Links[0].Optional = []string{"iban"} },
+		"has no claim":                 func(a *grant.Ask) { a.Links[0].Claims = []string{"phone_number"} },
+		"vct":                          func(a *grant.Ask) { a.Links[0].Kind = "email" },
+		"assurance":                    func(a *grant.Ask) { a.Links[0].Assurance = "total" },
+		"no actions, class":            func(a *grant.Ask) { a.Class = []string{purchases} },
+		"actions is empty":             func(a *grant.Ask) { a.Links = nil },
+	} {
+		a := askAlone()
+		edit(&a)
+		if _, err := a.Sign(shop, now, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v: expected %q", err, want)
+		}
+	}
+}
+
+func TestAGrantShowsWhatWasAskedFor(t *testing.T) {
+	signed := func(edit func(*grant.Attested)) string { a := attested(); edit(&a); return must(a.Sign(bank)).Text() }
+	a, r := must(attested().Sign(bank)), must(askAlone().Sign(shop, now, time.Minute))
+	mobile := signed(func(a *grant.Attested) {
+		a.Kind, a.Claims = grant.LinkMobile, map[string]any{"phone_number": "+33612345678"}
+	})
+	for _, c := range []struct {
+		want  string
+		links []string
+	}{
+		{"<nil>", []string{a.Show("iban")}},
+		{"<nil>", []string{a.Text()}},
+		{"lacks the claim iban", []string{a.Show("name")}},
+		{"no link of the kind bank", []string{mobile}},
+		{"link that was not asked for", []string{a.Text(), mobile}},
+		{"at most one", []string{a.Text(), a.Text()}},
+		{"at least substantial", []string{signed(func(a *grant.Attested) { a.Assurance = grant.AssuranceLow })}},
+		{"expected an attestation of", []string{signed(func(a *grant.Attested) { a.Sub = idOf("bob") })}},
+		{"paths has 0", nil},
+	} {
+		content := r.Approve(vault.ID, nil, 4, 0, now)
+		content.Links = c.links
+		g, err := content.Sign(alice)
+		if err == nil {
+			err = r.AnsweredBy(&g.Content, shop.ID)
+		}
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("got %v: expected %q", err, c.want)
+		}
+	}
+	if err := (&grant.Content{Links: []string{a.Text()}}).Answers([]grant.LinkAsk{{Kind: grant.LinkBank}}); err == nil {
+		t.Error("a claim that was not asked for is taken")
+	}
+}
+
+func FuzzAttestation(f *testing.F) {
+	seed := must(attested().Sign(bank))
+	tail := strings.TrimPrefix(seed.Text(), seed.Show())
+	fuzzParts(f, seed.Show(), func(t *testing.T, text string) {
+		a, err := grant.ParseAttestation(text + tail)
+		if err != nil {
+			return
+		}
+		if err := a.Verify(attestor(), alice.ID, now); (err == nil) != (text == seed.Show()) || a.Text() != text+tail {
+			t.Errorf("%s: %v", a.Text(), err)
+		}
+	})
+}

@@ -1,0 +1,50 @@
+package company
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// VerifyLinks checks that a grant shows the links that were asked for, and that each counts now: its attestor is
+// active and accredited as one, has signed it with a key that counts, and says it of the grant's passport. g is a
+// grant that an Access has given. Accept calls it; call it again to learn whether the links of a stored grant, or of
+// its successor, still count. Any accredited attestor passes: look at Iss to take only some.
+//
+// The reason is WrongAnswer, or one of grant.Attestation.Verify.
+func (c *Company) VerifyLinks(ctx context.Context, g *grant.Grant, asked []grant.LinkAsk) ([]*grant.Attestation, error) {
+	if err := g.Answers(asked); err != nil {
+		return nil, grant.Errorf(WrongAnswer, "%v", err)
+	}
+	links := g.Shown()
+	for _, a := range links {
+		err := c.withParty(ctx, a.Iss, func(attestor grant.Party) error { return a.Verify(attestor, g.Iss, time.Now()) })
+		if err != nil {
+			return nil, err
+		}
+	}
+	return links, nil
+}
+
+// accepted returns the Access of a grant that answers a request, if its links count.
+func (c *Company) accepted(ctx context.Context, conn *connection, asked []grant.LinkAsk) (*Access, error) {
+	links, err := c.VerifyLinks(ctx, conn.grant, asked)
+	if err != nil {
+		return nil, err
+	}
+	a := newAccess(c, conn)
+	a.links = links
+	return a, nil
+}
+
+// Link returns the link of this kind, as it was verified when the grant was accepted. It is nil if that kind was not
+// asked for, and after Resume: see VerifyLinks.
+func (a *Access) Link(kind grant.LinkKind) *grant.Attestation {
+	for _, l := range a.links {
+		if l.Kind == kind {
+			return l
+		}
+	}
+	return nil
+}
