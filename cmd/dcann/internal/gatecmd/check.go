@@ -3,9 +3,7 @@ package gatecmd
 import (
 	"context"
 	"io"
-	"os"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -25,28 +23,13 @@ func Gate() process.Kind {
 				return []error{err}
 			}
 			_, key := s.gateConfig(a)
-			errs := []error{key, s.CheckLog(), process.CheckCertificate(s.service.TLSCert, s.service.TLSKey, a.Now()), s.checkTrust(a)}
+			errs := []error{key, s.CheckLog(), process.CheckCertificate(s.service.TLSCert, s.service.TLSKey, a.Now()), s.registries.Try(a)}
 			if s.stores.upstream != "" { // the other stores cannot be opened without a write or a connection
 				errs = append(errs, s.stores.openFiles(context.Background(), "", new(stores)))
 			}
 			return errs
 		}
 	}}
-}
-
-// checkTrust reads whom the gate believes, with an empty directory in place of its own.
-func (s *settings) checkTrust(a *cli.Session) error {
-	data, err := os.MkdirTemp("", "dcann-check-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(data)
-	a.Registry = "http://127.0.0.1:7400" // the default of --registry, for a trust file without addresses
-	r, err := s.registries.open(a, data, prometheus.NewRegistry())
-	if err == nil {
-		r.close()
-	}
-	return err
 }
 
 // ShowBackup verifies a gate's backup, and says what it holds.

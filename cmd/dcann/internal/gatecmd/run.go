@@ -77,7 +77,7 @@ type Readiness struct {
 type server struct {
 	log        *slog.Logger
 	service    *service.Service
-	registries *registries
+	registries *process.Registries
 	monitor    *monitor
 	gate       *gate.Gate
 	private    map[net.Listener]http.Handler // the operator's socket, and the address of --monitor
@@ -124,10 +124,10 @@ func (v *server) open(ctx context.Context, a *cli.Session, s *settings) error {
 	v.closers = append(v.closers, func() error { return process.Unannounce(s.readyFile) })
 	data := s.service.Data
 	v.monitor = newMonitor(v.service, data)
-	if v.registries, err = s.registries.open(a, data, v.monitor.metrics); err != nil {
+	if v.registries, err = s.registries.Open(a, data, v.monitor.metrics); err != nil {
 		return err
 	}
-	v.closers = append(v.closers, func() error { v.registries.close(); return nil })
+	v.closers = append(v.closers, func() error { v.registries.Close(); return nil })
 	stores, err := s.stores.open(ctx, data)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (v *server) open(ctx context.Context, a *cli.Session, s *settings) error {
 		v.log.Warn("the files are under --data, so no second gate may use --store: give several gates --bucket or --upstream")
 	}
 	config.Rows, config.Blobs, config.Upstream = stores.rows, stores.blobs, stores.upstream
-	config.Trust, config.Resolver = v.registries.trust, v.registries.options
+	config.Trust, config.Resolver = v.registries.Trust, v.registries.Options
 	config.Log, config.OnAnswer = v.log, v.monitor.count
 	config.HasRoom = func() bool {
 		free, err := files.Free(data)
@@ -199,7 +199,7 @@ func (v *server) serve(parent context.Context, readyFile string, manager *proces
 		work.Go(func() { stop(v.servePrivate(ctx, l, handler)) })
 	}
 	work.Go(func() { stop(v.watch(ctx, readyFile)) })
-	work.Go(func() { v.registries.follow(ctx, v.log) })
+	work.Go(func() { v.registries.Follow(ctx, v.log) })
 	work.Go(func() { manager.Live(ctx, func(context.Context) error { return v.monitor.stuck() }) })
 	<-ctx.Done()
 	v.log.Info("stopping")
@@ -223,7 +223,7 @@ func (v *server) servePrivate(ctx context.Context, l net.Listener, handler http.
 // watch looks at the gate until ctx is done. It writes the ready file when the gate is ready for the first time.
 func (v *server) watch(ctx context.Context, readyFile string) error {
 	for announced := false; ; {
-		v.monitor.look(ctx, v.gate, v.registries.warning(), v.log)
+		v.monitor.look(ctx, v.gate, v.registries.Warning(), v.log)
 		if !announced && v.monitor.notReady() == nil {
 			announced, v.readiness.Issuer = true, v.gate.Issuer()
 			if err := process.Announce(v.readiness, readyFile); err != nil {

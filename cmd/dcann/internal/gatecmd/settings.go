@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -33,7 +34,7 @@ type settings struct {
 
 	service    service.Config
 	stores     storeSettings
-	registries registrySettings
+	registries process.RegistrySettings
 	limits     gate.Limits
 
 	provider, signKey         string
@@ -41,6 +42,7 @@ type settings struct {
 	revocations               string
 	invitations               bool
 	minFree                   uint64
+	outage                    time.Duration
 }
 
 // newSettings gives c the flags with these names, or all of them if there are no names.
@@ -60,7 +62,9 @@ func (s *settings) add(f *pflag.FlagSet) {
 	s.Flags.Add(f)
 	process.AddPassphrase(f)
 	s.stores.add(f)
-	s.registries.add(f)
+	s.registries.Add(f)
+	f.DurationVar(&s.outage, "outage", gate.DefaultOutage,
+		"how long reads under a grant go on while a country is unreachable: 5m to 12h")
 	s.addLimits(f)
 	c := &s.service
 	f.StringVar(&s.provider, "provider", "", "identifier of the organisation that runs the vault")
@@ -118,8 +122,9 @@ func (s *settings) check() (err error) {
 	if s.service.TrustedProxies, err = s.TrustedProxies(); err != nil {
 		return err
 	}
-	return cmp.Or(cli.ConfigError(s.service.Validate()), between("shutdown-grace", s.service.Grace, 0, time.Hour),
-		s.checkAdmin(), s.checkLimits(), s.stores.check(), s.registries.check())
+	return cmp.Or(cli.ConfigError(s.service.Validate()), process.Between("shutdown-grace", s.service.Grace, 0, time.Hour),
+		s.checkAdmin(), s.checkLimits(), s.stores.check(), s.registries.Check(),
+		process.Between("outage", s.outage, proof.MaxAge, 12*time.Hour))
 }
 
 // checkLimits refuses 0, which means the default to package gate, and "none" or "no limit" to people.
@@ -172,7 +177,7 @@ func (s *settings) gateConfig(a *cli.Session) (gate.Config, error) {
 		return gate.Config{}, cli.Usage(fmt.Errorf("--sign-key: %w", err))
 	}
 	return gate.Config{
-		Provider: registry.ID(s.provider), Key: key, KeyID: id, Outage: s.registries.outage,
+		Provider: registry.ID(s.provider), Key: key, KeyID: id, Outage: s.outage,
 		Revocations: s.revocationsPath(), Invitations: s.invitations, Limits: s.limits,
 		TrustedProxies: s.service.TrustedProxies, LimitLoopback: s.service.LimitLoopback,
 	}, nil

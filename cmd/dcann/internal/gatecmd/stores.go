@@ -25,8 +25,6 @@ const (
 	rowsFile        = "gate.db"
 	filesDir        = "files"
 	revocationsFile = "revocations"
-	resolverDir     = "resolver"
-	zoneDir         = "zone"
 	socketFile      = "admin.sock"
 )
 

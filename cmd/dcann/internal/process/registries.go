@@ -1,4 +1,4 @@
-package gatecmd
+package process
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,25 +16,30 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
-// registrySettings say which registries a gate believes.
-type registrySettings struct {
-	trust, ca                    string
-	proxyAll                     bool
-	nodes                        []string
-	zone                         cli.ZoneFlags
-	zoneRefresh, refresh, outage time.Duration
+// The directories below a server's data: what its resolver has proved, and its copy of the root zone.
+const (
+	resolverDir = "resolver"
+	zoneDir     = "zone"
+)
+
+// RegistrySettings say which registries the server of an organisation believes.
+type RegistrySettings struct {
+	trust, ca            string
+	proxyAll             bool
+	nodes                []string
+	zone                 cli.ZoneFlags
+	zoneRefresh, refresh time.Duration
 }
 
-func (s *registrySettings) add(f *pflag.FlagSet) {
+// Add adds the flags to f.
+func (s *RegistrySettings) Add(f *pflag.FlagSet) {
 	f.StringVar(&s.trust, "trust", "",
 		"trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
 	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
@@ -42,35 +48,37 @@ func (s *registrySettings) add(f *pflag.FlagSet) {
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
 	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a proved record is used without asking again: 1s to 5m")
-	f.DurationVar(&s.outage, "outage", gate.DefaultOutage,
-		"how long reads under a grant go on while a country is unreachable: 5m to 12h")
-	process.Mark(f, process.IsPath, "trust", "ca", "zone-root")
+	Mark(f, IsPath, "trust", "ca", "zone-root")
 }
 
-func (s *registrySettings) check() error {
-	return cmp.Or(between("zone-refresh", s.zoneRefresh, time.Second, time.Hour),
-		between("refresh", s.refresh, time.Second, proof.MaxAge), between("outage", s.outage, proof.MaxAge, 12*time.Hour))
+// Check checks the settings, and opens no file. The error is a usage error.
+func (s *RegistrySettings) Check() error {
+	return cmp.Or(Between("zone-refresh", s.zoneRefresh, time.Second, time.Hour),
+		Between("refresh", s.refresh, time.Second, proof.MaxAge))
 }
 
-func between(name string, d, least, most time.Duration) error {
+// Between returns a usage error if the setting with this name is out of its range.
+func Between(name string, d, least, most time.Duration) error {
 	if d < least || d > most {
 		return cli.Usagef("%s is %s: expected %s to %s", name, d, least, most)
 	}
 	return nil
 }
 
-// registries has the settings of a gate's resolver, and the root zone that it follows.
-type registries struct {
-	trust   resolver.Trust
-	options resolver.Options
+// Registries has the settings of a server's resolver, and the root zone that it follows.
+type Registries struct {
+	Trust   resolver.Trust
+	Options resolver.Options
+
+	signers *proof.Trust         // of the trust file
 	zone    *federation.Follower // nil with a trust file alone
 	refresh time.Duration        // of the zone
 }
 
-// open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
-func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.Registerer) (*registries, error) {
+// Open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
+func (s *RegistrySettings) Open(a *cli.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
 	a.CA, a.ProxyAll = cmp.Or(s.ca, a.CA), s.proxyAll || a.ProxyAll
-	r := &registries{refresh: s.zoneRefresh}
+	r := &Registries{refresh: s.zoneRefresh}
 	trust, err := s.openTrust(a, data, r)
 	if err != nil {
 		return nil, err
@@ -86,7 +94,7 @@ func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.
 	if r.zone != nil {
 		metrics.MustRegister(zonewatch.Metrics(r.zone))
 	}
-	r.trust, r.options = trust, resolver.Options{
+	r.Trust, r.Options = trust, resolver.Options{
 		Cache: resolver.Dir(filepath.Join(data, resolverDir)), Refresh: s.refresh, Transport: transport,
 		OnFetch: func(c registry.Country, e *resolver.Error) { fetches.WithLabelValues(string(c), resultOf(e)).Inc() },
 	}
@@ -104,7 +112,7 @@ func resultOf(e *resolver.Error) string {
 }
 
 // openTrust returns whom to believe. With a root zone, it sets r.zone.
-func (s *registrySettings) openTrust(a *cli.Session, data string, r *registries) (resolver.Trust, error) {
+func (s *RegistrySettings) openTrust(a *cli.Session, data string, r *Registries) (resolver.Trust, error) {
 	var text []byte
 	signers := new(proof.Trust)
 	if s.trust != "" {
@@ -116,10 +124,11 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *registries)
 			return nil, cli.Usage(fmt.Errorf("--trust: %w", err))
 		}
 	}
+	r.signers = signers
 	zone, err := s.zone.Config(a)
 	switch {
 	case errors.Is(err, cli.ErrNoZone) && s.trust == "":
-		return nil, cli.Usagef("expected --trust, or --zone and --zone-root: they say which registries the gate believes")
+		return nil, cli.Usagef("expected --trust, or --zone and --zone-root: they say which registries the server believes")
 	case errors.Is(err, cli.ErrNoZone):
 		nodes := s.nodes
 		if len(nodes) == 0 && !slices.ContainsFunc(signers.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
@@ -140,23 +149,54 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *registries)
 	return resolver.Demanding(r.zone, signers), r.zone.Load()
 }
 
-// follow refreshes the root zone, if there is one, until ctx is done.
-func (r *registries) follow(ctx context.Context, log *slog.Logger) {
+// Follow refreshes the root zone, if there is one, until ctx is done.
+func (r *Registries) Follow(ctx context.Context, log *slog.Logger) {
 	if r.zone != nil {
 		r.zone.Run(ctx, r.refresh, zonewatch.Reporter(r.zone, log))
 	}
 }
 
-// warning returns what is wrong with the root zone, or "".
-func (r *registries) warning() string {
+// Warning returns what is wrong with the root zone, or "".
+func (r *Registries) Warning() string {
 	if r.zone == nil {
 		return ""
 	}
 	return zonewatch.Warning(r.zone)
 }
 
-func (r *registries) close() {
+// Close releases the root zone.
+func (r *Registries) Close() {
 	if r.zone != nil {
 		r.zone.Close()
 	}
+}
+
+// Countries returns the countries of the root zone, or else those of the trust file.
+func (r *Registries) Countries() (all []registry.Country) {
+	if r.zone == nil {
+		for _, log := range r.signers.Logs() {
+			all = append(all, log.Country)
+		}
+	} else if zone := r.zone.Zone(); zone != nil {
+		for _, c := range zone.Countries.Countries {
+			all = append(all, c.Code)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// Try reads whom the server believes, with an empty directory in place of its own. It is for dcann config check.
+func (s *RegistrySettings) Try(a *cli.Session) error {
+	data, err := os.MkdirTemp("", "dcann-check-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(data)
+	a.Registry = "http://127.0.0.1:7400" // the default of --registry, for a trust file without addresses
+	r, err := s.Open(a, data, prometheus.NewRegistry())
+	if err == nil {
+		r.Close()
+	}
+	return err
 }

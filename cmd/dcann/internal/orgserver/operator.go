@@ -1,0 +1,103 @@
+package orgserver
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/registry"
+)
+
+// Operator calls a running server at its operator's socket.
+type Operator struct {
+	retry        time.Duration
+	name, socket string
+}
+
+// Operating completes a command that calls a running server.
+func (k Kind) Operating(a *cli.Session, c *cobra.Command, run func(context.Context, *Operator, []string) error) *cobra.Command {
+	s := k.newSettings()
+	for _, name := range []string{"config", "data", "admin"} {
+		c.Flags().AddFlag(s.flags.Lookup(name))
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := process.Configure(a, s.flags); err != nil {
+			return err
+		}
+		switch err := s.checkAdmin(); {
+		case s.admin == "" && s.service.Data == "":
+			return cli.Usagef("expected --config, --data or --admin, as the %s was started with", k.Name)
+		case err != nil:
+			return err
+		case s.socket() == "":
+			return cli.Usagef("admin is off: expected a server that has an operator's socket")
+		}
+		return run(c.Context(), &Operator{a.Retry, k.Name, s.socket()}, args)
+	}
+	return c
+}
+
+// Call posts to a path, which may have a query, and decodes the answer into out. It repeats a call that ends as
+// Unavailable for as long as --retry says. The server answers with Answer.
+func (o *Operator) Call(ctx context.Context, path string, out any) error {
+	for end := time.Now().Add(o.retry); ; {
+		err := o.call(ctx, path, out)
+		if !errors.Is(err, registry.Unavailable) || time.Now().After(end) {
+			return err
+		}
+		select {
+		case <-time.After(500 * time.Millisecond):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+func (o *Operator) call(ctx context.Context, path string, out any) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+o.name+path, nil)
+	if err != nil {
+		return err
+	}
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "unix", o.socket)
+	}
+	answer, err := (&http.Transport{DisableKeepAlives: true, DialContext: dial}).RoundTrip(r)
+	if err != nil {
+		return registry.Errorf(registry.Unavailable, "no %s answers at its operator's socket: %v: does it run, and as this user?",
+			o.name, err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode == http.StatusOK {
+		return json.UnmarshalRead(answer.Body, out)
+	}
+	why, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // the status says enough without it
+	if answer.StatusCode == http.StatusServiceUnavailable {
+		return registry.Errorf(registry.Unavailable, "%s", strings.TrimSpace(string(why)))
+	}
+	return errors.New(strings.TrimSpace(string(why)))
+}
+
+// Answer returns the handler of a call of an Operator. The call may take any time.
+func Answer[T any](do func(*http.Request) (T, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		deadlines := http.NewResponseController(w)
+		_ = errors.Join(deadlines.SetReadDeadline(time.Time{}), deadlines.SetWriteDeadline(time.Time{})) // else the answer is lost
+		switch result, err := do(r); {
+		case errors.Is(err, registry.Unavailable):
+			text(w, http.StatusServiceUnavailable, err.Error())
+		case err != nil:
+			text(w, http.StatusConflict, err.Error())
+		default:
+			_ = json.MarshalWrite(w, result) // an error means that the operator has gone
+		}
+	}
+}
