@@ -17,6 +17,7 @@ import (
 const (
 	pathFacts      = "/wallet.json"
 	pathProviders  = "/providers.json"
+	pathAttestors  = "/attestors.json"
 	pathWords      = "/words.json"
 	pathVocabulary = "/vocabulary.json"
 	pathKeyrings   = "/keyrings/" // + DID

@@ -24,6 +24,7 @@ type Host struct {
 	name      string
 	resolver  *resolving.Server
 	files     map[string]*File // by path
+	attestors providerLists
 	providers providerLists
 }
 
@@ -35,6 +36,7 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 		return nil, err
 	}
 	h := &Host{name: name, resolver: resolver, files: map[string]*File{}}
+	h.attestors.list = resolver.Attestors
 	h.providers.list = resolver.Providers
 	for _, f := range files {
 		h.files[f.Path] = f
@@ -45,6 +47,7 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 	} {
 		resolver.API().Handle(path, handle)
 	}
+	resolver.API().Handle(pathAttestors, h.listAttestors)
 	return h, nil
 }
 
@@ -59,7 +62,7 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf("This wallet answers only under the name %s, because passkeys belong to one name.\n"+
 			"Open %s%s instead.", h.name, h.name, port), http.StatusMisdirectedRequest)
 		return
-	case h.files[path] == nil && path != pathFacts && path != pathProviders &&
+	case h.files[path] == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
 		!strings.HasPrefix(path, pathKeyrings) && !strings.HasPrefix(path, wire.PathRecords):
 		http.Error(w, "There is no such page. The wallet is at /.", http.StatusNotFound)
 		return

@@ -19,12 +19,13 @@ const (
 	listTakes = 4 * time.Second // at most
 )
 
+// provider is an entry of the list of providers, or of attestors.
 type provider struct {
 	ID       registry.ID      `json:"id"`
 	Name     string           `json:"name"`
 	Country  registry.Country `json:"country"`
 	Domain   string           `json:"domain,omitzero"`
-	Endpoint string           `json:"endpoint"`
+	Endpoint string           `json:"endpoint,omitzero"`
 }
 
 // providerLists has the newest list of each country.
@@ -63,19 +64,31 @@ func (p *providerLists) of(c resolving.Country) *providerList {
 		found, err := p.list(ctx, c)
 		for _, r := range found {
 			record := r.Content()
-			l.providers = append(l.providers, provider{r.ID, record.Name, c.Code, record.Domain, record.Endpoints[0].URL})
+			one := provider{ID: r.ID, Name: record.Name, Country: c.Code, Domain: record.Domain}
+			if len(record.Endpoints) > 0 {
+				one.Endpoint = record.Endpoints[0].URL
+			}
+			l.providers = append(l.providers, one)
 		}
 		l.failed = err != nil
 	}()
 	return l
 }
 
-// listProviders answers with the active providers of all countries, and names the countries whose list is not whole.
 func (h *Host) listProviders(w http.ResponseWriter, r *http.Request) error {
+	return h.listAll(w, r, "providers", &h.providers)
+}
+
+func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
+	return h.listAll(w, r, "attestors", &h.attestors)
+}
+
+// listAll answers with the lists of all countries under member, and names the countries whose list is not whole.
+func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists) error {
 	countries := h.resolver.Countries(r.Context())
 	lists := make([]*providerList, len(countries))
 	for i, c := range countries {
-		lists[i] = h.providers.of(c)
+		lists[i] = from.of(c)
 	}
 	var providers []provider
 	var unreachable []registry.Country
@@ -89,5 +102,5 @@ func (h *Host) listProviders(w http.ResponseWriter, r *http.Request) error {
 	slices.SortFunc(providers, func(a, b provider) int {
 		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), cmp.Compare(a.ID, b.ID))
 	})
-	return writeJSON(w, map[string]any{"providers": slices.Compact(providers), "unreachable": unreachable})
+	return writeJSON(w, map[string]any{member: slices.Compact(providers), "unreachable": unreachable})
 }

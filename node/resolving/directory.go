@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -77,7 +78,16 @@ const (
 // Providers returns the first 200 active providers of a country, each as it is proved. The list itself is a node's
 // word: it can leave a provider out, but not add one. With an error come those that could be proved.
 func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, error) {
-	listed, err := s.listProviders(ctx, c)
+	return s.active(ctx, c, registry.RoleProvider)
+}
+
+// Attestors is as Providers, for attestors.
+func (s *Server) Attestors(ctx context.Context, c Country) ([]*resolver.Result, error) {
+	return s.active(ctx, c, registry.RoleAttestor)
+}
+
+func (s *Server) active(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
+	listed, err := s.listActive(ctx, c, role)
 	if err != nil {
 		return nil, err
 	}
@@ -91,14 +101,14 @@ func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, 
 			}
 			r, err := s.resolver.Find(ctx, string(said.ID), resolver.Query{RecordOnly: true})
 			party := resolver.Party(r, err)
-			if !party.ActiveProvider() || r.Head != said.Head { // the cache may be behind
+			if !isActive(party, role) || r.Head != said.Head { // the cache may be behind
 				r, err = s.resolver.Find(ctx, string(said.ID), resolver.Query{RecordOnly: true, Fresh: true})
 				party = resolver.Party(r, err)
 			}
 			if party.Unproved != nil {
 				return party.Unproved
 			}
-			if party.ActiveProvider() {
+			if isActive(party, role) {
 				found[i] = r
 			}
 			return nil
@@ -108,8 +118,12 @@ func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, 
 	return slices.DeleteFunc(found, func(r *resolver.Result) bool { return r == nil }), err
 }
 
-// listProviders asks one node after the other.
-func (s *Server) listProviders(ctx context.Context, c Country) (_ []wire.Record, err error) {
+func isActive(p grant.Party, role registry.Role) bool {
+	return role == registry.RoleProvider && p.ActiveProvider() || role == registry.RoleAttestor && p.ActiveAttestor()
+}
+
+// listActive asks one node after the other.
+func (s *Server) listActive(ctx context.Context, c Country, role registry.Role) (_ []wire.Record, err error) {
 	if c.transport == nil {
 		own := client.NewTransport()
 		own.TLSClientConfig = s.config.Zone.TLS.Clone()
@@ -118,20 +132,20 @@ func (s *Server) listProviders(ctx context.Context, c Country) (_ []wire.Record,
 	}
 	for _, url := range c.Nodes {
 		var page wire.OrganisationPage
-		if page, err = s.listAt(ctx, url, c.transport); err == nil {
+		if page, err = s.listAt(ctx, url, c.transport, role); err == nil {
 			return page.Organisations[:min(len(page.Organisations), maxProviders)], nil
 		}
 	}
 	return nil, err
 }
 
-func (s *Server) listAt(ctx context.Context, url string, transport http.RoundTripper) (wire.OrganisationPage, error) {
+func (s *Server) listAt(ctx context.Context, url string, transport http.RoundTripper, role registry.Role) (wire.OrganisationPage, error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout))
 	defer cancel()
 	node, err := client.New(url, client.Options{Transport: transport})
 	if err != nil {
 		return wire.OrganisationPage{}, err
 	}
-	query := wire.OrganisationQuery{Role: registry.RoleProvider, Status: registry.OrgActive, Limit: maxProviders}
+	query := wire.OrganisationQuery{Role: role, Status: registry.OrgActive, Limit: maxProviders}
 	return node.Organisations(ctx, query)
 }

@@ -29,6 +29,16 @@ export const routes = [
   // What her passport brings her.
   { hash: /^#\/benefits$/, tab: 'benefits', load: () => import('./screens/benefits.js') },
 
+  // Her identity links. An attestor's answer is a query in the fragment.
+  { hash: /^#\/identities$/, tab: 'benefits', load: () => import('./screens/identities.js') },
+  { hash: /^#\/identity\/(.+)$/, tab: 'benefits', load: () => import('./screens/identity.js') },
+  {
+    hash: /^#\/identities\/(add|file)(?:\/(passport|mobile|broadband|bank)(?:\/(.+))?)?$/,
+    tab: 'benefits',
+    load: () => import('./screens/identity-add.js'),
+  },
+  { hash: /^#(?:\/identity-login$|(?:\w+=[^&]*&)*state=)/, tab: 'benefits', load: () => import('./screens/identity-login.js') },
+
   // Her passport.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },
   { hash: /^#\/begin$/, access: 'public', load: () => import('./screens/begin.js') },

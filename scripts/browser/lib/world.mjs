@@ -108,7 +108,7 @@ const readyFile = (name) => join(dir, `${name}.ready`);
  * @param {string} name
  * @param {string[]} args of a server of dcann
  */
-const dcannServer = (name, args) => new Server(name,
+export const dcannServer = (name, args) => new Server(name,
   ['dcann', ...args, ...zone, '--ready-file', readyFile(name), '--min-free', '32MiB'], () => existsSync(readyFile(name)));
 
 /**

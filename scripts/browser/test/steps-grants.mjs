@@ -52,15 +52,16 @@ export const signerOf = async ({ id, key }) => ({ id, keyId: 'sign-1', key: awai
 
 /**
  * The fragment of a link with a request of the shop. Its answer leads to a page that the shop does not have.
- * @param {{by?: Organisation, detail?: object, [claim: string]: unknown}} [changes] by signs it
+ * @param {{by?: Organisation, detail?: object, links?: object[], [claim: string]: unknown}} [changes] by signs it
  */
-export async function requestLink({ by = world.shop, detail, ...claims } = {}) {
+export async function requestLink({ by = world.shop, detail, links = [], ...claims } = {}) {
   const iat = Math.floor(Date.now() / 1000);
   const { jws } = await signText((await signerOf(by)).key, 'oauth-authz-req+jwt', {
     iss: by.id, client_id: claims.iss ?? by.id, aud: 'urn:dcann:wallet', response_type: 'none', iat, exp: iat + 3600,
     redirect_uri: `${world.shop.url}/elsewhere`, state: 'state', nonce: randomUUID(), ...claims,
     authorization_details: [
-      { type: 'urn:dcann:strand', actions: ['read'], class: [purchases], purpose: personalisation, life: 'P90D', ...detail }],
+      { type: 'urn:dcann:strand', actions: ['read'], class: [purchases], purpose: personalisation, life: 'P90D', ...detail },
+      ...links.map((link) => ({ type: 'urn:dcann:link', ...link }))],
   }, 'sign-1');
   return `#request=${jws}`;
 }

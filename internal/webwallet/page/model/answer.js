@@ -1,11 +1,13 @@
 // Her answer to a company's request, and a folder that she opens to everyone.
 import { covers, isOpen } from '../../../../registry/client/js/index.js'
+import { checkLink, inLinkWords, linkStrand } from './links.js'
 import { activeGateOf, currentParty } from './parties.js'
 import { day, give, grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
 import { editStrand, revokeGrantsOf, samePlace } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../registry/client/js/index.js' */
+/** @import { LinkChoice } from '../../../../registry/client/js/request.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /** The company that has signed a request, if the request may be shown. @param {Session} session @param {GrantRequest} request */
@@ -42,18 +44,21 @@ export async function earlierYes(session, request, provider) {
  * Says yes, and returns the grant. A request gets one grant, however often she answers it: then earlier is set.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {{ signer: Signer, strands: Strand[], days: number }} choice the strands are of one vault
+ * @param {{ signer: Signer, strands: Strand[], days: number, links?: LinkChoice[] }} choice the strands are of one vault, and
+ *   none for links alone
  */
-export const sayYes = (session, request, { signer, strands, days }) =>
+export const sayYes = (session, request, { signer, strands, days, links = [] }) =>
   session.exclusive('grant', async () => {
-    const { provider } = strands[0]
+    const provider = (strands[0] ?? linkStrand(session))?.provider
+    if (!provider) throw new Problem('error.folder.changed')
     const earlier = await earlierYes(session, request, provider)
     if (earlier) return { grant: earlier, earlier }
     if (!strands.every((s) => fitting(session, request).some((f) => samePlace(f, s)))) throw new Problem('error.folder.changed')
     const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
+    for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
     const paths = strands.map((strand) => strand.path)
     session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
-    const draft = request.approve({ provider, paths, days, epoch: company.organisation.epoch, now: gate.now() })
+    const draft = request.approve({ provider, paths, days, links, epoch: company.organisation.epoch, now: gate.now() })
     return { grant: await give(session, signer, draft) }
   })
 

@@ -77,6 +77,12 @@ export class Host {
     return file
   }
 
+  /** The accredited attestors by name, and the countries whose list is not whole.
+   * @returns {Promise<{ attestors: { id: string, name: string, country: string, domain?: string }[], unreachable: string[] }>} */
+  attestors() {
+    return fetchJSON(`${this.#origin}/attestors.json`)
+  }
+
   /** @returns {Promise<string[]>} the words of recovery sheets */
   words() {
     return this.file('words.json')

@@ -3,7 +3,7 @@
 import { Refusal } from '../../../../registry/client/js/index.js'
 import { Transfer, wholeList } from './copy.js'
 import { activeGateOf, gateOf } from './parties.js'
-import { describe, grantsAt, revokeAll, succeed } from './permissions.js'
+import { belongsTo, describe, grantsAt, revokeAll, succeed } from './permissions.js'
 import { Problem } from './problem.js'
 import { filesOf, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
 
@@ -102,7 +102,7 @@ async function carryGrants(session, plan, transfers, signer, progress) {
   // The paths keep their order, by which a company tells them apart.
   const newPaths = (/** @type {string[]} */ paths) =>
     paths.flatMap((p) => transfers.find((t) => t.old.path === p)?.strand.path ?? [])
-  const affected = here.filter((grant) => newPaths(grant.content.paths).length > 0)
+  const affected = here.filter((grant) => transfers.some((t) => belongsTo(grant.content, t.old)))
   const kept = affected.filter((grant) => plan.keep.includes(grant.name) && !grant.ended && !grant.end)
   let dropped = 0
   for (const [at, grant] of kept.entries()) {

@@ -95,12 +95,19 @@ export async function activeGateOf(session, provider) {
  * @param {Receipt} receipt
  */
 export async function isSignedBy(session, provider, receipt) {
-  for (const query of ['', '?fresh=true']) {
-    const keyring = remember(session, `keyring ${provider}${query}`, minute, () => fetchKeyring(`/keyrings/${provider}${query}`))
-    const keys = await (query ? keyring.catch(() => []) : keyring)
+  for (const fresh of [false, true]) {
+    const keys = await keyringOf(session, provider, fresh)
     if (await verifyReceipt(receipt, provider, keys).then(() => true, () => false)) return true
   }
   return false
+}
+
+/** All keys that an organisation has and had. With fresh, the host proves them anew, and there are none if it cannot.
+ * @param {Session} session @param {string} id @param {boolean} fresh */
+export function keyringOf(session, id, fresh) {
+  const address = `/keyrings/${id}${fresh ? '?fresh=true' : ''}`
+  const keyring = remember(session, address, minute, () => fetchKeyring(address))
+  return fresh ? keyring.catch(() => []) : keyring
 }
 
 /** @param {string} address @returns {Promise<KeySpan[]>} */

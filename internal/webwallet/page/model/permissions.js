@@ -1,4 +1,5 @@
 // Her grants: what her vaults list, how each stands, and how they end or go on.
+import { withClaims } from '../../../../registry/client/js/claims.js'
 import {
   checkAccredited, covers, ends, isActive, isOpen, readGrant, readReceipt, Refusal, signGrant, successorOf, verifyGrant,
 } from '../../../../registry/client/js/index.js'
@@ -6,6 +7,7 @@ import { activeGateOf, atEachVault, gateOf, isSignedBy, party, remember } from '
 import { Problem } from './problem.js'
 
 /** @import { Draft, Grant } from '../../../../registry/client/js/grants.js' */
+/** @import { Strand } from '../../../../registry/client/js/index.js' */
 /** @import { ReceiptContent } from '../../../../registry/client/js/receipts.js' */
 /** @import { Held } from '../../../../registry/client/js/session.js' */
 /** @import { Session, Signer } from './session.js' */
@@ -25,6 +27,17 @@ import { Problem } from './problem.js'
  */
 
 export const day = 86400
+
+/** The id of the strand with her identity links. It has no class, so no grant can name it. */
+export const linkStrandId = 'identity-links'
+
+/** @param {Strand} strand */
+export const isLinkStrand = (strand) => strand.id === linkStrandId && !strand.class?.length
+
+/** Whether a grant goes where a strand goes. One for links alone belongs to the strand with her links.
+ * @param {Draft} content @param {Strand} strand */
+export const belongsTo = ({ aud, paths }, strand) =>
+  aud === strand.provider && (paths.length > 0 ? paths.includes(strand.path) : isLinkStrand(strand))
 
 /** Her grants at one vault, newest first. @param {Session} session @param {string} provider */
 export async function grantsAt(session, provider) {
@@ -74,8 +87,9 @@ export function link(grants) {
 function judge(session, grant) {
   const { content, end, held, key } = grant
   const [expired, atGate] = [session.now() >= content.exp, held === 'live' || held === 'paused']
+  const alone = content.paths.length === 0 // links alone hold while she has any strand at the vault
   const strands = session.strands.map((d) => d.strand).filter((s) =>
-    s.provider === content.aud && content.paths.includes(s.path) && (s.visibility === 'public' || !isOpen(content)))
+    s.provider === content.aud && (alone || content.paths.includes(s.path)) && (s.visibility === 'public' || !isOpen(content)))
   const listed = session.record.keys.some((k) => k.key === key && (k.retired ?? Infinity) >= content.iat)
   grant.ended = expired || (Boolean(end) && !atGate)
   if (grant.ended) grant.status = end?.event ?? 'expired'
@@ -84,7 +98,7 @@ function judge(session, grant) {
   else if (!listed) grant.status = 'key-gone'
   else if (held === 'paused') grant.status = 'paused'
   else if (strands.length === 0) grant.status = 'strand-gone'
-  else grant.status = strands.some((s) => covers(content, s.class)) ? 'live' : 'class-changed'
+  else grant.status = alone || strands.some((s) => covers(content, s.class)) ? 'live' : 'class-changed'
   return grant
 }
 
@@ -109,7 +123,8 @@ export async function describe(session, grants) {
       grant.company = company?.record?.name ?? content.grantee.id
       if (grant.status !== 'live') return
       try {
-        if (company) checkAccredited(content, content.exp - content.iat, company)
+        const claims = (grant.shown ?? []).flatMap((link) => Object.keys(link.claims))
+        if (company) checkAccredited(withClaims(content, claims), content.exp - content.iat, company)
         if (company && company.organisation?.epoch !== content.grantee.epoch) grant.status = 'epoch-changed'
         else if (provider && !isActive(provider, 'provider')) grant.status = 'provider-inactive'
       } catch (error) {
@@ -185,7 +200,7 @@ export async function revokeAll(session, grants) {
  * @param {Session} session
  * @param {Permit} old
  * @param {Signer} signer
- * @param {Partial<Pick<Draft, 'aud' | 'paths'>> & { life?: number }} [changes] life is in seconds
+ * @param {Partial<Pick<Draft, 'aud' | 'paths' | 'links'>> & { life?: number }} [changes] life is in seconds
  */
 export async function succeed(session, old, signer, { life, ...changes } = {}) {
   if (old.end) throw new Problem('error.grant.changed')
@@ -209,10 +224,11 @@ export const firstLife = (grant) =>
  * @param {Session} session
  * @param {Permit} grant
  * @param {Signer} signer
+ * @param {string[]} [links] if it shows some
  */
-export const renew = (session, grant, signer) =>
+export const renew = (session, grant, signer, links) =>
   session.exclusive('grant', async () => {
     const present = (await grantsAt(session, grant.content.aud)).find((g) => g.name === grant.name)
     if (!present) throw new Problem('error.grant.changed')
-    return succeed(session, present, signer, { life: firstLife(grant) })
+    return succeed(session, present, signer, { life: firstLife(grant), links })
   })

@@ -1,7 +1,7 @@
 // Her strands and their places at vaults. The screens call a strand a folder.
 import { disclose, Files, isOpen, readDisclosure } from '../../../../registry/client/js/index.js'
 import { activeGateOf, atEachVault, gateOf, nameOf } from './parties.js'
-import { grantsAt, revokeAll } from './permissions.js'
+import { belongsTo, grantsAt, linkStrandId, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
 
 /** @import { Disclosure, Strand } from '../../../../registry/client/js/index.js' */
@@ -102,9 +102,9 @@ const showToGate = async (session, { strand, text }) =>
   (await gateOf(session, strand.provider)).place(strand.id, { disclosure: text })
 
 /** @param {Session} session @param {Strand} strand @param {(content: Grant['content']) => boolean} [only] */
-export async function revokeGrantsOf(session, { provider, path }, only = () => true) {
-  const grants = await grantsAt(session, provider)
-  await revokeAll(session, grants.filter(({ content }) => content.paths.includes(path) && only(content)))
+export async function revokeGrantsOf(session, strand, only = () => true) {
+  const grants = await grantsAt(session, strand.provider)
+  await revokeAll(session, grants.filter(({ content }) => belongsTo(content, strand) && only(content)))
 }
 
 /**
@@ -137,7 +137,10 @@ export const takeOut = (session, places) =>
 export async function deleteAll(session) {
   const { unreached, former } = await atEachVault(session, async (provider) => {
     const gate = await gateOf(session, provider)
-    for (const place of (await gate.holder()).places) await gate.deletePlace(place)
+    const { places } = await gate.holder()
+    if (places.some(({ id }) => id === linkStrandId)) // no place's deletion ends a grant for links alone
+      await revokeAll(session, (await grantsAt(session, provider)).filter(({ content }) => content.paths.length === 0))
+    for (const place of places) await gate.deletePlace(place)
   })
   const [failed] = [...unreached, ...former]
   if (failed) throw new Problem('error.vault.undeleted', { vault: failed.name })

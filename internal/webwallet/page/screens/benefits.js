@@ -12,6 +12,6 @@ export default function benefits() {
     list(
       // Compare
 
-      // Confirmed identities
+      row({ icon: 'passport', href: '#/identities', title: t('links.title'), detail: t('links.hint') }),
     ))
 }

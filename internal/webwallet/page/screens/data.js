@@ -3,6 +3,7 @@ import { isOpen } from '../../../../registry/client/js/index.js'
 import { archive } from '../model/export.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
+import { isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
@@ -25,12 +26,19 @@ export default async function data({ session, signal }) {
     const grants = await (await Listing.open(session)).all(signal)
     if (!signal.aborted) strands.forEach((strand, i) => replace(marks[i], audience(strand, grants)))
   })
+  const warnings = h('div', { class: 'stack', role: 'status', hidden: true })
+  if (strands.some(isLinkStrand)) whenShown(signal, async () => {
+    const { endings } = await import('./identities.js')
+    replace(warnings, await endings(session).catch(() => [])) // other screens tell of a silent vault
+    warnings.hidden = !warnings.firstChild
+  })
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
   return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
+    warnings,
     strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [
       list(strands.map((strand, i) => row({
-        icon: 'folder',
-        href: `#/data/${strand.id}`,
+        icon: isLinkStrand(strand) ? 'passport' : 'folder',
+        href: isLinkStrand(strand) ? '#/identities' : `#/data/${strand.id}`,
         title: folderName(strand.id),
         detail: [h('div', null, dotted(listOf((strand.class ?? []).map(kindName)), vaults[i])), marks[i]],
       }))),

@@ -1,6 +1,6 @@
 // A new folder, or a change of one.
 import { covers, isOpen } from '../../../../registry/client/js/index.js'
-import { grantsAt } from '../model/permissions.js'
+import { grantsAt, linkStrandId } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { activeVaults, addStrand, editStrand } from '../model/vaults.js'
 import { form } from '../ui/actions.js'
@@ -27,6 +27,7 @@ export default async function folderForm({ session, host, params: [id] }) {
     const about = read(data, classes)
     const name = old?.id ?? labelOf(String(data.get('name')).trim() || kindName(about.class[0]))
     if (!/^[a-z]/.test(name)) throw new Problem('error.form.name')
+    if (!old && name === linkStrandId) throw new Problem('error.folder.taken')
     if (old && !(await agreesToStop(session, { ...old, ...about }))) return
     say(t('form.saving'))
     if (old) await editStrand(session, { ...old, ...about })

@@ -1,7 +1,7 @@
 // One folder: its files, who may read it, and its end.
 import { isFileName, Refusal } from '../../../../registry/client/js/index.js'
 import { nameOf } from '../model/parties.js'
-import { grantsAt } from '../model/permissions.js'
+import { grantsAt, isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { deleteStrand, filesOf, strandOf, takeOut } from '../model/vaults.js'
 import { actions, button, run } from '../ui/actions.js'
@@ -22,7 +22,7 @@ import { grantList } from './permissions.js'
 /** The strand that a route names. @param {Session} session @param {string} id */
 export function named(session, id) {
   const strand = strandOf(session, id)
-  if (!strand) throw new Problem('error.folder.missing')
+  if (!strand || isLinkStrand(strand)) throw new Problem('error.folder.missing')
   return strand
 }
 

@@ -13,7 +13,7 @@ import { growing, missing } from '../ui/lists.js'
 import { card, download, empty, note, notice, page, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { date, dateTime, t } from '../ui/text.js'
-import { folderAt, granteeName, listOf } from '../ui/words.js'
+import { folderAt, granteeName, sharedIn } from '../ui/words.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Entry } from '../model/receipts.js' */
@@ -77,7 +77,7 @@ export default async function looked({ session, signal }) {
 /** The company and the folders of an entry. @param {Session} session @param {Entry} entry @param {Permit} [grant] */
 const about = (session, { iss, path }, grant) => [
   grant ? granteeName(grant) : t('event.unlisted'),
-  listOf((path ? [path] : (grant?.content.paths ?? [])).map((p) => folderAt(session, iss, p))),
+  path ? folderAt(session, iss, path) : grant ? sharedIn(session, grant) : '',
 ]
 
 /** The route of the file that a company has added, while she has its folder. @param {Session} session @param {Entry} entry */

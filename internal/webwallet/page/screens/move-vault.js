@@ -7,7 +7,7 @@ import { h } from '../ui/dom.js'
 import { card, choices, empty, note, notice, page, points } from '../ui/parts.js'
 import { go, redraw, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { dotted, ending, folderAt, folderName, granteeName, listOf, size } from '../ui/words.js'
+import { dotted, ending, folderName, granteeName, listOf, sharedIn, size } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
 
 /** @import { Plan } from '../model/move-vault.js' */
@@ -56,7 +56,7 @@ async function whatFollows(session, from, to, invitation, signal) {
       movable.length > 0 && [
         choices({ legend: t('moveVault.keep'), name: 'keep', several: true }, movable.map((grant) => ({
           value: grant.name, label: granteeName(grant), checked: true,
-          detail: dotted(listOf(grant.content.paths.map((path) => folderAt(session, from, path))), ending(grant)),
+          detail: dotted(sharedIn(session, grant), ending(grant)),
         }))),
         note(t('moveVault.keep.note')),
       ]))

@@ -1,15 +1,17 @@
 // One permission: what it allows, how it stands, and what she can do with it.
 import { Listing } from '../model/listing.js'
+import { listLinks, presentLinks } from '../model/links.js'
 import { nameOf } from '../model/parties.js'
 import { confirmGrant, day, describe, firstLife, renew } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
+import { claimFacts } from '../ui/claims.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { card, facts, notice, page } from '../ui/parts.js'
+import { card, facts, notice, page, section } from '../ui/parts.js'
 import { go, redraw } from '../ui/router.js'
 import { date, dateTime, t } from '../ui/text.js'
-import { days, ending, folderAt, granteeName, listOf, statusBadge, terms } from '../ui/words.js'
+import { days, ending, folderAt, granteeName, linkName, listOf, statusBadge, terms } from '../ui/words.js'
 import { owedCard, stop } from './permissions.js'
 
 /** @import { Permit } from '../model/permissions.js' */
@@ -44,17 +46,23 @@ export default async function permission({ session, host, params: [name], signal
       [t('grant.vault'), vault],
       [t('grant.given'), dateTime(line[line.length - 1].content.iat * 1000)],
     ])),
+    await Promise.all((grant.shown ?? []).map(async (shown) => section(linkName(shown.kind),
+      !ended && shown.content.exp <= session.now() &&
+        notice('warning', t('grant.link.ended'), ' ', h('a', { href: '#/identities' }, t('links.title'))),
+      card(claimFacts(shown, await nameOf(session, shown.content.iss)))))),
     owedCard(session, line, signal),
     terms(content, { company, classes, howLong: t('grant.until', { date: date(content.exp * 1000) }) }))
 }
 
 /** @param {Session} session @param {Permit} grant */
 async function prolong(session, grant) {
+  const links = grant.shown && presentLinks(grant, await listLinks(session))
+  if (grant.shown && !links) throw new Problem('error.grant.link')
   const life = firstLife(grant)
   const body = t('grant.renew.body',
     { company: granteeName(grant), days: days(life / day), date: date((session.now() + life) * 1000) })
   if (!(await confirm({ title: t('grant.renew.title'), body, yes: t('grant.renew') }))) return
-  const next = await renew(session, grant, await session.grantSigner())
+  const next = await renew(session, grant, await session.grantSigner(), links)
   toast(t('grant.renewed'))
   await go(`#/permissions/${next.name}`, { replace: true })
 }

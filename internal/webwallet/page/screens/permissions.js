@@ -12,7 +12,7 @@ import { firstRows, missing, paged } from '../ui/lists.js'
 import { card, empty, list, note, page, row, section } from '../ui/parts.js'
 import { redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { amounts, ending, folderAt, granteeName, listOf, statusBadge } from '../ui/words.js'
+import { amounts, ending, granteeName, sharedIn, statusBadge } from '../ui/words.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
@@ -99,8 +99,7 @@ export const grantList = (session, grants) => paged(grants, async (some) => gran
 /** @param {Session} session @param {Permit[]} grants */
 const grantRows = (session, grants) =>
   grants.map((grant) => {
-    const { aud, paths } = grant.content
-    const folders = listOf(paths.map((path) => folderAt(session, aud, path)))
+    const folders = sharedIn(session, grant)
     const href = `#/permissions/${grant.name}`
     const detail = [h('div', { class: 'clamp' }, folders), h('span', { class: 'marks' }, statusBadge(grant), ending(grant))]
     const icon = isOpen(grant.content) ? 'globe' : 'building'

@@ -9,7 +9,7 @@ import { h } from '../ui/dom.js'
 import { badge, choices, field, list, note, notice, page, row, select } from '../ui/parts.js'
 import { show } from '../ui/router.js'
 import { countryName, hasText, t } from '../ui/text.js'
-import { days, dotted, folderName, kindName, labelOf, listOf, terms } from '../ui/words.js'
+import { days, dotted, folderName, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
 
 /** @import { Grant } from '../../../../registry/client/js/grants.js' */
@@ -32,7 +32,8 @@ export default async function question({ session, host }) {
   const { name, domain } = company.record
   const earlier = await earlierYes(session, request)
   if (earlier) return answered(request, name, earlier)
-  return page({ title: t('request.title', { company: name }) },
+  const lead = request.links.length > 0 && t('request.links', { kinds: listOf(request.links.map(({ kind }) => linkName(kind))) })
+  return page({ title: t('request.title', { company: name }), lead },
     list(row({
       icon: 'building',
       title: name,
@@ -50,21 +51,25 @@ export default async function question({ session, host }) {
 export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
 
 /** @param {Session} session @param {GrantRequest} request @param {string} company */
-async function answerForm(session, request, company) {
+export async function answerForm(session, request, company) {
   const strands = fitting(session, request)
+  const wantsFolder = request.permission.class.length > 0
+  const links = request.links.length > 0 ? await (await import('./link-choices.js')).linkChoices(session, request) : undefined
   const yes = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
     const chosen = strands.filter((strand) => data.getAll('folder').includes(strand.id))
-    const provider = strands.length > 0 ? chosen[0]?.provider : chosenVault(data)
-    if (!provider) throw new Problem('error.request.noFolder')
+    const provider = strands.length > 0 ? chosen[0]?.provider : wantsFolder && chosenVault(data)
+    if (wantsFolder && !provider) throw new Problem('error.request.noFolder')
     if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.request.twoVaults')
     const signer = await session.grantSigner()
     say(t('request.sending'))
     try {
-      if (chosen.length === 0) chosen.push(await newFolder(session, request, provider, invitationIn(data)))
-      const { grant, earlier } = await sayYes(session, request, { signer, strands: chosen, days: Number(data.get('days')) })
+      if (provider && chosen.length === 0) chosen.push(await newFolder(session, request, provider, invitationIn(data)))
+      const choice = { signer, strands: chosen, days: Number(data.get('days')), links: links?.chosen(data) }
+      const { grant, earlier } = await sayYes(session, request, choice)
       if (earlier) show(answered(request, company, grant))
       else location.replace(request.approved(grant))
     } catch (error) {
+      if (isFault(error) && error.reason === 'too-large') throw new Problem('error.request.tooMuch')
       throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
     }
   }
@@ -73,16 +78,20 @@ async function answerForm(session, request, company) {
     if (earlier) show(answered(request, company, earlier))
     else location.replace(request.denied())
   }
+  const decline = button(t('request.no'), no, { kind: 'primary' })
+  if (links?.missing)
+    return h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), links.element, actions(links.missing, decline))
   const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
   const lives = [request.days, ...[365, 180, 90, 30, 7, 1].filter((count) => count < request.days)]
-  const element = form({ text: t('request.yes'), beside: [button(t('request.no'), no, { kind: 'primary' })] }, yes,
+  const element = form({ text: t('request.yes'), beside: [decline] }, yes,
     h('h2', null, t('request.answer')),
+    links?.element,
     strands.length > 0
       ? choices({ legend: t('request.folders'), name: 'folder', several: true }, strands.map((strand, i) => ({
         value: strand.id, label: folderName(strand.id), checked: strands.length === 1,
         detail: dotted(listOf((strand.class ?? []).map(kindName)), vaults[i]),
       })))
-      : [notice('info', t('request.newFolder')), await vaultChoice(session, t('request.vault'))],
+      : wantsFolder && [notice('info', t('request.newFolder')), await vaultChoice(session, t('request.vault'))],
     field({ label: t('request.days') },
       select(lives.map((count) => ({ value: String(count), label: days(count) })), { name: 'days' })),
     note(t('request.note')))

@@ -6,7 +6,7 @@ import { h } from '../ui/dom.js'
 import { choices, note, notice, page } from '../ui/parts.js'
 import { proceed } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
-import { ending, folderAt, granteeName, listOf } from '../ui/words.js'
+import { ending, granteeName, sharedIn } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
 
@@ -39,7 +39,7 @@ export default async function review({ session }) {
       value: grant.name,
       label: granteeName(grant),
       detail: t('review.detail', {
-        data: listOf(grant.content.paths.map((path) => folderAt(session, grant.content.aud, path))),
+        data: sharedIn(session, grant),
         given: dateTime(grant.content.iat * 1000),
         until: ending(grant),
       }),

@@ -5,7 +5,7 @@ import { actions, button, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { icon } from '../ui/icons.js'
 import { card, list, notice, page, points, row } from '../ui/parts.js'
-import { enter, requestWaits } from '../ui/router.js'
+import { enter, loginWaits, requestWaits } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { localWarning, openSession } from './sign-in.js'
 
@@ -22,6 +22,7 @@ export default function welcome({ host }) {
   const [title, lead] = known ? [t('welcome.back'), t('welcome.back.lead')] : [t('welcome.title'), t('welcome.lead')]
   const screen = page({ title, lead },
     requestWaits() && notice('info', t('welcome.request')),
+    loginWaits() && notice('info', t('welcome.login')),
     !known && !requestWaits() &&
       card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),
     actions(known ? [open, begin] : [begin, open]),

@@ -80,6 +80,9 @@ const destination = {
 /** Whether a company's request waits for her to sign in. */
 export const requestWaits = () => destination.get().startsWith('#request=')
 
+/** Whether an attestor's answer does. */
+export const loginWaits = () => /^#(\w+=[^&]*&)*state=/.test(destination.get())
+
 /** Goes where she wanted to go before she signed in, or else home. */
 export function proceed() {
   const hash = destination.get() || app.home()

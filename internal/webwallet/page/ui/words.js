@@ -1,5 +1,6 @@
 // Folders, permissions and amounts in everyday words.
 import { daysOf, frequencyOf, isOpen } from '../../../../registry/client/js/index.js'
+import { linkStrandId } from '../model/permissions.js'
 import { h } from './dom.js'
 import { badge, card, note, points, section } from './parts.js'
 import { date, hasText, locale, t } from './text.js'
@@ -28,7 +29,8 @@ export const listOf = (names) => new Intl.ListFormat(locale()).format(names)
 export const dotted = (...parts) => parts.filter(Boolean).join(' · ')
 
 /** @param {string} id of a strand */
-export const folderName = (id) => String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
+export const folderName = (id) =>
+  id === linkStrandId ? t('links.title') : String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
 
 /** The name of a file. A gate names what a company adds by the time and some random letters. @param {string} name */
 export function fileName(name) {
@@ -47,6 +49,13 @@ export function folderAt(session, provider, path) {
   const found = session.known.find(({ strand }) => strand.provider === provider && strand.path === path)
   return found ? folderName(found.strand.id) : t('folder.unknown')
 }
+
+/** @param {string} kind of an identity link */
+export const linkName = (kind) => t(`link.asked.${kind}`)
+
+/** The folders and identity links of a grant. @param {Session} session @param {Pick<Permit, 'content' | 'shown'>} grant */
+export const sharedIn = (session, { content: { aud, paths }, shown = [] }) =>
+  listOf([...paths.map((path) => folderAt(session, aud, path)), ...shown.map(({ kind }) => linkName(kind))])
 
 /** @param {number} bytes */
 export function size(bytes) {
@@ -99,9 +108,11 @@ export function terms(p, { company, howLong, classes }) {
   const often = frequencyOf(p.frequency)
   const kinds = p.class.map((iri) =>
     h('div', null, kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]))
-  const enforced = section(t('terms.enforced'), card(points([
+  /** @type {[import('./icons.js').IconName, Child]} */
+  const long = ['clock', labelled('terms.long', howLong)]
+  const enforced = section(t('terms.enforced'), card(points(p.actions.length === 0 ? [long] : [
     ['folder', labelled(`terms.${p.actions.toSorted().join('+')}`, kinds)],
-    ['clock', labelled('terms.long', howLong)],
+    long,
     ['eye', labelled('terms.often',
       often ? t('terms.often.limit', { count: often.times, days: days(often.days) }) : t('terms.often.any'))],
   ])))

@@ -1,0 +1,81 @@
+// One identity link: what it says, who has seen it, its renewal and its removal.
+import { beginLogin } from '../model/link-login.js'
+import { fileOf, isUsable, listLinks, presentLinks, removeLink } from '../model/links.js'
+import { allGrants, succeed } from '../model/permissions.js'
+import { Problem } from '../model/problem.js'
+import { actions, button } from '../ui/actions.js'
+import { claimFacts, linkBadge, linkTitle } from '../ui/claims.js'
+import { confirm, toast } from '../ui/dialog.js'
+import { h, replace } from '../ui/dom.js'
+import { missing } from '../ui/lists.js'
+import { card, list, note, notice, page, row, section } from '../ui/parts.js'
+import { go, redraw, whenShown } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { grantList } from './permissions.js'
+
+/** @import { Link } from '../model/links.js' */
+/** @import { Permit } from '../model/permissions.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function identity({ session, params: [file], signal }) {
+  const links = await listLinks(session)
+  const link = links.find((one) => one.file === file)
+  if (!link) throw new Problem('error.link.missing')
+  const { attestation, status } = link
+  const shownTo = h('div', { class: 'stack' })
+  whenShown(signal, async () => replace(shownTo, await readers(session, link, links)))
+  const renew = async () => attestation &&
+    location.assign(await beginLogin(session, { attestor: attestation.content.iss, kind: attestation.kind }))
+  return page({ title: linkTitle(link), back: '#/identities' },
+    h('div', { class: 'marks' }, linkBadge(link)),
+    !isUsable(link) && notice('warning', t(`error.link.${status}`)),
+    attestation && card(claimFacts(attestation, link.attestor)),
+    actions(
+      attestation && button(t('link.renew'), renew, { kind: status === 'good' ? 'secondary' : 'primary' }),
+      button(t('link.remove'), async () => {
+        const question = { title: t('link.remove.title'), body: t('link.remove.body'), yes: t('link.remove'), danger: true }
+        if (!(await confirm(question))) return
+        await removeLink(session, link)
+        toast(t('link.removed'))
+        await go('#/identities', { replace: true })
+      }, { icon: 'trash' })),
+    list(row({ icon: 'upload', href: '#/identities/file', title: t('link.renew.file'), detail: t('linkFile.hint') })),
+    shownTo)
+}
+
+/** The grants that show a link. @param {Session} session @param {Link} link */
+async function grantsShowing(session, { file }) {
+  const { grants, unreached } = await allGrants(session)
+  return { grants: grants.filter((grant) => !grant.ended && grant.shown?.some((a) => fileOf(a) === file)), unreached }
+}
+
+/** Whether a grant outlasts the links that it shows, and she has newer ones. @param {Permit} grant @param {Link[]} links */
+function isBehind(grant, links) {
+  const newer = presentLinks(grant, links)
+  return grant.status === 'live' && newer &&
+    grant.shown?.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
+}
+
+/** @param {Session} session @param {Link} link @param {Link[]} links */
+async function readers(session, link, links) {
+  const { grants, unreached } = await grantsShowing(session, link)
+  const behind = grants.filter((grant) => isBehind(grant, links))
+  const update = async () => {
+    const signer = await session.grantSigner()
+    await session.exclusive('grant', async () => {
+      for (const grant of (await grantsShowing(session, link)).grants) // anew, so that a second attempt skips what is done
+        if (behind.some(({ name }) => name === grant.name))
+          await succeed(session, grant, signer, { links: presentLinks(grant, links) })
+    })
+    toast(t('link.updated'))
+    await redraw()
+  }
+  return section(t('link.shownTo'),
+    missing(unreached, 'permissions.unreached'),
+    behind.length > 0 && [
+      notice('info', t('link.behind', { count: behind.length })),
+      actions(button(t('link.update'), update, { kind: 'primary' })),
+    ],
+    grants.length > 0 ? await grantList(session, grants) : unreached.length === 0 && note(t('link.shownTo.none')))
+}

@@ -1,0 +1,40 @@
+// The login that an attestor has already: npm's oidc-provider, with a page on which a customer types her name.
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import Provider from 'oidc-provider';
+
+const form = `<!doctype html><title>Log in</title><h1>Log in</h1><form method="post"><label>Customer <input name="name"></label>
+  <button>Log in</button> <button name="cancel">Cancel</button></form>`;
+
+/**
+ * Starts it on loopback, and returns a function that stops it.
+ * @param {number} port
+ * @param {{client_id: string, client_secret: string, redirect_uris: string[]}} client
+ * @param {Record<string, object>} customers the claims of each
+ */
+export async function startLogin(port, client, customers) {
+  const provider = new Provider(`http://localhost:${port}`, {
+    clients: [client],
+    jwks: { keys: [generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' })] },
+    cookies: { keys: [randomUUID()] },
+    claims: { phone: ['phone_number', 'phone_number_verified'], profile: ['name'], email: ['email'] },
+    features: { devInteractions: { enabled: false } },
+    ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
+    findAccount: (_, sub) => customers[sub] && { accountId: sub, claims: () => ({ sub, ...customers[sub] }) },
+  });
+  const serve = provider.callback();
+  const server = createServer(async (asked, answer) => {
+    if (!asked.url?.startsWith('/interaction/')) return serve(asked, answer);
+    if (asked.method === 'GET') return answer.writeHead(200, { 'content-type': 'text/html' }).end(form);
+    const typed = new URLSearchParams(await text(asked));
+    if (typed.has('cancel')) return provider.interactionFinished(asked, answer, { error: 'access_denied' });
+    const accountId = typed.get('name') ?? '';
+    const grant = new provider.Grant({ accountId, clientId: client.client_id });
+    grant.addOIDCScope((await provider.interactionDetails(asked, answer)).params.scope);
+    return provider.interactionFinished(asked, answer, { login: { accountId }, consent: { grantId: await grant.save() } });
+  });
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  return () => server.close().closeAllConnections();
+}
