@@ -95,10 +95,14 @@ func (o *orgFlags) apply(r *registry.Record, f *pflag.FlagSet) error {
 // parseEndpoint reads [PROTOCOL=]URL. It splits at the last "=https://" or "=http://", because a protocol is a
 // URI and may itself contain "=".
 func parseEndpoint(s string) registry.Endpoint {
-	if at := max(strings.LastIndex(s, "=https://"), strings.LastIndex(s, "=http://")); at > 0 {
-		return registry.Endpoint{Protocol: s[:at], URL: s[at+1:]}
+	e := registry.Endpoint{Protocol: registry.ProtocolHTTP, URL: strings.TrimSpace(s)}
+	if at := max(strings.LastIndex(e.URL, "=https://"), strings.LastIndex(e.URL, "=http://")); at > 0 {
+		e.Protocol, e.URL = e.URL[:at], e.URL[at+1:]
 	}
-	return registry.Endpoint{Protocol: registry.ProtocolHTTP, URL: s}
+	if !strings.HasSuffix(e.URL, "/") { // an endpoint is always a folder
+		e.URL += "/"
+	}
+	return e
 }
 
 func newOrgCreateCommand(a *app) *cobra.Command {

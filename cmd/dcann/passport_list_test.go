@@ -90,6 +90,13 @@ func (h keyHolder) elsewhere(args ...string) []string {
 
 func seesHerStrands(t *testing.T, h keyHolder) {
 	h.says(`\n`+h.id+` +active +20\S+ +- +purchases +http`, "passport", "list")
+	h.must("passport", "check", "--registry", strings.Replace(h.line.URL, "//", "//user:secret@", 1), "--wallet", h.file("other"), h.id)
+	for _, form := range []string{"text", "json"} {
+		if list := h.must("passport", "list", "-o", form, "--wallet", h.file("other")); strings.Contains(list, "secret") ||
+			!strings.Contains(list, "http") {
+			t.Errorf("expected the registry without its password:\n%s", list)
+		}
+	}
 	h.says(`granted +1 strand .*\n +purchases +at Vault One`, "passport", "show", h.id)
 	h.says(`strand purchases added at Vault One \(granted\)`, "passport", "history", h.id)
 	if public := h.must("resolve", h.id) + h.must(h.elsewhere("passport", "show", h.id)...); strings.Contains(public, "purchases") {

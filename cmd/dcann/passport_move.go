@@ -55,7 +55,7 @@ exit code is 3. A passport can move four times.`,
 	}
 	f := c.Flags()
 	f.StringVar(&m.keyFile, "key", "", keyHelp)
-	to := f.String("to", "", "the country to move to: two letters, lower case")
+	to := f.String("to", "", "the country to move to: two letters")
 	f.StringVar(&m.toRegistry, "to-registry", "",
 		"base URL of its registry (default: as the old registry has it from the root zone)")
 	f.DurationVar(&m.wait, "wait", time.Minute, "wait for step 2 if it is at most so far away")

@@ -110,7 +110,7 @@ func (a *app) addSharedFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&a.Insecure, "insecure", false,
 		"do not check the certificate of an https registry; for trials only (DCANN_INSECURE)")
 	flags.BoolVar(&a.ProxyAll, "proxy-all", false, cli.ProxyAllUsage+" (DCANN_PROXY_ALL)")
-	flags.StringVarP(&a.Output, "output", "o", "text", "text for people, json for programs; for lists also csv (DCANN_OUTPUT)")
+	flags.StringVarP(&a.Output, "output", "o", "text", "text for people, json for programs; csv where a command says so (DCANN_OUTPUT)")
 	flags.DurationVar(&a.Timeout, "timeout", defaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
 	flags.DurationVar(&a.Retry, "retry", 0, "how long to try again when the registry cannot answer now (DCANN_RETRY)")
 	flags.StringVar((*string)(&a.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")

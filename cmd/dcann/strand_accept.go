@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -48,12 +50,18 @@ func (a *app) findStrand(history *registry.Replay, w whichStrand) (registry.Disc
 	if err != nil {
 		return registry.Disclosure{}, err
 	}
+	var names []string
 	for _, d := range append(history.Held(), kept...) {
-		if d.Strand.ID == w.id && slices.Contains(history.InForce().Strands, d.Digest) {
+		switch {
+		case !slices.Contains(history.InForce().Strands, d.Digest):
+		case d.Strand.ID == w.id:
 			return d, nil
+		case !slices.Contains(names, d.Strand.ID):
+			names = append(names, d.Strand.ID)
 		}
 	}
-	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "%s shows no strand %s: name a granted one by its digest, --strand", passport, w.id)
+	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "%s shows no strand %s%s", passport, w.id,
+		cmp.Or(input.DidYouMean(w.id, names), ": name a granted one by its digest, --strand"))
 }
 
 func newStrandAcceptCommand(a *app) *cobra.Command {

@@ -79,7 +79,8 @@ func (a *app) logKey(ctx context.Context, keyArg, origin string) (string, error)
 	return key, err
 }
 
-var errNoTrust = cli.Usagef("there is no trust file: name one with --trust; dcann trust > trust.txt makes one")
+var errNoTrust = cli.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with " +
+	"--trust. For a trial, dcann trust > trust.txt takes the registry's own word")
 
 // trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
 // with the proof of id. id can be empty. The error is errNoTrust if there is none of them.

@@ -27,7 +27,8 @@ func newWalletCommand(a *app) *cobra.Command {
 	return cli.Group("wallet", "get a passport with its keys and recovery sheet, or get it back",
 		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about
 that passport then need neither its identifier, nor --key, nor --registry.`,
-		newWalletInitCommand(a), newWalletRecoverCommand(a), newWalletExportCommand(a), newWalletImportCommand(a),
+		newWalletInitCommand(a), newWalletShowCommand(a), newWalletRecoverCommand(a),
+ newWalletExportCommand(a), newWalletImportCommand(a),
 		serve.NewWalletCommand(a.Session), serve.NewWalletFilesCommand(a.Session))
 }
 

@@ -87,8 +87,10 @@ func (a *app) watchAnswers(ctx context.Context, args []string, flags watchFlags,
 			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
 			background.Go(func() { p.follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
 		}
-	case !flags.unverified || !errors.Is(err, errNoTrust):
+	case !errors.Is(err, errNoTrust):
 		return err
+	case !flags.unverified:
+		return fmt.Errorf("%w, and so does --unverified", err)
 	default:
 		node, err := a.Client()
 		if err != nil {

@@ -63,7 +63,7 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 			what, found = "a node that has data: this node has an older copy, and the others have none", false
 		}
 		if lasted := quiet.observe(found, time.Now()); found && lasted < b.cfg.FoundingWait {
-			what, found = "other nodes, which may belong to this registry already: if none says so, this one founds it in a moment", false
+			what, found = "a few seconds, in case this registry exists already: if no node of it calls, this one founds it", false
 		}
 		switch {
 		case err != nil:

@@ -212,8 +212,9 @@ func (h *Holder) signer(key jws.PrivateKey, use registry.Use) (grant.Signer, err
 		}
 	}
 	return grant.Signer{}, grant.Errorf(grant.KeyGone,
-		"your passport no longer lists the %s key of this wallet. If you have not "+
-			"removed it, a thief has: type dcann wallet recover at once, for that can be undone for 72 hours only", use)
+		"your passport no longer lists the %s key of this wallet. If you have recovered it on another device, use that one, "+
+			"or add this one with dcann wallet recover --keep-keys. If not, a thief has removed the key: "+
+			"type dcann wallet recover at once, for that can be undone for 72 hours only", use)
 }
 
 func (h *Holder) say(format string, args ...any) { h.Wallet.Say(format, args...) }

@@ -126,6 +126,9 @@ func (c *changes) propose(base *federation.Zone) error {
 		return cli.Usage(err)
 	}
 	if err := p.Check(base, c.Now()); err != nil {
+		if p.Countries.Test = true; base == nil && p.Check(base, c.Now()) == nil {
+			return cli.Usagef("%w: for a trial, add --test", err)
+		}
 		return cli.Usagef("%w: see dcann zone propose --help", err)
 	}
 	text, err := p.JSON()
