@@ -63,6 +63,8 @@ type site struct {
 	early bool
 	// gateless marks the releases before grants.
 	gateless bool
+	// unsealed marks the releases before sealed keys, exports, offline signing and watched lists.
+	unsealed bool
 }
 
 // forEachRelease runs test once for each release, at a site of its own.
@@ -74,7 +76,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
 	for i, r := range released.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
-			s := &site{t: t, early: i == 0, gateless: i < 2, running: map[string]*process{}}
+			s := &site{t: t, early: i == 0, gateless: i < 2, unsealed: i < 3, running: map[string]*process{}}
 			var err error
 			s.old, err = r.Binary(t.Context())
 			s.must(err)

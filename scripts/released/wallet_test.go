@@ -93,3 +93,29 @@ func TestUnansweredWriteIsFinished(t *testing.T) {
 		}
 	})
 }
+
+func TestFilesOfCommandsOpen(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		if s.unsealed {
+			t.Skip("this release wrote none of these files")
+		}
+		s.oneNode()
+		s.save("trust.txt", s.run("trust"))
+		s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String(), "DCANN_PASSPHRASE=a few words")
+		s.newKeys("safe", "new")
+		bob := s.run("passport create --rotation safe.pem")
+		s.run("key seal safe.pem")
+		s.run("passport rotate --unsigned change.json --rotation new.pem %s", bob)
+		s.run("watch --answers --until-now --state watched.db %s", bob)
+		alice := s.run("wallet init --sheet sheet.txt")
+		s.run("wallet export wallet.age")
+
+		s.dcann = s.today
+		s.run("sign --key safe.pem --out signed.txt change.json")
+		s.run("submit signed.txt")
+		s.prints(bob, "watch --answers --until-now --state watched.db %s", bob) // a first answer would be no change
+		s.run("wallet import --wallet imported wallet.age")
+		s.prints(alice, "passport show --wallet imported")
+		s.run("passport check --wallet imported")
+	})
+}
