@@ -15,6 +15,7 @@ import (
 
 func newConfigCommand(a *app) *cobra.Command {
 	var name string
+	var flagged []string
 	c := &cobra.Command{
 		Use:   "check FILE…",
 		Short: "check the file of a node, a resolver or a gate, and the files that it names",
@@ -26,8 +27,9 @@ It changes nothing and asks nobody, so it does not try addresses, the data, or a
 bucket. DCANN_* variables do not count. The names of the settings tell whose file it is.`,
 		Example: `  dcann config check D/*/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
-		Args: cli.AtLeast("FILE"),
+		Args: func(c *cobra.Command, files []string) error { return cli.AtLeast("FILE")(c, append(files, flagged...)) },
 	}
+	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
 	c.Flags().StringVar(&name, "server", "", "node, resolver or gate (default: the one that has the file's settings)")
 	cli.Choices(c, "server", "node", "resolver", "gate")
 	c.RunE = func(_ *cobra.Command, files []string) error {
@@ -37,7 +39,7 @@ bucket. DCANN_* variables do not count. The names of the settings tell whose fil
 				return cli.Usagef("--server %q: expected node, resolver or gate", name)
 			}
 		}
-		return a.checkConfigs(servers, files)
+		return a.checkConfigs(servers, append(files, flagged...))
 	}
 	return cli.Group("config", "the configuration files of servers", "", c)
 }

@@ -90,7 +90,8 @@ func (h keyHolder) elsewhere(args ...string) []string {
 
 func seesHerStrands(t *testing.T, h keyHolder) {
 	h.says(`\n`+h.id+` +active +20\S+ +- +purchases +http`, "passport", "list")
-	h.must("passport", "check", "--registry", strings.Replace(h.line.URL, "//", "//user:secret@", 1), "--wallet", h.file("other"), h.id)
+	h.must("passport", "create", "--rotation", h.file("new"), "--wallet", h.file("other"),
+		"--registry", strings.Replace(h.line.URL, "//", "//user:secret@", 1))
 	for _, form := range []string{"text", "json"} {
 		if list := h.must("passport", "list", "-o", form, "--wallet", h.file("other")); strings.Contains(list, "secret") ||
 			!strings.Contains(list, "http") {

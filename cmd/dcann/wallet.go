@@ -28,7 +28,7 @@ func newWalletCommand(a *app) *cobra.Command {
 		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about
 that passport then need neither its identifier, nor --key, nor --registry.`,
 		newWalletInitCommand(a), newWalletShowCommand(a), newWalletRecoverCommand(a),
- newWalletExportCommand(a), newWalletImportCommand(a),
+		newWalletExportCommand(a), newWalletImportCommand(a),
 		serve.NewWalletCommand(a.Session), serve.NewWalletFilesCommand(a.Session))
 }
 
