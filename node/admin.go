@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
@@ -54,10 +56,12 @@ func (n *Node) adminServer() *http.Server {
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
-	return &http.Server{
+	server := &http.Server{
 		Handler: n.adminAccess(mux), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
+	service.LogCalls(server, n.log)
+	return server
 }
 
 func (n *Node) adminWrites(mux *http.ServeMux) {
@@ -71,6 +75,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		if err != nil {
 			return err
 		}
+		service.NoteCall(r, "policy_version", p.Policy.Version)
 		if err := n.checkNextPolicy(r.Context(), s, &p.Policy); err != nil {
 			return err
 		}
@@ -93,6 +98,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		if err != nil {
 			return invalid("level: %v: expected a number", err)
 		}
+		service.NoteCall(r, "state_level", level)
 		_, err = s.cluster.SubmitLevel(r.Context(), uint32(level))
 		return err
 	}))
@@ -151,12 +157,18 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 // maxAdminBody is the maximum size of the JSON body of an operator's call, in bytes.
 const maxAdminBody = 64 << 10
 
+// readAdmin decodes the body of a call, and has it logged. So no type that it decodes may hold a secret.
 func readAdmin(r *http.Request, to any) error {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
 	if err != nil {
 		return invalid("the request: %v", err)
 	}
-	return jws.DecodeJSON(body, to)
+	if err := jws.DecodeJSON(body, to); err != nil {
+		return err
+	}
+	arguments, _ := wire.Encode(to) // it was decoded from JSON
+	service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+	return nil
 }
 
 // backup streams the state. After an error it cuts the connection, so that the client does not take the part
@@ -235,7 +247,7 @@ func (n *Node) operator(handle func(*session, http.ResponseWriter, *http.Request
 			})()
 			handle(s, w, r.WithContext(ctx))
 		})
-	}, func(w http.ResponseWriter, _ *http.Request) { n.refuse(w, n.whyNoSession()) })
+	}, func(w http.ResponseWriter, r *http.Request) { n.answer(w, r, nil, n.whyNoSession()) })
 }
 
 // adminCall returns a handler that calls do, and answers with status 204 or with the error.
@@ -246,12 +258,9 @@ func (n *Node) adminCall(do func(*session, *http.Request) error) http.Handler {
 // answer answers with err if there is one, and otherwise with body, or with status 204 if body is nil.
 func (n *Node) answer(w http.ResponseWriter, r *http.Request, body any, err error) {
 	if err != nil {
-		n.log.Error("admin call failed", "path", r.URL.Path, "error", err)
+		service.NoteFailure(r, err)
 		n.refuse(w, err) // with all details: only the operator sees them
 		return
-	}
-	if r.Method != http.MethodGet {
-		n.log.Info("admin call done", "path", r.URL.Path)
 	}
 	if body == nil {
 		w.WriteHeader(http.StatusNoContent)
@@ -259,7 +268,7 @@ func (n *Node) answer(w http.ResponseWriter, r *http.Request, body any, err erro
 	}
 	text, err := wire.Encode(body)
 	if err != nil {
-		n.refuse(w, err)
+		n.answer(w, r, nil, err)
 		return
 	}
 	w.Header().Set("Content-Type", wire.TypeJSON)

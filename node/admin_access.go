@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
@@ -31,9 +32,11 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		switch {
 		case api.FromPage(r), n.adminToken != "" && !api.NamesLoopback(r.Host):
+			service.NoteStranger(r)
 			n.refuse(w, registry.Errorf(registry.Forbidden, "the operator's calls are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site, to localhost or a loopback address"))
 		case n.adminToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
+			service.NoteStranger(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			n.refuse(w, registry.Errorf(registry.Unauthorised, "expected the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; "+
 				"dcann finds it by --config, the file that the node was started with", AdminTokenFile))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -118,6 +119,31 @@ func TestAdminSocketNeedsNoToken(t *testing.T) {
 		w := httptest.NewRecorder()
 		if n.adminServer().Handler.ServeHTTP(w, r); w.Code != want {
 			t.Errorf("with %s: status %d: expected %d: %s", header, w.Code, want, w.Body)
+		}
+	}
+}
+
+func TestAdminCallsAreLogged(t *testing.T) {
+	t.Parallel()
+	var lines strings.Builder
+	running := runNode(t, nil)
+	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret"} // a log without other writers
+	n.current.Store(running.current.Load())
+	admin := n.adminServer().Handler
+	for _, tt := range []struct{ method, path, body, token, want string }{
+		{"POST", "/scrub", "", "the-secret", `call="POST /scrub" outcome=done status=204`},
+		{"GET", "/backup", "", "the-secret", `call="GET /backup" outcome=done status=200`},
+		{"POST", "/cluster/remove", `{"name":"n9"}`, "the-secret", `arguments="{\"name\":\"n9\"}" outcome=refused`},
+		{"POST", "/level", "1", "the-secret", `state_level=1 outcome=refused`},
+		{"GET", "/metrics", "", "another-secret", `call="GET /metrics" outcome=refused status=401`},
+		{"GET", "/metrics", "", "the-secret", ""},
+	} {
+		lines.Reset()
+		r := httptest.NewRequestWithContext(t.Context(), tt.method, "http://localhost"+tt.path, strings.NewReader(tt.body))
+		r.Header.Set("Authorization", "Bearer "+tt.token)
+		admin.ServeHTTP(httptest.NewRecorder(), r)
+		if got := lines.String(); !strings.Contains(got, tt.want) || tt.want == "" && got != "" || strings.Contains(got, "secret") {
+			t.Errorf("%s %s: the log has %q: expected %q", tt.method, tt.path, got, tt.want)
 		}
 	}
 }

@@ -79,6 +79,14 @@ func TestGateProviderCommands(t *testing.T) {
 	if log := s.log(); strings.Contains(log, code) || strings.Contains(log, "a.txt") {
 		t.Error("the log has an invitation or the name of a file")
 	}
+	s.until(func() error { // a line comes after its answer
+		for _, call := range []string{"invite", "block", "files/remove"} {
+			if !regexp.MustCompile(`"operator's call" \S.* call="POST /v1/` + call + `" arguments=.* outcome=done`).MatchString(s.log()) {
+				return errors.New("the log lacks the call " + call)
+			}
+		}
+		return nil
+	})
 }
 
 func TestGateBackupAndRestore(t *testing.T) {
@@ -169,8 +177,11 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	}
 	page, err := os.ReadFile("../../docs/gate.md")
 	s.check(err)
+	shared, err := os.ReadFile("../../docs/monitoring.md")
+	s.check(err)
+	_, ofAll, _ := strings.Cut(string(shared), "\n## The other servers\n")
 	for _, m := range regexp.MustCompile(`# TYPE (dcann_\w+)`).FindAllStringSubmatch(metrics, -1) {
-		if !strings.Contains(string(page), "`"+m[1]+"`") {
+		if !strings.Contains(string(page)+ofAll, "`"+m[1]+"`") {
 			t.Errorf("docs/gate.md lacks the metric %s", m[1])
 		}
 	}

@@ -99,6 +99,9 @@ func (s *Service) URL() string {
 	return "http://" + s.connections.Addr().String()
 }
 
+// Data returns the directory that is locked.
+func (s *Service) Data() string { return s.config.Data }
+
 // Certificate returns the certificate of the listener, or nil without TLS.
 func (s *Service) Certificate() *Certificate { return s.cert }
 

@@ -133,6 +133,12 @@ func (s *Server) openTrust() (_ resolver.Trust, err error) {
 	return resolver.Demanding(s.zone, cmp.Or(s.config.Trust, new(proof.Trust))), nil
 }
 
+// Metrics returns the registry behind /metrics, so that the caller can add its own.
+func (s *Server) Metrics() prometheus.Registerer { return s.config.HTTP.Metrics }
+
+// Ready returns what /readyz says: a warning or "", and why the resolver is not ready.
+func (s *Server) Ready() (warning string, _ error) { return s.ready() }
+
 // Run follows the root zone and tends the cache, until ctx is done.
 func (s *Server) Run(ctx context.Context) {
 	var work sync.WaitGroup

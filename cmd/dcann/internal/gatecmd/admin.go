@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -53,21 +54,15 @@ type invitation struct {
 }
 
 // adminHandler adds the provider's calls to mux. Whoever can open the socket may make all of them.
-func adminHandler(g *gate.Gate, mux *http.ServeMux, log *slog.Logger) http.Handler {
+func adminHandler(g *gate.Gate, mux *http.ServeMux) http.Handler {
 	route := func(path string, do func(context.Context, call, io.Writer) error) {
-		mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) { answer(w, r, do, log) })
+		mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) { answer(w, r, do) })
 	}
 	change := func(path string, do func(context.Context, call) error) {
 		route(path, func(ctx context.Context, c call, w io.Writer) error {
 			if err := do(ctx, c); err != nil {
 				return err
 			}
-			logged := c
-			if path == pathRemoveFile {
-				logged.Path = "" // no name of a file gets into the log
-			}
-			text, _ := json.Marshal(logged) // it was decoded from JSON
-			log.Info("the operator has made a change", "call", path, "arguments", string(text))
 			return json.MarshalWrite(w, c)
 		})
 	}
@@ -97,12 +92,18 @@ func adminHandler(g *gate.Gate, mux *http.ServeMux, log *slog.Logger) http.Handl
 }
 
 // answer reads a call, and passes it to do, which writes the answer.
-func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, call, io.Writer) error, log *slog.Logger) {
+func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, call, io.Writer) error) {
 	var c call
 	if err := json.UnmarshalRead(io.LimitReader(r.Body, 64<<10), &c, json.RejectUnknownMembers(true)); err != nil {
 		text(w, http.StatusBadRequest, "the gate does not understand this call: use the dcann that runs it: "+err.Error())
 		return
 	}
+	logged := c
+	if r.URL.Path == pathRemoveFile {
+		logged.Path = "" // no name of a file gets into the log
+	}
+	arguments, _ := json.Marshal(logged) // it was decoded from JSON
+	service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 	out := &answerWriter{w: w}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a call may take long before its first byte
 	w.Header().Set("Trailer", trailerError)
@@ -111,8 +112,10 @@ func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, cal
 		return
 	}
 	reason := grant.ReasonOf(err)
-	if reason == "" && !errors.Is(err, context.Canceled) {
-		log.Error("a call of the operator failed", "call", r.URL.Path, "error", err)
+	if reason == "" {
+		service.NoteFailure(r, err)
+	} else {
+		service.NoteFailure(r, errors.New(string(reason))) // the text of a refusal can name a file
 	}
 	if out.begun {
 		w.Header().Set(trailerError, strings.Join(strings.Fields(err.Error()), " "))

@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
@@ -52,7 +52,7 @@ type health struct {
 	at       time.Time
 }
 
-func newMonitor(s *service.Service, data string) *monitor {
+func newMonitor(a *cli.Session, s *service.Service) *monitor {
 	m := &monitor{
 		metrics: prometheus.NewRegistry(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_gate_requests_total",
@@ -65,24 +65,11 @@ func newMonitor(s *service.Service, data string) *monitor {
 	gauge := func(name, help string, value func() float64) {
 		m.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
-	m.metrics.MustRegister(m.requests, m.seconds, collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	gauge("dcann_gate_ready", "1 if the gate is ready. Page when 0 for a minute.", func() float64 {
-		if m.notReady() != nil {
-			return 0
-		}
-		return 1
-	})
-	gauge("dcann_gate_warnings", "Warnings that /readyz gives. Look when above 0.",
+	m.metrics.MustRegister(m.requests, m.seconds)
+	process.Monitor(m.metrics, a, s, func() (string, error) { return strings.Join(m.health.Load().warnings, "; "), m.notReady() })
+	gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", func() float64 { return process.OneIf(m.notReady() == nil) })
+	gauge("dcann_gate_warnings", "Warnings that /readyz gives.",
 		func() float64 { return float64(len(m.health.Load().warnings)) })
-	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", func() float64 {
-		free, _ := files.Free(data) // 0 after an error
-		return float64(free)
-	})
-	gauge("dcann_http_connections", "Connections to the public address.", func() float64 {
-		open, _, _ := s.Connections().Counts()
-		return float64(open)
-	})
 	if cert := s.Certificate(); cert != nil {
 		gauge("dcann_gate_certificate_expiry_seconds", "Unix time at which the certificate expires.",
 			func() float64 { return float64(cert.Leaf().NotAfter.Unix()) })

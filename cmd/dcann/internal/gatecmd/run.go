@@ -123,7 +123,7 @@ func (v *server) open(ctx context.Context, a *cli.Session, s *settings) error {
 	}
 	v.closers = append(v.closers, func() error { return process.Unannounce(s.readyFile) })
 	data := s.service.Data
-	v.monitor = newMonitor(v.service, data)
+	v.monitor = newMonitor(a, v.service)
 	if v.registries, err = s.registries.Open(a, data, v.monitor.metrics); err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (v *server) listen(s *settings) error {
 		if err != nil {
 			return err
 		}
-		v.private[l], v.readiness.Admin = adminHandler(v.gate, v.monitor.handler(), v.log), "unix:"+path
+		v.private[l], v.readiness.Admin = adminHandler(v.gate, v.monitor.handler()), "unix:"+path
 	}
 	if s.monitor != "" {
 		l, err := net.Listen("tcp", s.monitor)
@@ -215,6 +215,9 @@ func (v *server) servePrivate(ctx context.Context, l net.Listener, handler http.
 	var running service.Handlers
 	defer running.End()
 	s := service.HTTPServer(running.Guard(handler), v.log)
+	if l.Addr().Network() == "unix" { // the other one is for monitors
+		service.LogCalls(s, v.log)
+	}
 	defer s.Close()
 	defer context.AfterFunc(ctx, func() { _ = s.Close() })()
 	return service.Serve(s, l)

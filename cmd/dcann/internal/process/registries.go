@@ -90,7 +90,11 @@ func (s *RegistrySettings) Open(a *cli.Session, data string, metrics prometheus.
 	fetches := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
-	metrics.MustRegister(fetches)
+	metrics.MustRegister(fetches, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
+		Help: "Files with evidence against a log."}, func() float64 {
+		all, _ := os.ReadDir(filepath.Join(data, resolverDir, string(resolver.Evidence))) // absent until the first lie
+		return float64(len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") })))
+	}))
 	if r.zone != nil {
 		metrics.MustRegister(zonewatch.Metrics(r.zone))
 	}

@@ -168,6 +168,7 @@ func (s *resolverSettings) run(ctx context.Context, a *cli.Session,
 	if err != nil {
 		return cli.ConfigError(err)
 	}
+	process.Monitor(server.Metrics(), a, service, server.Ready)
 	handler, err := open(server, service.URL())
 	if err != nil {
 		return errors.Join(err, server.Close())

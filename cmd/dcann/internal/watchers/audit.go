@@ -129,7 +129,7 @@ func (a *auditing) run(parent context.Context, trust *proof.Trust, urls string) 
 	ctx, end := context.WithCancelCause(parent)
 	var work sync.WaitGroup
 	if w != nil {
-		work.Go(func() { end(service.Serve(ctx, a.withReady(w.Handler(), nil))) })
+		work.Go(func() { end(service.Serve(ctx, a.handler(service, w, nil))) })
 	}
 	work.Go(func() { end(a.follow(ctx)) })
 	a.reportRegularly(ctx)
@@ -155,7 +155,7 @@ func (a *auditing) follow(ctx context.Context) error {
 		if a.once || ctx.Err() != nil || final && a.country == "" { // a country may get a new log
 			return cli.ConfigError(err)
 		}
-		a.readiness.setAudit(a.subject(), err)
+		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err)})
 		var trouble *string
 		if err != nil {
 			trouble = new(err.Error())
@@ -169,14 +169,6 @@ func (a *auditing) follow(ctx context.Context) error {
 			return nil
 		}
 	}
-}
-
-// subject names the audited registry in /readyz.
-func (a *auditing) subject() string {
-	if a.country == "" {
-		return "the registry"
-	}
-	return "country " + string(a.country)
 }
 
 func (a *auditing) reportRegularly(ctx context.Context) {

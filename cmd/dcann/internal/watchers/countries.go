@@ -12,7 +12,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/zonewatch"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
@@ -101,10 +100,11 @@ func (p *post) underZone(parent context.Context, config federation.Config, c wit
 	}
 	update(zone.Load())
 	work.Go(func() { zone.Run(ctx, federation.DefaultRefresh, update) })
-	handler := p.withReady(w.Handler(zonewatch.Metrics(zone)), func() string { return zonewatch.Warning(zone) })
+	handler := p.handler(service, w, zone)
 	end(service.Serve(ctx, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		if assigned.Load() == nil && r.URL.Path != wire.PathMetrics { // 404 would tell a log that nothing of it was cosigned
-			http.Error(out, "not ready: this witness has no root zone yet: its log says why", http.StatusServiceUnavailable)
+		// 404 would tell a log that nothing of it was cosigned.
+		if assigned.Load() == nil && r.URL.Path != wire.PathMetrics && r.URL.Path != wire.PathLive {
+			http.Error(out, "not ready: "+errNoZone.Error(), http.StatusServiceUnavailable)
 			return
 		}
 		handler.ServeHTTP(out, r)

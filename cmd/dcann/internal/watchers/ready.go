@@ -2,13 +2,10 @@ package watchers
 
 import (
 	"errors"
-	"fmt"
 	"maps"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -23,8 +20,8 @@ import (
 // warning if it is a log's. Anybody may ask, so the answer names no file. It is safe for concurrent use.
 type readiness struct {
 	mu     sync.Mutex
-	logs   []proof.Log      // that are cosigned
-	audits map[string]error // the last failure of each audit, by the name in its reports
+	logs   []proof.Log                    // that are cosigned
+	audits map[registry.Country]lastAudit // "" for an auditor of one registry
 
 	probing sync.Mutex // held during a probe of the disk; guards what follows
 	probed  time.Time
@@ -40,32 +37,25 @@ func (r *readiness) setLogs(trust *proof.Trust) {
 	r.logs = trust.Logs()
 }
 
-func (r *readiness) setAudit(name string, err error) {
+// lastAudit is how the last audit of a log has ended.
+type lastAudit struct {
+	leaves int64
+	cause  string // of its failure, or ""
+}
+
+func (r *readiness) setAudit(country registry.Country, a lastAudit) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.audits == nil {
-		r.audits = map[string]error{}
+		r.audits = map[registry.Country]lastAudit{}
 	}
-	r.audits[name] = err
+	r.audits[country] = a
 }
 
-// withReady adds /readyz to a handler. warning returns what else is wrong, or "". It can be nil.
-func (p *post) withReady(next http.Handler, warning func() string) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("/", next)
-	mux.HandleFunc("GET "+wire.PathReady, func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Cache-Control", "no-store")
-		warnings, err := p.ready()
-		if err != nil {
-			http.Error(w, "not ready: "+err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		if warning != nil && warning() != "" {
-			warnings = append(warnings, warning())
-		}
-		fmt.Fprintln(w, strings.Join(append([]string{"ok"}, warnings...), ", but "))
-	})
-	return mux
+func (r *readiness) lastAudits() map[registry.Country]lastAudit {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.audits)
 }
 
 func (p *post) ready() (warnings []string, _ error) {
@@ -87,16 +77,19 @@ func (p *post) ready() (warnings []string, _ error) {
 	if p.probe(dirs) != nil {
 		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: the log says why")
 	}
-	for _, name := range slices.Sorted(maps.Keys(audits)) {
-		switch err := audits[name]; {
-		case err == nil:
-		case errors.Is(err, registry.Unavailable):
+	for _, country := range slices.Sorted(maps.Keys(audits)) {
+		name := "the registry"
+		if country != "" {
+			name = "country " + string(country)
+		}
+		switch audits[country].cause {
+		case unreachable:
 			warnings = append(warnings, name+" does not serve its log now")
-		case errors.Is(err, registry.Unverifiable):
+		case brokenRules:
 			warnings = append(warnings, name+" fails the audit: the auditor's output says why")
-		case errors.Is(err, audit.ErrUnknownType):
+		case laterRelease:
 			warnings = append(warnings, name+" runs a later release: upgrade the auditor")
-		default:
+		case ownFiles:
 			return nil, errors.New("the auditor cannot use its files for " + name + ": its output says why")
 		}
 	}

@@ -125,7 +125,7 @@ back an older copy of --data: begin again with a new key.`,
 		if err != nil {
 			return err
 		}
-		return errors.Join(service.Serve(c.Context(), p.withReady(w.Handler(), nil)), service.Close())
+		return errors.Join(service.Serve(c.Context(), p.handler(service, w, nil)), service.Close())
 	}
 	cli.Required(c, "data", "key", "name")
 	c.AddCommand(newKeyCommand(s))

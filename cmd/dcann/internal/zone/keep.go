@@ -3,7 +3,6 @@ package zone
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -105,7 +104,7 @@ func (k *keeper) run(ctx context.Context) error {
 		defer context.AfterFunc(ctx, func() { served <- nil })()
 	} else {
 		log.Info("ready", "zone", service.URL()+wire.PathZone)
-		go func() { served <- service.Serve(ctx, k.handler()) }()
+		go func() { served <- service.Serve(ctx, k.handler(service)) }()
 	}
 	for look := time.Tick(lookEvery); ; {
 		select {
@@ -155,17 +154,20 @@ func (k *keeper) sign(ctx context.Context, key jws.Signer, log *slog.Logger) err
 	return err
 }
 
-func (k *keeper) handler() http.Handler {
+// ready returns what /readyz says: a warning or "", and why the keeper is not ready.
+func (k *keeper) ready() (string, error) {
+	if *k.failure.Load() != nil {
+		return "", errors.New("the zone cannot be signed: the keeper's log says why")
+	}
+	return strings.Join(k.memory.Zone().Warnings(k.Now()), ", but "), nil
+}
+
+func (k *keeper) handler(s *service.Service) http.Handler {
 	mux, metrics := http.NewServeMux(), prometheus.NewRegistry()
 	metrics.MustRegister(zonewatch.Metrics(k.memory))
+	process.Monitor(metrics, k.Session, s, k.ready)
 	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET "+wire.PathReady, func(w http.ResponseWriter, _ *http.Request) {
-		if *k.failure.Load() != nil {
-			http.Error(w, "not ready: the zone cannot be signed: the keeper's log says why", http.StatusServiceUnavailable)
-			return
-		}
-		fmt.Fprintln(w, strings.Join(append([]string{"ok"}, k.memory.Zone().Warnings(k.Now())...), ", but "))
-	})
+	process.Probes(mux, k.ready)
 	mux.HandleFunc("GET "+wire.PathZone+"{file}", func(w http.ResponseWriter, r *http.Request) {
 		switch f, err := federation.Dir(k.dir).Open(r.Context(), r.PathValue("file")); {
 		case errors.Is(err, fs.ErrNotExist):

@@ -1,0 +1,132 @@
+package service
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func operatorsHandler(w http.ResponseWriter, r *http.Request) {
+	switch r.URL.Query().Get("act") {
+	case "note":
+		NoteCall(r, "member", "n3")
+		w.WriteHeader(http.StatusNoContent)
+	case "refuse":
+		NoteFailure(r, errors.New("no such member"))
+		w.WriteHeader(http.StatusNotFound)
+	case "fail late":
+		_, _ = io.WriteString(w, "half")
+		NoteFailure(r, errors.New("disk"))
+	case "cut":
+		panic(http.ErrAbortHandler)
+	case "stranger":
+		NoteStranger(r)
+		w.WriteHeader(http.StatusUnauthorized)
+	}
+}
+
+// loggedCalls returns a server whose log is in lines.
+func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
+	s, lines = &http.Server{Handler: http.HandlerFunc(operatorsHandler)}, new(bytes.Buffer)
+	LogCalls(s, slog.New(slog.NewTextHandler(lines, nil)))
+	return s, lines
+}
+
+func TestCallsAreLogged(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ method, target, level, want string }{
+		{"POST", "/remove?act=note", "INFO", `call="POST /remove" member=n3 outcome=done status=204 took=`},
+		{"GET", "/backup?token=secret", "INFO", `call="GET /backup" outcome=done status=200`},
+		{"POST", "/remove?act=refuse", "WARN", `error="no such member"`},
+		{"GET", "/backup?act=fail+late", "ERROR", `outcome=failed status=200`},
+		{"GET", "/backup?act=cut", "ERROR", `outcome=failed`},
+		{"GET", "/metrics?act=stranger", "WARN", `call="GET /metrics" outcome=refused status=401`},
+		{"POST", "/metrics", "INFO", `call="POST /metrics"`},
+		{"GET", "/a%0Atime=forged", "INFO", `call="GET /a\ntime=forged"`},
+		{"GET", "/" + strings.Repeat("a", 5000), "INFO", `aaa" outcome=done`},
+		{"GET", "/metrics", "", ""}, {"GET", "/livez", "", ""}, {"GET", "/readyz?act=refuse", "", ""},
+	} {
+		s, lines := loggedCalls()
+		r := httptest.NewRequest(tt.method, tt.target, strings.NewReader("secret"))
+		r.Header.Set("Authorization", "Bearer secret")
+		func() {
+			defer func() { _ = recover() }()
+			s.Handler.ServeHTTP(httptest.NewRecorder(), r)
+		}()
+		switch line := lines.String(); {
+		case tt.want == "" && line == "":
+		case tt.want == "", strings.Count(line, "\n") != 1, len(line) > 300, strings.Contains(line, "secret"),
+			!strings.Contains(line, "level="+tt.level), !strings.Contains(line, tt.want):
+			t.Errorf("%s %.40s: the log has %q: expected %s %s", tt.method, tt.target, line, tt.level, tt.want)
+		}
+	}
+}
+
+func TestCallsNameTheCaller(t *testing.T) {
+	t.Parallel()
+	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(short)
+	for _, address := range []string{"unix:" + filepath.Join(short, "s"), "127.0.0.1:0"} {
+		l, err := ListenAdmin(address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, lines := loggedCalls()
+		served := make(chan error)
+		go func() { served <- Serve(s, l) }()
+		conn, err := net.Dial(l.Addr().Network(), l.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprint(conn, "GET /cluster HTTP/1.0\r\n\r\n")
+		_, err = io.ReadAll(conn)
+		if err := errors.Join(err, conn.Close(), s.Shutdown(context.Background()), <-served); err != nil {
+			t.Fatal(err)
+		}
+		want := "from=socket"
+		if l.Addr().Network() == "tcp" {
+			want = "from=" + conn.LocalAddr().String()
+		} else if runtime.GOOS == "linux" {
+			want = fmt.Sprintf("uid=%d user=%s pid=%d", os.Geteuid(), userName(os.Geteuid()), os.Getpid())
+		}
+		if !strings.Contains(lines.String(), " "+want+" ") {
+			t.Errorf("%s: the log has %q: expected %s", address, lines, want)
+		}
+	}
+}
+
+func TestStrangersDoNotFloodTheLog(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, lines := loggedCalls()
+		for range 2 {
+			lines.Reset()
+			for range 100 {
+				s.Handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/backup?act=stranger", nil))
+				s.Handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/backup?act=refuse", nil))
+			}
+			for text, want := range map[string]int{"status=401": strangerLines, "not logged": 1, "status=404": 100} {
+				if got := strings.Count(lines.String(), text); got != want {
+					t.Errorf("%d lines have %q: expected %d", got, text, want)
+				}
+			}
+			time.Sleep(strangerPeriod)
+		}
+	})
+}
