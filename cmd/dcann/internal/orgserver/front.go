@@ -10,12 +10,11 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/limit"
 	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -37,36 +36,14 @@ func newFront(s *settings, env *Env, listener *service.Service) *front {
 	if s.rate > 0 {
 		f.rates = limit.NewRates(s.rate, max(1, 5*s.rate))
 	}
-	prefix := "dcann_" + s.name + "_"
-	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "requests_total",
+	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_" + s.name + "_requests_total",
 		Help: "Requests to the public address, by status."}, []string{"code"})
 	f.public = promhttp.InstrumentHandlerCounter(requests, http.HandlerFunc(f.answer))
-	f.metrics.MustRegister(requests, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	gauge := func(name, help string, value func() float64) {
-		f.metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
-	}
-	gauge(prefix+"ready", "1 if the server is ready. Page when 0 for some minutes.", func() float64 {
-		if _, err := f.health(); err != nil {
-			return 0
-		}
-		return 1
+	f.metrics.MustRegister(requests)
+	process.Monitor(f.metrics, env.Session, listener, func() (string, error) {
+		warnings, err := f.health()
+		return strings.Join(warnings, "; "), err
 	})
-	gauge(prefix+"warnings", "Warnings that /readyz gives. Look when above 0.", func() float64 {
-		warnings, _ := f.health()
-		return float64(len(warnings))
-	})
-	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", func() float64 {
-		free, _ := files.Free(env.Data) // 0 after an error
-		return float64(free)
-	})
-	gauge("dcann_http_connections", "Connections to the public address.", func() float64 {
-		open, _, _ := listener.Connections().Counts()
-		return float64(open)
-	})
-	if cert := listener.Certificate(); cert != nil {
-		gauge(prefix+"certificate_expiry_seconds", "Unix time at which the certificate expires.",
-			func() float64 { return float64(cert.Leaf().NotAfter.Unix()) })
-	}
 	return f
 }
 

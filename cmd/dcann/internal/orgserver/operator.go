@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -91,7 +92,9 @@ func Answer[T any](do func(*http.Request) (T, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		deadlines := http.NewResponseController(w)
 		_ = errors.Join(deadlines.SetReadDeadline(time.Time{}), deadlines.SetWriteDeadline(time.Time{})) // else the answer is lost
-		switch result, err := do(r); {
+		result, err := do(r)
+		service.NoteFailure(r, err)
+		switch {
 		case errors.Is(err, registry.Unavailable):
 			text(w, http.StatusServiceUnavailable, err.Error())
 		case err != nil:

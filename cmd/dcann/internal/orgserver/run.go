@@ -109,6 +109,9 @@ func servePrivate(ctx context.Context, l net.Listener, handler http.Handler, log
 	var running service.Handlers
 	defer running.End()
 	s := service.HTTPServer(running.Guard(handler), log)
+	if l.Addr().Network() == "unix" { // the other one is for monitors
+		service.LogCalls(s, log)
+	}
 	defer s.Close()
 	defer context.AfterFunc(ctx, func() { _ = s.Close() })()
 	return service.Serve(s, l)
