@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -113,10 +112,8 @@ func (a *app) rewriteKeys(keys []cli.KeyFile, did string, content func(*cli.KeyF
 		if err != nil {
 			return err
 		}
-		if owner, ok := before.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
-			if err := os.Lchown(file, int(owner.Uid), int(owner.Gid)); err != nil {
-				a.Say("WARNING: %s belongs to you now: %v", file, err)
-			}
+		if err := keepOwner(file, before); err != nil {
+			a.Say("WARNING: %s belongs to you now: %v", file, err)
 		}
 		a.Say("%s %s", did, k.Path)
 		views = append(views, viewOf(k))

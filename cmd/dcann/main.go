@@ -3,7 +3,7 @@
 //
 // Each family of commands has a file here with its newXCommand functions, or a package in internal: serve
 // runs a node, operator has the commands of those who run a registry, demo tells the story, bench makes load.
-// root.go lists all families. What they share is in internal/cli.
+// root.go and servers_unix.go list all families. What they share is in internal/cli.
 package main
 
 import (
@@ -14,7 +14,7 @@ import (
 )
 
 func main() {
-	syscall.Umask(0o077) // other users may read neither a registry's files nor a wallet's
+	keepFilesPrivate()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// After the first signal the default action is back, so a second signal ends a shutdown that hangs.
 	context.AfterFunc(ctx, stop)

@@ -7,14 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/bench"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/demo"
-	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/operator"
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
-	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
-	"github.com/dcann/dcann/cmd/dcann/internal/zone"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
@@ -25,8 +18,8 @@ const (
 )
 
 // newRootCommand builds the command tree for one run. To add a family of commands, write a file with
-// newXCommand(*app) *cobra.Command and add it to the list below. A command returns its errors. It writes its
-// result to a.Stdout with a.Show, and everything else to a.Stderr with a.Say.
+// newXCommand(*app) *cobra.Command and add it to the list below, or to serverCommands. A command returns its errors.
+// It writes its result to a.Stdout with a.Show, and everything else to a.Stderr with a.Say.
 func newRootCommand(a *app) *cobra.Command {
 	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
 		`dcann runs a registry of data passports, and is also the tool of its users.
@@ -53,11 +46,6 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		return a.checkTyped(c, args)
 	}
 	root.AddCommand(
-		demo.NewCommand(a.Session, a.again),
-		serve.NewCommand(a.Session),
-		operator.NewClusterCommand(a.Session),
-		operator.NewBackupCommand(a.Session, gatecmd.ShowBackup),
-		operator.NewRestoreCommand(a.Session),
 		newWalletCommand(a),
 		newVaultCommand(a),
 		newGrantCommand(a),
@@ -76,19 +64,10 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		newProveCommand(a),
 		newVerifyCommand(a),
 		newTrustCommand(a),
-		serve.NewResolverCommand(a.Session),
-		gatecmd.NewCommand(a.Session),
-		watchers.NewWitnessCommand(a.Session, a.trustText),
-		watchers.NewAuditCommand(a.Session, a.trustText),
-		watchers.NewEvidenceCommand(a.Session, a.trustText),
-		zone.NewCommand(a.Session, readNode),
 		newWatchCommand(a),
-		operator.NewPolicyCommand(a.Session),
-		serve.NewUnitCommand(a.Session),
-		newConfigCommand(a),
 		newVersionCommand(a),
-		bench.NewCommand(a.Session),
 	)
+	root.AddCommand(serverCommands(a)...)
 	addVersionFlag(root, a)
 	cli.Choices(root, "output", "text", "json", "csv")
 	root.SetHelpCommand(newHelpCommand(root))

@@ -16,7 +16,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
@@ -24,12 +23,13 @@ import (
 )
 
 func newWalletCommand(a *app) *cobra.Command {
-	return cli.Group("wallet", "get a passport with its keys and recovery sheet, or get it back",
+	c := cli.Group("wallet", "get a passport with its keys and recovery sheet, or get it back",
 		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about
 that passport then need neither its identifier, nor --key, nor --registry.`,
 		newWalletInitCommand(a), newWalletShowCommand(a), newWalletRecoverCommand(a),
-		newWalletExportCommand(a), newWalletImportCommand(a),
-		serve.NewWalletCommand(a.Session), serve.NewWalletFilesCommand(a.Session))
+		newWalletExportCommand(a), newWalletImportCommand(a))
+	c.AddCommand(walletHostCommands(a)...)
+	return c
 }
 
 func newWalletInitCommand(a *app) *cobra.Command {

@@ -3,8 +3,6 @@ package service
 import (
 	"fmt"
 	"math"
-
-	"golang.org/x/sys/unix"
 )
 
 // MinDescriptors is enough for a node even when clients and strangers take all that they can.
@@ -13,15 +11,15 @@ const MinDescriptors = 512
 // CountDescriptors returns how many files and connections the process may have open. The Go runtime has
 // already raised the limit as far as it may. The error's kind is Invalid.
 func CountDescriptors() (int, error) {
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
+	limit, err := descriptorLimit()
+	if err != nil {
 		return 0, fmt.Errorf("ask how many files this process may open: %w", err)
 	}
-	if limit.Cur < MinDescriptors-1 { // Go may leave it one below the hard limit
+	if limit < MinDescriptors-1 { // Go may leave it one below the hard limit
 		return 0, invalid("this process may open %d files and connections: expected at least %d; raise the hard limit "+
-			"(ulimit -Hn, or LimitNOFILE in the systemd unit)", limit.Cur, MinDescriptors)
+			"(ulimit -Hn, or LimitNOFILE in the systemd unit)", limit, MinDescriptors)
 	}
-	return int(min(uint64(limit.Cur), math.MaxInt32)), nil
+	return int(min(limit, math.MaxInt32)), nil
 }
 
 // Places returns how many connections the public address gets of so many descriptors.

@@ -2,7 +2,6 @@ package service
 
 import (
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"os/user"
@@ -10,7 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
+
+	"github.com/gofrs/flock"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
@@ -18,7 +18,7 @@ import (
 
 // DirLock reserves a data directory for this process. The system releases the lock whenever the process ends,
 // so there are no stale locks.
-type DirLock struct{ f *os.File }
+type DirLock struct{ file *flock.Flock }
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
 // it, and Invalid if other users can change its content.
@@ -29,22 +29,16 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	if err := checkOwn(dir, log); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(filepath.Join(dir, "LOCK"), os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("data directory: %w", err)
+	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	switch locked, err := lock.TryLock(); {
+	case err != nil:
+		return nil, fmt.Errorf("data directory: lock %s: %w", dir, err)
+	case !locked:
+		return nil, registry.Errorf(registry.Unavailable, "data directory %s is in use by %s: stop it, or set data to another directory",
+			dir, holder(lock.Path()))
 	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		defer f.Close()
-		if err == syscall.EWOULDBLOCK {
-			return nil, registry.Errorf(registry.Unavailable, "data directory %s is in use by %s: stop it, or set data to another directory", dir, holder(f))
-		}
-		return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
-	}
-	// The process id is only for the message above, so errors do not matter.
-	if err := f.Truncate(0); err == nil {
-		_, _ = fmt.Fprintf(f, "%d\n", os.Getpid())
-	}
-	return &DirLock{f}, nil
+	_ = os.WriteFile(lock.Path(), fmt.Appendf(nil, "%d\n", os.Getpid()), 0o600) // only for the message above
+	return &DirLock{lock}, nil
 }
 
 // checkOwn makes sure that other users cannot replace files in the data directory. It removes their
@@ -109,14 +103,6 @@ func isShared(dir string, info os.FileInfo) (bool, error) {
 	}), err
 }
 
-// ownerOf returns the user id of a file's owner.
-func ownerOf(info os.FileInfo) int {
-	if has, ok := info.Sys().(*syscall.Stat_t); ok {
-		return int(has.Uid)
-	}
-	return os.Geteuid()
-}
-
 // userName returns the name of a user, or the number if there is no name.
 func userName(id int) string {
 	if u, err := user.LookupId(strconv.Itoa(id)); err == nil {
@@ -125,13 +111,13 @@ func userName(id int) string {
 	return strconv.Itoa(id)
 }
 
-func holder(f *os.File) string {
-	pid, err := io.ReadAll(io.LimitReader(f, 20))
-	if err != nil || len(pid) == 0 {
+func holder(lock string) string {
+	pid, err := os.ReadFile(lock)
+	if err != nil || len(pid) == 0 || len(pid) > 20 {
 		return "another process"
 	}
 	return "process " + strings.TrimSpace(string(pid))
 }
 
 // Release ends the reservation.
-func (l *DirLock) Release() error { return l.f.Close() }
+func (l *DirLock) Release() error { return l.file.Close() }

@@ -14,7 +14,6 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"golang.org/x/sys/unix"
 
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -111,9 +110,9 @@ func RemoveTemporary(dir string) error {
 
 // Free returns how many bytes an unprivileged process may still write to the file system of dir.
 func Free(dir string) (uint64, error) {
-	var st unix.Statfs_t
-	if err := unix.Statfs(dir, &st); err != nil {
+	disk, err := vfs.Default.GetDiskUsage(dir)
+	if err != nil {
 		return 0, fmt.Errorf("free space of %s: %w", dir, err)
 	}
-	return st.Bavail * uint64(st.Bsize), nil
+	return disk.AvailBytes, nil
 }

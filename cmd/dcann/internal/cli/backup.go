@@ -7,7 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
+
+	"github.com/gofrs/flock"
 
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -29,7 +30,9 @@ func (s *Session) WriteBackup(to string, write func(io.Writer) error) (err error
 	if err != nil {
 		return Usage(fmt.Errorf("--to: %w", err))
 	}
-	_ = lock(tmp) // may fail on a file system without locks: clearPartial then removes nothing
+	lock := partialLock(tmp.Name())
+	defer lock.Close()
+	_, _ = lock.TryLock() // may fail on a file system without locks: clearPartial then removes nothing
 	clearPartial(s, dir)
 	if err = write(tmp); err == nil {
 		err = tmp.Sync()
@@ -47,17 +50,14 @@ func (s *Session) WriteBackup(to string, write func(io.Writer) error) (err error
 func clearPartial(a *Session, dir string) {
 	left, _ := filepath.Glob(filepath.Join(dir, "*"+PartialBackup+"*")) // the pattern is valid
 	for _, path := range left {
-		f, err := os.OpenFile(path, os.O_RDWR, 0)
-		if err != nil {
-			continue // probably another user's file
-		}
-		if lock(f) == nil && os.Remove(path) == nil {
+		lock := partialLock(path)
+		// After an error it is probably another user's file.
+		if locked, _ := lock.TryLock(); locked && os.Remove(path) == nil {
 			a.Say("removed %s: a backup that was killed had left it", path)
 		}
-		_ = f.Close()
+		_ = lock.Close()
 	}
 }
 
-// lock locks a file until it is closed. It does not wait: it returns an error if another process has the
-// lock.
-func lock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) }
+// partialLock returns the lock of an unfinished backup. It does not create the file.
+func partialLock(path string) *flock.Flock { return flock.New(path, flock.SetFlag(os.O_RDWR)) }

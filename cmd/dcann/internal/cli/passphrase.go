@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"strings"
 	"syscall"
 
@@ -123,6 +124,13 @@ func (s *Session) askTwice() (string, error) {
 	return first, err
 }
 
+func openTerminal() (*os.File, error) {
+	if runtime.GOOS == "windows" {
+		return os.OpenFile("CONIN$", os.O_RDWR, 0) // turning the echo off needs write access
+	}
+	return os.Open("/dev/tty")
+}
+
 // askSecret reads a line from the terminal without showing it. If standard input is a pipe, a person who sees standard
 // error is asked all the same.
 func (s *Session) askSecret(prompt string) (string, error) {
@@ -131,7 +139,7 @@ func (s *Session) askSecret(prompt string) (string, error) {
 		var err error
 		if !isTerminal(s.Stderr) {
 			return "", errNoPassphrase
-		} else if terminal, err = os.Open("/dev/tty"); err != nil {
+		} else if terminal, err = openTerminal(); err != nil {
 			return "", errNoPassphrase
 		}
 		defer terminal.Close()

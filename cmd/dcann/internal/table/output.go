@@ -9,10 +9,11 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"syscall"
+	"runtime"
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/gofrs/flock"
 
 	"github.com/dcann/dcann/internal/newer"
 	"github.com/dcann/dcann/registry/durable"
@@ -23,6 +24,7 @@ import (
 type Output struct {
 	Progress
 	path string
+	lock *flock.Flock
 	file *os.File
 	sum  hash.Hash
 }
@@ -45,22 +47,39 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a plain file: expected the name of one", path)
 	}
-	file, err := os.OpenFile(path+".partial", os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, err
+	lock := flock.New(path+lockSuffix(), flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
+		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
-	o := &Output{Progress{V: progressVersion, Began: now}, path, file, sha256.New()}
+	o := &Output{Progress: Progress{V: progressVersion, Began: now}, path: path, lock: lock, sum: sha256.New()}
+	var err error
+	if o.file, err = os.OpenFile(path+".partial", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+		return nil, errors.Join(err, o.unlock())
+	}
 	fmt.Fprintf(o.sum, "%q\n", task)
 	if err := o.resume(next); err != nil {
-		return nil, errors.Join(err, file.Close())
+		return nil, errors.Join(err, o.file.Close(), o.unlock())
 	}
 	return o, nil
 }
 
-func (o *Output) resume(next func() (Row, error)) error {
-	if err := syscall.Flock(int(o.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
-		return fmt.Errorf("another dcann is writing %s", o.path)
+// lockSuffix names the file that is locked. Windows lets nobody else write or rename a locked file.
+func lockSuffix() string {
+	if runtime.GOOS == "windows" {
+		return ".lock"
 	}
+	return ".partial"
+}
+
+func (o *Output) unlock() error {
+	err := o.lock.Close()
+	if o.lock.Path() != o.path+".partial" {
+		_ = os.Remove(o.lock.Path()) // fails if the next run has it open
+	}
+	return err
+}
+
+func (o *Output) resume(next func() (Row, error)) error {
 	size, err := o.file.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
@@ -133,12 +152,14 @@ func (o *Output) Save(rows []Row, counts map[string]int) (err error) {
 
 // Close ends the run. If the results are whole, they take the place of the file at path.
 func (o *Output) Close(whole bool) (err error) {
-	defer func() { err = errors.Join(err, o.file.Close()) }() // last, because it releases the lock
-	switch {
+	defer func() { err = errors.Join(err, o.unlock()) }()
+	if whole {
+		err = o.file.Sync()
+	}
+	switch err := errors.Join(err, o.file.Close()); {
+	case err != nil:
+		return err
 	case whole:
-		if err := o.file.Sync(); err != nil {
-			return err
-		}
 		if err := durable.Rename(o.file.Name(), o.path); err != nil || o.Rows == 0 {
 			return err
 		}

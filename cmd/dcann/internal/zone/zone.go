@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 
+	"github.com/gofrs/flock"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -84,10 +84,9 @@ so KEY.signed notes the version that you signed last.`,
 	c.Flags().StringVar(&key, "key", "", "your key; without it, nothing is signed")
 	c.Flags().BoolVar(&instead, "instead", false, "the proposal that you signed last was given up: sign this one for the same version")
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		if beside, err := os.Open(filepath.Dir(args[0])); err == nil { // or one of two signers at a time is lost
-			defer beside.Close()
-			_ = syscall.Flock(int(beside.Fd()), syscall.LOCK_EX)
-		}
+		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
+		defer beside.Close()
+		_ = beside.Lock() // or one of two signers at a time is lost
 		p, err := readProposal(args[0])
 		if err != nil {
 			return err

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// The names of the commands in servers_unix.go. TestWindowsNamesServers keeps them the same.
+const (
+	serverNames     = "audit backup bench cluster config demo evidence gate policy resolver restore serve systemd-unit witness zone"
+	walletHostNames = "files serve"
+)
+
+func serverCommands(*app) []*cobra.Command { return absent(serverNames) }
+
+func walletHostCommands(*app) []*cobra.Command { return absent(walletHostNames) }
+
+// absent returns commands that say where they can be had, whatever their arguments are.
+func absent(names string) (commands []*cobra.Command) {
+	refuse := func(c *cobra.Command, _ []string) error {
+		return cli.Usagef("%s is not in the program for Windows, which has the commands of holders and companies: "+
+			"run it on Linux, in WSL or on macOS", c.CommandPath())
+	}
+	for name := range strings.FieldsSeq(names) {
+		commands = append(commands, &cobra.Command{Use: name, Short: "(only on Linux and macOS)",
+			DisableFlagParsing: true, PersistentPreRunE: refuse, RunE: refuse})
+	}
+	return commands
+}

@@ -1,0 +1,12 @@
+package service
+
+import (
+	"errors"
+	"os"
+)
+
+// No server runs on Windows. The package builds there because dcann resolve renders answers with the node's code.
+
+func ownerOf(os.FileInfo) int { return os.Geteuid() }
+
+func descriptorLimit() (uint64, error) { return 0, errors.ErrUnsupported }
