@@ -24,6 +24,9 @@ var (
 // defaultAddress is where a node listens and a client asks, if nothing else is said.
 const defaultAddress = "127.0.0.1:7400"
 
+// installing needs a release and root. scripts/release/check.sh types its commands.
+const installing = "docs/installing.md"
+
 const endOfBlock = "--- end of a block"
 
 // manual returns the paths of the README and of all pages under docs.
@@ -50,7 +53,7 @@ func TestPages(t *testing.T) {
 	t.Parallel()
 	typed := 0
 	for _, page := range manual(t) {
-		if text := readDocument(t, page); page != runbook && shellBlock.MatchString(text) {
+		if text := readDocument(t, page); page != runbook && page != installing && shellBlock.MatchString(text) {
 			typed++
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()

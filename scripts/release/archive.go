@@ -1,0 +1,79 @@
+package main
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"strings"
+)
+
+// compress returns content as gzip, without a name or a time.
+func compress(content []byte) []byte {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	_, _ = w.Write(content) // a buffer has no errors
+	_ = w.Close()
+	return b.Bytes()
+}
+
+// below returns files with dir before their paths.
+func below(dir string, files []file) (moved []file) {
+	for _, f := range files {
+		f.path = dir + f.path
+		moved = append(moved, f)
+	}
+	return moved
+}
+
+func (r *release) tar(files []file) ([]byte, error) {
+	var b bytes.Buffer
+	w := tar.NewWriter(&b)
+	for _, f := range files {
+		h := &tar.Header{Name: f.path, Size: int64(len(f.content)), Mode: f.mode, Uid: f.owner, Gid: f.owner, ModTime: r.time}
+		if err := w.WriteHeader(h); err != nil {
+			return nil, fmt.Errorf("%s: %w", f.path, err)
+		}
+		if _, err := w.Write(f.content); err != nil {
+			return nil, fmt.Errorf("%s: %w", f.path, err)
+		}
+	}
+	err := w.Close()
+	return b.Bytes(), err
+}
+
+// writeTar writes an archive in the layout of /usr/local. It has no directories, so unpacking it there leaves
+// their owners and modes alone.
+func (r *release) writeTar(t target, files []file) error {
+	archive, err := r.tar(below(r.name(t)+"/", files))
+	if err != nil {
+		return err
+	}
+	return r.write(r.name(t)+".tar.gz", compress(archive))
+}
+
+// writeZip writes the program for Windows, with the documents beside it.
+func (r *release) writeZip(t target, files []file) error {
+	var b bytes.Buffer
+	w := zip.NewWriter(&b)
+	for _, f := range files {
+		name, isDocument := strings.CutPrefix(f.path, docDir)
+		if f.path == "bin/dcann" {
+			name = "dcann.exe"
+		} else if !isDocument {
+			continue
+		}
+		entry, err := w.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: r.time})
+		if err != nil {
+			return err
+		}
+		if _, err := entry.Write(f.content); err != nil {
+			return err
+		}
+	}
+	if err := w.Close(); err != nil {
+		return err
+	}
+	return r.write(r.name(t)+".zip", b.Bytes())
+}

@@ -1,0 +1,11 @@
+#!/bin/sh
+# dpkg says "remove" and rpm says "0" if this is no upgrade.
+set -e
+units='@UNITS@'
+case $1 in remove | 0) ;; *) exit 0 ;; esac
+command -v systemctl >/dev/null || exit 0
+for unit in $units; do
+  [ ! -e "/etc/systemd/system/$unit" ] || continue # the operator's own, which may run another program
+  [ ! -d /run/systemd/system ] || systemctl stop "$unit" || true
+  systemctl --quiet --no-reload disable "$unit" || true
+done

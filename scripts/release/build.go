@@ -1,0 +1,97 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
+)
+
+// output runs a command, and returns what it prints.
+func output(c *exec.Cmd) (string, error) {
+	var said bytes.Buffer
+	c.Stderr = &said
+	printed, err := c.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w\n%s", c, err, &said)
+	}
+	return string(printed), nil
+}
+
+// ask runs dcann without the settings of this machine.
+func ask(program string, args ...string) (string, error) {
+	c := exec.Command(program, args...)
+	c.Env = []string{}
+	return output(c)
+}
+
+// identify finds the commit, its time, and its version. Releases of untagged commits sort by their time.
+func (r *release) identify(repository string) error {
+	git := func(args ...string) (string, error) {
+		return output(exec.Command("git", append([]string{"-C", repository}, args...)...))
+	}
+	head, err := git("log", "-1", "--no-show-signature", "--format=%H %ct")
+	if err != nil {
+		return err
+	}
+	var seconds int64
+	if _, err := fmt.Sscan(head, &r.commit, &seconds); err != nil {
+		return fmt.Errorf("git log prints %q: %w", head, err)
+	}
+	r.time = time.Unix(seconds, 0).UTC()
+	if r.version != "" {
+		if !isVersion(r.version) {
+			return fmt.Errorf("--version is %q: expected one such as v1.2.3 or v1.2.3-rc.1", r.version)
+		}
+		return nil
+	}
+	own, err := git("tag", "--points-at", "HEAD")
+	if r.version = highest(own); r.version != "" || err != nil {
+		return err
+	}
+	earlier, err := git("tag", "--merged", "HEAD")
+	r.version = module.PseudoVersion("", highest(earlier), r.time, r.commit[:12])
+	return err
+}
+
+func isVersion(v string) bool { return v != "" && semver.Canonical(v) == v }
+
+// highest returns the highest version among tags, or "".
+func highest(tags string) (version string) {
+	for tag := range strings.FieldsSeq(tags) {
+		if isVersion(tag) && semver.Compare(tag, version) > 0 {
+			version = tag
+		}
+	}
+	return version
+}
+
+func (r *release) goCommand(t target, args ...string) (string, error) {
+	c := exec.Command("go", args...)
+	c.Dir, c.Env = r.source(), append(os.Environ(), "GOOS="+t.os, "GOARCH="+t.arch)
+	return output(c)
+}
+
+// build returns the path of the program for a target.
+func (r *release) build(t target) (string, error) {
+	if path := r.programs[t]; path != "" {
+		return path, nil
+	}
+	profile := r.source("scripts", "release", "cpu.pprof")
+	if _, err := os.Stat(profile); err != nil || r.noProfile {
+		profile = "off"
+	}
+	path := filepath.Join(r.work, t.os+"-"+t.arch, "dcann")
+	if _, err := r.goCommand(t, "build", "-pgo", profile, "-ldflags", "-s -w -X main.version="+r.version, "-o", path, "./cmd/dcann"); err != nil {
+		return "", err
+	}
+	path, err := filepath.EvalSymlinks(path) // as the program names itself in units
+	r.programs[t] = path
+	return path, err
+}

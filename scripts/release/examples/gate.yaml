@@ -1,0 +1,11 @@
+# A vault provider's gate (docs/gate.md). Paths are from this file's directory.
+data: /var/lib/dcann-gate
+http: :443
+tls-cert: gate.crt
+tls-key: gate.key
+# Your organisation, and a sign key of its record.
+provider: did:dcann:xz:bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy
+sign-key: gate-sign.pem
+# For all countries, set zone and zone-root in place of these two.
+trust: trust.txt
+registry: https://registry.example

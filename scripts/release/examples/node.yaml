@@ -1,0 +1,9 @@
+# A registry of one node (docs/running.md). For several nodes, dcann cluster init writes this file.
+# Paths are from this file's directory.
+data: /var/lib/dcann
+http: :443
+tls-cert: node.crt
+tls-key: node.key
+policy: policy.jwt
+checkpoint-key: checkpoint-key.pem
+log-host: registry.example

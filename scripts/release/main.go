@@ -1,0 +1,198 @@
+// Command release makes the files of a release. scripts/release.sh runs it on an export of the commit, with fixed
+// settings for Go. It is a module of its own, so that those who import DCANN do not get its libraries.
+package main
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	homepage = "https://github.com/dcann/dcann"
+	licence  = "Apache-2.0"
+	summary  = "registry, vault gate, resolver and wallet for data passports"
+)
+
+// target is a system and a processor, as Go names them.
+type target struct{ os, arch string }
+
+var (
+	allTargets = []target{
+		{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "amd64"}, {"darwin", "arm64"}, {"windows", "amd64"}, {"windows", "arm64"},
+	}
+	host = target{runtime.GOOS, runtime.GOARCH}
+)
+
+// release is one run of this program.
+type release struct {
+	work, out string
+	noProfile bool
+
+	version, commit string
+	time            time.Time // of the commit; every file has it
+
+	programs map[target]string // those that are built
+	shared   []file            // what all targets have beside the program, by its path below /usr
+	units    []unit
+}
+
+// file is a file in an archive, a package or an image. A directory's path ends in a slash.
+type file struct {
+	path    string
+	content []byte
+	mode    int64
+	owner   int
+}
+
+func text(path string, content []byte) file { return file{path: path, content: content, mode: 0o644} }
+
+func main() {
+	r := &release{programs: map[target]string{}}
+	repository := flag.String("git", "", "the repository, for the commit's name, time and tags")
+	flag.StringVar(&r.work, "work", "", "a temporary directory, with the commit's files in source")
+	flag.StringVar(&r.out, "out", "dist", "a new or empty directory for the release")
+	flag.StringVar(&r.version, "version", "", "the version, such as v1.2.3")
+	flag.BoolVar(&r.noProfile, "no-profile", false, "build without cpu.pprof")
+	flag.Parse()
+	if err := r.run(*repository, flag.Args()); err != nil {
+		fmt.Fprintln(os.Stderr, "release:", err)
+		os.Exit(1)
+	}
+}
+
+func (r *release) run(repository string, args []string) error {
+	targets, err := parseTargets(args)
+	if err != nil {
+		return err
+	}
+	if err := r.identify(repository); err != nil {
+		return err
+	}
+	if left, _ := os.ReadDir(r.out); len(left) > 0 {
+		return fmt.Errorf("%s is not empty: delete it, or name another directory with --out", r.out)
+	}
+	if err := os.MkdirAll(r.out, 0o755); err != nil {
+		return err
+	}
+	if err := r.describe(); err != nil {
+		return err
+	}
+	for _, t := range targets {
+		if err := r.make(t); err != nil {
+			return fmt.Errorf("%s/%s: %w", t.os, t.arch, err)
+		}
+	}
+	return r.writeChecksums()
+}
+
+func parseTargets(args []string) (targets []target, err error) {
+	if len(args) == 0 {
+		return allTargets, nil
+	}
+	for _, arg := range args {
+		system, arch, _ := strings.Cut(arg, "/")
+		if !slices.Contains(allTargets, target{system, arch}) {
+			return nil, fmt.Errorf("%q is no target: expected flags first, then linux, darwin or windows with /amd64 or /arm64", arg)
+		}
+		targets = append(targets, target{system, arch})
+	}
+	return targets, nil
+}
+
+// describe builds the program for this machine, and asks it for manual pages, completions and units.
+func (r *release) describe() error {
+	if host.os == "windows" {
+		return fmt.Errorf("the program for Windows knows no servers: make the release on Linux or macOS")
+	}
+	program, err := r.build(host)
+	if err != nil {
+		return err
+	}
+	commands, err := readCommands(program, "dcann", summary)
+	if err != nil {
+		return err
+	}
+	if r.shared, err = r.sharedFiles(program, commands); err != nil {
+		return err
+	}
+	r.units, err = r.askForUnits(program, commands)
+	return err
+}
+
+// make writes all files of one target.
+func (r *release) make(t target) error {
+	path, err := r.build(t)
+	if err != nil {
+		return err
+	}
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	parts, err := r.components(t)
+	if err != nil {
+		return err
+	}
+	sbom, err := r.sbom(t, content, parts)
+	if err != nil {
+		return err
+	}
+	if err := r.write(r.name(t)+".cdx.json", sbom); err != nil {
+		return err
+	}
+	own := []file{
+		{path: "bin/dcann", content: content, mode: 0o755},
+		text(docDir+"sbom.cdx.json", sbom),
+		text(docDir+"copyright", notices(parts)),
+	}
+	all := slices.Concat(own, r.shared)
+	if t.os == "windows" {
+		return r.writeZip(t, all)
+	}
+	if err := r.writeTar(t, all); err != nil || t.os != "linux" {
+		return err
+	}
+	if err := r.writePackages(t, all); err != nil {
+		return err
+	}
+	return r.writeImage(t, own)
+}
+
+// name is how the names of a target's files begin.
+func (r *release) name(t target) string {
+	return fmt.Sprintf("dcann_%s_%s_%s", strings.TrimPrefix(r.version, "v"), t.os, t.arch)
+}
+
+func (r *release) source(path ...string) string {
+	return filepath.Join(r.work, "source", filepath.Join(path...))
+}
+
+func (r *release) write(name string, content []byte) error {
+	fmt.Println(filepath.Join(r.out, name))
+	return os.WriteFile(filepath.Join(r.out, name), content, 0o644)
+}
+
+// writeChecksums comes last, so a directory without them is from a run that has failed.
+func (r *release) writeChecksums() error {
+	files, err := os.ReadDir(r.out)
+	if err != nil {
+		return err
+	}
+	var sums bytes.Buffer
+	for _, f := range files {
+		content, err := os.ReadFile(filepath.Join(r.out, f.Name()))
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(&sums, "%x  %s\n", sha256.Sum256(content), f.Name())
+	}
+	return r.write("SHA256SUMS", sums.Bytes())
+}

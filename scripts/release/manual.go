@@ -1,0 +1,158 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+)
+
+const docDir = "share/doc/dcann/"
+
+var completions = [][2]string{
+	{"bash", "share/bash-completion/completions/dcann"},
+	{"zsh", "share/zsh/site-functions/_dcann"},
+	{"fish", "share/fish/vendor_completions.d/dcann.fish"},
+	{"powershell", docDir + "completion.ps1"},
+}
+
+// copied names the files of the repository that a release carries, and where.
+var copied = [][2]string{
+	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
+	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"}, {"docs/*.svg", docDir + "docs/"},
+	{"registry/*.md", docDir + "registry/"}, {"registry/*.svg", docDir + "registry/"},
+	{"docs/deploy/*.*", "share/dcann/"},
+	{"scripts/release/examples/*", "share/dcann/examples/"},
+}
+
+// sharedFiles returns manual pages, completions, documents and examples.
+func (r *release) sharedFiles(program string, commands []command) (files []file, err error) {
+	for _, c := range commands {
+		files = append(files, text("share/man/man1/"+pageName(c.path)+".1.gz", compress(r.manualPage(c))))
+	}
+	for _, c := range completions {
+		script, err := ask(program, "completion", c[0])
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, text(c[1], []byte(script)))
+	}
+	for _, c := range copied {
+		paths, _ := fs.Glob(os.DirFS(r.source()), c[0]) // the patterns are valid
+		for _, path := range paths {
+			content, err := os.ReadFile(r.source(path))
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, text(c[1]+path[strings.LastIndex(path, "/")+1:], content))
+		}
+	}
+	return files, nil
+}
+
+// command is the help of one command.
+type command struct {
+	path, short string            // path begins with dcann
+	sections    map[string]string // by the headings of the help; the description has none
+	below       [][2]string       // the paths of the commands below it, and what they do
+}
+
+var (
+	heading = regexp.MustCompile(`(?m)^(Usage|Aliases|Examples|Available Commands|Flags|Global Flags):\n|^Use ".*--help".*\n`)
+	flagRow = regexp.MustCompile(`^ {2,6}((?:-\w, )?--\S+(?: \S+)?) {2,}(.*)`)
+)
+
+// readCommands returns the command at path, and all below it.
+func readCommands(program, path, short string) ([]command, error) {
+	help, err := ask(program, append(strings.Fields(path)[1:], "--help")...)
+	if err != nil {
+		return nil, err
+	}
+	c := command{path: path, short: short, sections: map[string]string{}}
+	headings := heading.FindAllStringSubmatch(help, -1)
+	for i, body := range heading.Split(help, -1) {
+		if i == 0 {
+			c.sections["Description"] = strings.Trim(body, "\n")
+		} else {
+			c.sections[headings[i-1][1]] = strings.Trim(body, "\n")
+		}
+	}
+	var all []command
+	for line := range strings.Lines(c.sections["Available Commands"]) {
+		name, short, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if path == "dcann" && (name == "help" || name == "completion") {
+			continue
+		}
+		below, err := readCommands(program, path+" "+name, strings.TrimSpace(short))
+		if err != nil {
+			return nil, err
+		}
+		c.below, all = append(c.below, [2]string{below[0].path, below[0].short}), append(all, below...)
+	}
+	return append([]command{c}, all...), nil
+}
+
+func pageName(path string) string { return strings.ReplaceAll(path, " ", "-") }
+
+// manualPage returns the help of a command in the form of man(7).
+func (r *release) manualPage(c command) []byte {
+	page := fmt.Appendf(nil, ".TH %s 1 %s \"dcann %s\" DCANN\n.ad l\n.nh\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n%s.SH DESCRIPTION\n",
+		strings.ToUpper(pageName(c.path)), r.time.Format("2006-01-02"), r.version, roff(pageName(c.path)), roff(c.short),
+		lines(c.sections["Usage"]))
+	for paragraph := range strings.SplitSeq(c.sections["Description"], "\n\n") {
+		if strings.Contains(paragraph, "  ") { // a list or a table
+			page = fmt.Appendf(page, ".PP\n.nf\n%s\n.fi\n", roff(paragraph))
+		} else {
+			page = fmt.Appendf(page, ".PP\n%s\n", roff(paragraph))
+		}
+	}
+	if len(c.below) > 0 {
+		page = append(page, ".SH COMMANDS\n"...)
+	}
+	for _, below := range c.below {
+		page = fmt.Appendf(page, ".TP\n.BR %s (1)\n%s\n", roff(pageName(below[0])), roff(below[1]))
+	}
+	page = append(page, ".SH OPTIONS\n"...)
+	for line := range strings.SplitSeq(c.sections["Flags"], "\n") {
+		if m := flagRow.FindStringSubmatch(line); m != nil {
+			page = fmt.Appendf(page, ".TP\n\\fB%s\\fP\n%s\n", roff(m[1]), roff(m[2]))
+		} else {
+			page = fmt.Appendf(page, "%s\n", roff(strings.TrimSpace(line)))
+		}
+	}
+	if examples := c.sections["Examples"]; examples != "" {
+		page = fmt.Appendf(page, ".SH EXAMPLES\n%s", lines(examples))
+	}
+	page = append(page, ".SH SEE ALSO\nThe manual is in /usr/share/doc/dcann/docs.\n"...)
+	if c.path != "dcann" {
+		page = append(page, ".BR dcann (1)\nhas the options that all commands take.\n"...)
+	}
+	return page
+}
+
+// lines keeps the lines of a section as they are, without their indentation.
+func lines(section string) string {
+	return ".nf\n" + roff(strings.ReplaceAll("\n"+section, "\n  ", "\n")[1:]) + "\n.fi\n"
+}
+
+// roff escapes text, so that what is copied from a page can be typed.
+func roff(plain string) string {
+	var b strings.Builder
+	last := '\n'
+	for _, c := range plain {
+		escaped, special := map[rune]string{'\\': `\e`, '-': `\-`, '\'': `\(aq`, '`': `\(ga`, '~': `\(ti`, '^': `\(ha`}[c]
+		switch {
+		case special:
+			b.WriteString(escaped)
+		case c == '.' && last == '\n':
+			b.WriteString(`\&.`)
+		case c > '~':
+			fmt.Fprintf(&b, `\[u%04X]`, c)
+		default:
+			b.WriteRune(c)
+		}
+		last = c
+	}
+	return b.String()
+}

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"bytes"
+	_ "embed"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/goreleaser/nfpm/v2"
+	"github.com/goreleaser/nfpm/v2/deb"
+	"github.com/goreleaser/nfpm/v2/files"
+	"github.com/goreleaser/nfpm/v2/rpm"
+)
+
+var (
+	//go:embed after-install.sh
+	afterInstall string
+	//go:embed before-removal.sh
+	beforeRemoval string
+	//go:embed after-removal.sh
+	afterRemoval string
+)
+
+const about = summary + `
+A data passport is an identifier that a person owns. It says in which vaults
+her data lives, and which keys sign her permissions. This package has the
+program dcann, and a systemd unit for each of its servers. It starts none.`
+
+// writePackages writes the deb and the rpm.
+func (r *release) writePackages(t target, all []file) error {
+	for _, u := range r.units {
+		all = append(slices.Clip(all), text("lib/systemd/system/"+u.name, []byte(u.content)))
+	}
+	for format, packager := range map[string]nfpm.Packager{"deb": deb.Default, "rpm": rpm.DefaultRPM} {
+		info := &nfpm.Info{
+			Name: "dcann", Arch: t.arch, Version: packageVersion(r.version), VersionSchema: "none", MTime: r.time,
+			Section: "net", Priority: "optional", Maintainer: "The DCANN project", Homepage: homepage, License: licence,
+			Description: about, DisableGlobbing: true,
+		}
+		info.Recommends = []string{"ca-certificates"}
+		info.RPM.BuildHost, info.RPM.Summary = "localhost", summary
+		if format == "deb" {
+			info.Depends = []string{"passwd"}
+		} else {
+			info.RPM.Requires.Post = []string{"/usr/sbin/useradd"}
+		}
+		if err := r.stage(info, format, all); err != nil {
+			return err
+		}
+		var b bytes.Buffer
+		if err := packager.Package(nfpm.WithDefaults(info), &b); err != nil {
+			return err
+		}
+		if err := r.write(r.name(t)+"."+format, b.Bytes()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// packageVersion spells a version so that dpkg and rpm sort it as Go does: v1.2.3-rc.1 comes before v1.2.3.
+func packageVersion(version string) string {
+	return strings.ReplaceAll(strings.Replace(strings.TrimPrefix(version, "v"), "-", "~", 1), "-", ".")
+}
+
+// stage puts files and scripts on disk, where nfpm reads them, and names them in info.
+func (r *release) stage(info *nfpm.Info, format string, all []file) error {
+	dir, err := os.MkdirTemp(r.work, format)
+	if err != nil {
+		return err
+	}
+	save := func(content []byte) (name string) {
+		var f *os.File
+		if err == nil {
+			f, err = os.CreateTemp(dir, "")
+		}
+		if err != nil {
+			return ""
+		}
+		defer f.Close()
+		_, err = f.Write(content)
+		return f.Name()
+	}
+	own := []string{"/etc/dcann"} // rpm removes only the directories that a package names
+	for _, f := range below("/usr/", all) {
+		if format == "deb" { // Debian's zsh looks elsewhere
+			f.path = strings.Replace(f.path, "/zsh/site-functions/", "/zsh/vendor-completions/", 1)
+		}
+		info.Contents = append(info.Contents, &files.Content{Source: save(f.content), Destination: f.path,
+			FileInfo: &files.ContentFileInfo{Mode: fs.FileMode(f.mode)}})
+		if parent := path.Dir(f.path); strings.Contains(parent+"/", "/dcann/") && !slices.Contains(own, parent) {
+			own = append(own, parent)
+		}
+	}
+	for _, name := range own {
+		info.Contents = append(info.Contents, &files.Content{Destination: name, Type: files.TypeDir})
+	}
+	var names, dirs []string
+	for _, u := range r.units {
+		names, dirs = append(names, u.name), append(dirs, u.dirs...)
+	}
+	fill := strings.NewReplacer("@UNITS@", strings.Join(names, " "), "@DIRECTORIES@", strings.Join(dirs, " "))
+	info.Scripts.PostInstall = save([]byte(fill.Replace(afterInstall)))
+	info.Scripts.PreRemove = save([]byte(fill.Replace(beforeRemoval)))
+	info.Scripts.PostRemove = save([]byte(afterRemoval))
+	return err
+}

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestVersions(t *testing.T) {
+	dir := t.TempDir()
+	for _, step := range []struct{ git, want, inPackage string }{
+		{"init", "", ""},
+		{"commit --allow-empty -m first", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},
+		{"tag nightly", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},
+		{"tag v1.10.0-rc.1", "v1.10.0-rc.1", "1.10.0~rc.1"},
+		{"tag v1.10.0", "v1.10.0", "1.10.0"},
+		{"tag v1.9.0", "v1.10.0", "1.10.0"},
+		{"commit --allow-empty -m second", "v1.10.1-0.20260102030405-COMMIT", "1.10.1~0.20260102030405.COMMIT"},
+	} {
+		c := exec.Command("git", strings.Fields("-c user.name=test -c user.email=test@example.org "+step.git)...)
+		c.Dir, c.Env = dir, []string{"GIT_COMMITTER_DATE=2026-01-02T05:04:05+02:00"}
+		if _, err := output(c); err != nil {
+			t.Fatal(err)
+		}
+		var r release
+		if err := r.identify(dir); (err != nil) != (step.want == "") {
+			t.Fatalf("after git %s: %v", step.git, err)
+		} else if err != nil {
+			continue
+		}
+		got := strings.ReplaceAll(r.version+" "+packageVersion(r.version), r.commit[:12], "COMMIT")
+		if want := step.want + " " + step.inPackage; got != want {
+			t.Errorf("after git %s: %s: expected %s", step.git, got, want)
+		}
+	}
+	for _, version := range []string{"1.2.3", "v1.2", "v1.2.3+x", "v1.2.3 -X main.other=x"} {
+		if r := (release{version: version}); r.identify(dir) == nil {
+			t.Errorf("--version %q is taken", version)
+		}
+	}
+}
+
+func TestModuleWithoutLicenceIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "LICENSE"), []byte("All rights reserved.\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if err := new(component).readNotices([]string{dir}); err == nil {
+		t.Error("a text that permits nothing counts as a licence")
+	}
+	var own component
+	if err := own.readNotices([]string{"../.."}); err != nil || strings.Join(own.licences, " ") != licence {
+		t.Errorf("this project has the licences %v, %v: expected %s", own.licences, err, licence)
+	}
+}
+
+func TestHelpStaysTextInManualPages(t *testing.T) {
+	if got, want := roff(".so /etc/x\n'a' --b \\n…"), `\&.so /etc/x`+"\n"+`\(aqa\(aq \-\-b \en\[u2026]`; got != want {
+		t.Errorf("%s: expected %s", got, want)
+	}
+}

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	cdx "github.com/CycloneDX/cyclonedx-go"
+	"github.com/google/licensecheck"
+)
+
+// component is a module that is compiled into the program, or Go's standard library.
+type component struct {
+	path, version string
+	sum           string   // as in go.sum
+	notices       []byte   // the texts of its licences and notices
+	licences      []string // their SPDX identifiers
+}
+
+var noticeName = regexp.MustCompile(`(?i)^(licen[sc]e|copying|notice|patents)([-._](apache|mit|bsd|md|txt|rst|libyaml|golang)[-.\w]*)?$`)
+
+// components returns what the program for a target is made of. The first is this project.
+func (r *release) components(t target) ([]component, error) {
+	env, err := r.goCommand(t, "env", "GOVERSION", "GOROOT")
+	if err != nil {
+		return nil, err
+	}
+	goVersion, goRoot, _ := strings.Cut(strings.TrimSpace(env), "\n")
+	listed, err := r.goCommand(t, "list", "-deps", "-f",
+		"{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{{.Sum}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}", "./cmd/dcann")
+	if err != nil {
+		return nil, err
+	}
+	// A package may have a licence of its own, in its directory or in one between that and its module's.
+	dirs := map[[3]string][]string{}
+	modules := [][3]string{{strings.TrimPrefix(homepage, "https://"), r.version}, {"stdlib", goVersion}}
+	dirs[modules[0]], dirs[modules[1]] = []string{r.source()}, []string{goRoot}
+	for _, line := range slices.Sorted(strings.Lines(listed)) {
+		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
+		module := [3]string(fields)
+		if dirs[module] == nil {
+			modules = append(modules, module)
+		}
+		for dir := fields[4]; strings.HasPrefix(dir, fields[3]); dir = filepath.Dir(dir) {
+			dirs[module] = append(dirs[module], dir)
+		}
+	}
+	var all []component
+	for _, m := range modules {
+		c := component{path: m[0], version: m[1], sum: m[2]}
+		if err := c.readNotices(slices.Compact(slices.Sorted(slices.Values(dirs[m])))); err != nil {
+			return nil, err
+		}
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+func (c *component) readNotices(dirs []string) error {
+	for _, dir := range dirs {
+		entries, err := os.ReadDir(dir)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			if e.IsDir() || !noticeName.MatchString(e.Name()) {
+				continue
+			}
+			content, err := os.ReadFile(filepath.Join(dir, e.Name()))
+			if err != nil {
+				return err
+			}
+			if bytes.Contains(c.notices, content) {
+				continue
+			}
+			c.notices = append(append(c.notices, content...), '\n')
+			for _, found := range licensecheck.Scan(content).Match {
+				if found.ID != "GooglePatentsFile" { // a grant of patents, which SPDX does not list
+					c.licences = append(c.licences, found.ID)
+				}
+			}
+		}
+	}
+	if c.licences = slices.Compact(slices.Sorted(slices.Values(c.licences))); len(c.licences) == 0 {
+		return fmt.Errorf("found no known licence of %s in %s: it may not be passed on without one", c.path, dirs[0])
+	}
+	return nil
+}
+
+// notices returns the licences of all components as one text.
+func notices(all []component) []byte {
+	b := []byte("dcann is made of the following. The source of each is the Go module of that name and version.\n")
+	for _, c := range all {
+		b = fmt.Appendf(b, "\n%s\n%s %s (%s)\n\n%s", strings.Repeat("=", 79), c.path, c.version, strings.Join(c.licences, ", "), c.notices)
+	}
+	return b
+}
+
+func (c component) entry() cdx.Component {
+	url := "pkg:golang/" + c.path + "@" + strings.ReplaceAll(strings.TrimPrefix(c.version, "go"), "+", "%2B")
+	var licences cdx.Licenses
+	for _, id := range c.licences {
+		licences = append(licences, cdx.LicenseChoice{License: &cdx.License{ID: id}})
+	}
+	e := cdx.Component{BOMRef: url, Type: cdx.ComponentTypeLibrary, Name: c.path, Version: c.version, PackageURL: url, Licenses: &licences}
+	if c.sum != "" {
+		e.Properties = &[]cdx.Property{{Name: "go.sum", Value: c.sum}}
+	}
+	return e
+}
+
+// sbom returns the components of a program as CycloneDX.
+func (r *release) sbom(t target, program []byte, all []component) ([]byte, error) {
+	self := all[0].entry()
+	self.Type = cdx.ComponentTypeApplication
+	self.Hashes = &[]cdx.Hash{{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(program))}}
+	self.Properties = &[]cdx.Property{{Name: "GOOS", Value: t.os}, {Name: "GOARCH", Value: t.arch}, {Name: "commit", Value: r.commit}}
+	var entries []cdx.Component
+	var refs []string
+	for _, c := range all[1:] {
+		entries, refs = append(entries, c.entry()), append(refs, c.entry().BOMRef)
+	}
+	bom := cdx.NewBOM()
+	bom.Metadata = &cdx.Metadata{Timestamp: r.time.Format(time.RFC3339), Component: &self}
+	bom.Components, bom.Dependencies = &entries, &[]cdx.Dependency{{Ref: self.BOMRef, Dependencies: &refs}}
+	var b bytes.Buffer
+	err := cdx.NewBOMEncoder(&b, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_6)
+	return b.Bytes(), err
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// unit is the systemd unit of one server. The program prints it for the server's file in examples.
+type unit struct {
+	name, content string
+	dirs          []string // that it may write to
+}
+
+// byFlags are the servers that have no configuration file. Their units take more flags from /etc/dcann/NAME.env.
+var byFlags = []struct{ name, what, command, dir string }{
+	{"witness", "witness", "witness", ""},
+	{"audit", "auditor", "audit", ""},
+	{"zone", "keeper of the root zone", "zone keep --dir /var/lib/dcann-zone-public", "/var/lib/dcann-zone-public"},
+}
+
+var (
+	keyName     = regexp.MustCompile(`[\w-]+\.pem`)
+	firstLines  = regexp.MustCompile(`\A(#.*\n)+`)
+	description = regexp.MustCompile(`(?m)^Description=.*$`)
+	execStart   = regexp.MustCompile(`(?m)^ExecStart=.*$`)
+	writable    = regexp.MustCompile(`(?m)^ReadWritePaths=(.+)$`)
+	ownTemp     = regexp.MustCompile(`(?m)^Environment="TMPDIR=.*\n`)
+)
+
+// askForUnits returns a unit for each command that has systemd-unit below it, and for those in byFlags.
+func (r *release) askForUnits(program string, commands []command) (units []unit, err error) {
+	etc := filepath.Join(r.work, "etc")
+	if err := r.prepareExamples(program, etc); err != nil {
+		return nil, err
+	}
+	installed := strings.NewReplacer(program, "/usr/bin/dcann", etc, "/etc/dcann")
+	for _, c := range commands {
+		words := strings.Fields(c.path)[1:]
+		if !strings.HasSuffix(c.path, " systemd-unit") {
+			continue
+		}
+		name, config := "dcann-"+words[0], words[0]+".yaml"
+		if len(words) == 1 {
+			name, config = "dcann", "node.yaml"
+		}
+		printed, err := ask(program, append(words, "--config", filepath.Join(etc, config))...)
+		if err != nil {
+			return nil, fmt.Errorf("the unit %s needs a valid scripts/release/examples/%s: %w", name, config, err)
+		}
+		units = append(units, packaged(name, config, installed.Replace(printed)))
+	}
+	for _, s := range byFlags {
+		data, config := "/var/lib/dcann-"+s.name, s.name+".env"
+		printed, err := ask(program, "zone", "keep", "--systemd-unit", "--dir", cmp.Or(s.dir, data), "--data", data,
+			"--key", filepath.Join(etc, s.name+".pem"))
+		if err != nil {
+			return nil, err
+		}
+		printed = description.ReplaceAllLiteralString(installed.Replace(printed), "Description=DCANN, "+s.what)
+		printed = execStart.ReplaceAllLiteralString(printed,
+			"EnvironmentFile=/etc/dcann/"+config+"\nExecStart=/usr/bin/dcann "+s.command+" --data "+data+" $OPTIONS")
+		units = append(units, packaged("dcann-"+s.name, config, printed))
+	}
+	return units, nil
+}
+
+// packaged adapts a printed unit. The package takes the steps that its first lines ask for. And its files are not in
+// a temporary directory, as they were when it was printed.
+func packaged(name, config, printed string) unit {
+	printed = strings.Replace(ownTemp.ReplaceAllString(printed, ""), "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)
+	printed = firstLines.ReplaceAllLiteralString(printed, fmt.Sprintf(
+		"# Needs /etc/dcann/%s: /usr/share/dcann/examples has one. For other directories or ports, see\n"+
+			"# /usr/share/doc/dcann/docs/installing.md. An upgrade replaces this file.\n", config))
+	u := unit{name: name + ".service", content: printed}
+	for _, line := range writable.FindAllStringSubmatch(printed, -1) {
+		u.dirs = append(u.dirs, strings.Fields(strings.ReplaceAll(line[1], `"`, ""))...)
+	}
+	return u
+}
+
+// prepareExamples copies the examples to dir, and makes the keys and the trust file that they name. No key gets into
+// a release.
+func (r *release) prepareExamples(program, dir string) error {
+	if err := os.CopyFS(dir, os.DirFS(r.source("scripts", "release", "examples"))); err != nil {
+		return err
+	}
+	examples, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	keys := map[string]bool{}
+	for _, example := range examples {
+		content, err := os.ReadFile(filepath.Join(dir, example.Name()))
+		if err != nil {
+			return err
+		}
+		for _, name := range keyName.FindAllString(string(content), -1) {
+			keys[name] = true
+		}
+	}
+	for name := range keys {
+		if _, err := ask(program, "key", "new", "--out", filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
+	trust, err := ask(program, "trust", "--key", filepath.Join(dir, "checkpoint-key.pem"), "--origin", "registry.example/xz")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, "trust.txt"), []byte(trust), 0o644)
+}
