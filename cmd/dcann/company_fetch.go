@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/attest"
 	"github.com/dcann/dcann/internal/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -33,7 +34,10 @@ func newFetchGrantCommand(a *app) *cobra.Command {
 		Short: "take a person's answer to a request; prints the verified grant",
 		Long: `LINK is what dcann request has printed for this person. ANSWER is the URL at which she came
 back. The grant is fetched from her vault. It is printed if a proved key of her passport has
-signed it, and it says what was asked. If she said no, the exit code is 1.`,
+signed it, and it says what was asked. If she said no, the exit code is 1.
+
+The identity links that were asked for are verified too. Their claims go to standard error, and
+with -o json into the member links.`,
 		Example: `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
 		Args:    cli.Exactly("LINK", "ANSWER"),
 	}, func(ctx context.Context, a *asCompany, args []string) error {
@@ -53,14 +57,21 @@ signed it, and it says what was asked. If she said no, the exit code is 1.`,
 			g := access.Grant()
 			expires := time.Unix(g.Exp, 0).UTC()
 			a.Say("granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
+			var links []grant.Attested
+			for _, asked := range request.Links {
+				l := access.Link(asked.Kind).Attested
+				links = append(links, l)
+				a.Say("verified: %s link of %s, assurance %s%s", l.Kind, l.Iss, l.Assurance, after(": ", attest.InWords(l)))
+			}
 			return a.Show(struct {
-				Name      grant.Name  `json:"name"`
-				Passport  registry.ID `json:"passport"`
-				Provider  registry.ID `json:"provider"`
-				Expires   time.Time   `json:"expires"`
-				Locations []string    `json:"locations"`
-				Grant     string      `json:"grant"`
-			}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text()},
+				Name      grant.Name       `json:"name"`
+				Passport  registry.ID      `json:"passport"`
+				Provider  registry.ID      `json:"provider"`
+				Expires   time.Time        `json:"expires"`
+				Locations []string         `json:"locations"`
+				Grant     string           `json:"grant"`
+				Links     []grant.Attested `json:"links,omitempty"`
+			}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text(), links},
 				func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
 		})
 	})

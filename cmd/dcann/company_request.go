@@ -21,7 +21,8 @@ import (
 // requestFlags are the flags of dcann request.
 type requestFlags struct {
 	grant.Ask
-	actions                    []string
+	actions, links             []string
+	assurance                  string
 	life, frequency, retention string
 	terms, termsFile, pay      string
 	discount                   int
@@ -37,9 +38,15 @@ func newRequestCommand(a *app) *cobra.Command {
 as her wallet will check it: purpose, classes and bounds must lie within one accredited use,
 and the answer must go to the accredited domain.
 
-Make a request for each person, and keep it: dcann fetch grant compares her answer with it.`,
+Make a request for each person, and keep it: dcann fetch grant compares her answer with it.
+
+--link asks for an identity that an attestor has confirmed: a kind, and after a colon the claims
+that you need. With ? at its end, she may withhold a claim. Without --class, you ask for links
+alone. Your accredited use needs the class of each claim.`,
 		Example: `  dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
-      --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…`,
+      --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…
+  dcann request --key sign.pem --purpose AgeVerification --link 'passport:age_over_18,given_name?' \
+      --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
 	}
 	var r requestFlags
@@ -62,8 +69,9 @@ Make a request for each person, and keep it: dcann fetch grant compares her answ
 			return a.showRequest(request, r.walletURL)
 		})
 	}
-	cli.Required(c, "key", "purpose", "class", "life", "redirect-uri")
+	cli.Required(c, "key", "purpose", "life", "redirect-uri")
 	cli.Choices(c, "action", string(grant.Read), string(grant.Append))
+	cli.Choices(c, "assurance", assuranceLevels...)
 	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
 	return c
 }
@@ -72,6 +80,8 @@ func (r *requestFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&r.Purpose, "purpose", "", "what the data is wanted for, such as ServicePersonalisation")
 	f.StringSliceVar(&r.Class, "class", nil, "classes of the data, such as PurchasesAndSpendingHabit")
 	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both")
+	f.StringArrayVar(&r.links, "link", nil, "`KIND[:CLAIM,…]`: an identity link, such as mobile:phone_number; once for each kind")
+	f.StringVar(&r.assurance, "assurance", "", "the lowest level of a link that you take: low, substantial or high (default: any)")
 	f.StringVar(&r.life, "life", "", "how long the grant lasts, such as P90D; at most "+grant.MaxLife.String())
 	f.StringVar(&r.frequency, "frequency", "", "at most so many accesses in so many days, such as 4/P30D")
 	f.StringVar(&r.retention, "retention", "", "promise to keep the data at most so long, such as P90D")
@@ -91,8 +101,16 @@ func (r *requestFlags) add(f *pflag.FlagSet) {
 func (r *requestFlags) ask(f *pflag.FlagSet) (grant.Ask, error) {
 	ask := r.Ask
 	ask.Purpose, ask.Class = expand(dpv.PurposePrefix, []string{r.Purpose})[0], expand(dpv.PersonalDataPrefix, r.Class)
-	for _, action := range r.actions {
-		ask.Actions = append(ask.Actions, grant.Action(action))
+	var err error
+	switch ask.Links, err = readLinkAsks(r.links, r.assurance); {
+	case err != nil:
+		return ask, err
+	case len(r.Class) > 0:
+		for _, action := range r.actions {
+			ask.Actions = append(ask.Actions, grant.Action(action))
+		}
+	case ask.Links == nil || f.Changed("action") || f.Changed("frequency"):
+		return ask, cli.Usagef("this needs --class, unless you ask for links alone: see --help")
 	}
 	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency,
 		"retention": &ask.Retention} {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/attestorcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	server "github.com/dcann/dcann/cmd/dcann/internal/process"
@@ -20,7 +21,7 @@ func newConfigCommand(a *app) *cobra.Command {
 	var flagged []string
 	c := &cobra.Command{
 		Use:   "check FILE…",
-		Short: "check the file of a node, a resolver or a gate, and the files that it names",
+		Short: "check the file of a server, and the files that it names",
 		Long: `Reads each file as its server would at a start, and the keys, certificates, policy, trust file and
 root that it names. Run it on the server's machine and as its user, before a restart. The server may
 be running. The exit code is 2 if anything is wrong.
@@ -32,13 +33,13 @@ bucket. DCANN_* variables do not count. The names of the settings tell whose fil
 		Args: func(c *cobra.Command, files []string) error { return cli.AtLeast("FILE")(c, append(files, flagged...)) },
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
-	c.Flags().StringVar(&name, "server", "", "node, resolver or gate (default: the one that has the file's settings)")
-	cli.Choices(c, "server", "node", "resolver", "gate")
+	c.Flags().StringVar(&name, "server", "", "node, resolver, gate or attestor (default: the one that has the file's settings)")
+	cli.Choices(c, "server", "node", "resolver", "gate", "attestor")
 	c.RunE = func(_ *cobra.Command, files []string) error {
-		servers := []server.Kind{serve.Resolver(), serve.Node(), gatecmd.Gate()}
+		servers := []server.Kind{serve.Resolver(), serve.Node(), gatecmd.Gate(), attestorcmd.Kind.Config()}
 		if name != "" {
 			if servers = slices.DeleteFunc(servers, func(k server.Kind) bool { return k.Name != name }); len(servers) == 0 {
-				return cli.Usagef("--server %q: expected node, resolver or gate", name)
+				return cli.Usagef("--server %q: expected node, resolver, gate or attestor", name)
 			}
 		}
 		return a.checkConfigs(servers, append(files, flagged...))

@@ -58,6 +58,7 @@ func (a *app) readRequest(ctx context.Context, parts []string) (*grant.Request, 
 
 func newGrantApproveCommand(a *app) *cobra.Command {
 	var strands []string
+	var showing holder.Showing
 	var days lifeFlag
 	c := a.holding(&cobra.Command{
 		Use:   "approve LINK",
@@ -66,6 +67,9 @@ func newGrantApproveCommand(a *app) *cobra.Command {
 it is accredited for, and sends the answer to its own domain. It then shows the request in
 words, with the name that the registry has, and asks you. If you say yes, it signs the grant
 and hands it to your vault.
+
+If the request asks for one of your identity links, you see the values that it would show. A
+claim that the company calls optional is left out, unless you agree to it or name it with --show.
 
 It prints a link: open that in your browser to tell the company. If you say no, the link
 says so, and the exit code is 1. LINK may be - for standard input.`,
@@ -81,6 +85,7 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 		if err != nil {
 			return err
 		}
+		h.Showing, h.Showing.Ask = showing, !a.yes && a.Interactive()
 		answer, err := h.Approve(ctx, r, strands, life)
 		if err != nil {
 			return err
@@ -92,6 +97,9 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 	})
 	c.Flags().StringSliceVar(&strands, "strand", nil,
 		"the strands to grant, all in one vault (default: all that have only such data)")
+	c.Flags().StringSliceVar(&showing.Links, "link", nil,
+		"the identity links to show, as dcann link list names them (default: those that last longest)")
+	c.Flags().StringSliceVar(&showing.Claims, "show", nil, "optional claims that you agree to show, such as given_name")
 	days.add(c, 0, "a shorter life than the company asks for")
 	return c
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/attestorcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/bench"
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
@@ -24,6 +25,7 @@ func serverCommands(a *app) []*cobra.Command {
 		operator.NewRestoreCommand(a.Session),
 		serve.NewResolverCommand(a.Session),
 		gatecmd.NewCommand(a.Session),
+		attestorcmd.NewCommand(a.Session),
 		watchers.NewWitnessCommand(a.Session, a.trustText),
 		watchers.NewAuditCommand(a.Session, a.trustText),
 		watchers.NewEvidenceCommand(a.Session, a.trustText),

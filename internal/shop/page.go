@@ -19,18 +19,23 @@ type Page struct {
 	Vault string // from which Files are; empty if the shop has read nothing
 	Files []File
 	Err   error // why it has read nothing
+
+	Number, Attestor string // her mobile number, and the name of who has confirmed it; empty on other pages
 }
 
 const unknownProduct grant.Reason = "unknown-product"
 
 // messages has words for the reasons that a customer meets most often.
 var messages = map[grant.Reason]string{
-	company.Denied:      "You said no, and that is fine. We have read nothing.",
-	company.WrongAnswer: "This browser is not connected to a passport.",
-	grant.Revoked:       "You have taken your permission back. We can no longer see your purchases.",
-	grant.Expired:       "Your permission has run out. We can no longer see your purchases.",
-	grant.EpochChanged:  "This shop has a new owner, and your permission does not pass to a buyer.",
-	unknownProduct:      "We do not sell that.",
+	company.Denied:         "You said no, and that is fine. We have read nothing.",
+	company.WrongAnswer:    "This browser is not connected to a passport.",
+	grant.Revoked:          "You have taken your permission back. We can no longer see your purchases.",
+	grant.Expired:          "Your permission has run out. We can no longer see your purchases.",
+	grant.EpochChanged:     "This shop has a new owner, and your permission does not pass to a buyer.",
+	grant.LinkExpired:      "The confirmation of your number has run out. Please get a new one in your wallet.",
+	grant.AttestorInactive: "Who has confirmed your number is no longer accredited.",
+	grant.FalseLink:        "The confirmation of your number is not genuine.",
+	unknownProduct:         "We do not sell that.",
 }
 
 // Status returns the page's HTTP status.
@@ -47,6 +52,7 @@ func (p Page) Status() int {
 // view is a Page as the template takes it.
 type view struct {
 	Name, Vault, Message string
+	Number, Attestor     string
 	Retry                bool
 	Products             map[string]float64
 	Spent                []spending // the most first
@@ -60,7 +66,7 @@ type spending struct {
 }
 
 func viewOf(p Page) view {
-	v := view{Name: Name, Vault: p.Vault, Products: products}
+	v := view{Name: Name, Vault: p.Vault, Number: p.Number, Attestor: p.Attestor, Products: products}
 	if v.Retry = p.Status() == http.StatusServiceUnavailable; v.Retry {
 		v.Message = "We cannot reach your vault or the registry just now. Please try again in a moment."
 	} else if p.Err != nil {

@@ -58,6 +58,7 @@ func (s *Shop) Handler() http.Handler {
 	mux := http.NewServeMux()
 	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
 		"GET /{$}": s.home, "GET /ask": s.ask, "GET /back": s.back, "GET /read": s.read, "POST /buy": s.buy,
+		"GET /confirm": s.askNumber, "GET /confirmed": s.showNumber,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Cache-Control", "no-store")
@@ -143,8 +144,10 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 }
 
 // visitOf finds a visit by its cookie alone. With a value from the URL, somebody could attach his grant to another's visit.
-func (s *Shop) visitOf(r *http.Request) (id string, _ visit) {
-	cookie, err := r.Cookie(cookieName)
+func (s *Shop) visitOf(r *http.Request) (id string, _ visit) { return s.visitBy(cookieName, r) }
+
+func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {
+	cookie, err := r.Cookie(name)
 	if err != nil {
 		return "", visit{}
 	}

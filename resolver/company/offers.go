@@ -66,7 +66,8 @@ func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer
 			continue
 		}
 		if err = o.AcceptedBy(&conn.grant.Content); err == nil {
-			return newAccess(c, conn), o, nil
+			access, err := c.accepted(ctx, conn, o.Links)
+			return access, o, err
 		}
 		err = grant.Errorf(WrongAnswer, "%v", err)
 	}

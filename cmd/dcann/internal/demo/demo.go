@@ -77,6 +77,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 		d := demo{Session: s, dcann: dcann, data: data, once: once, full: full, temporary: temporary}
 		return d.run(ctx, http)
 	}
+	c.AddCommand(newLoginCommand(s))
 	return c
 }
 

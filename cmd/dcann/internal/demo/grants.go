@@ -121,6 +121,7 @@ func (s *grantStory) play(ctx context.Context) error {
 		{"She takes her permission back. The next read is refused.", s.aliceRevokes},
 		{"She sees who read what. Her vaults have signed each line.", s.aliceReadsReceipts},
 		{"She says yes once more. Then the shop is sold, and her permission does not pass to the buyer.", s.shopIsSold},
+		{"Her telephone company confirms her number, after a made-up login. The shop asks for it.", s.aliceShowsHerNumber},
 	} {
 		fmt.Fprintf(s.out, "%d. %s\n", i+1, scene.title)
 		if err := scene.play(ctx); err != nil {

@@ -21,7 +21,7 @@ func (s *grantStory) invite(file string) error {
 	for _, v := range [][2]string{
 		{"export DCANN_REGISTRY", "$xz"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
 		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
-		{"jar", "$dir/cookies"},
+		{"jar", "$dir/cookies"}, {"telecom", "$telecom"},
 	} {
 		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(s.expand(v[1])))
 	}

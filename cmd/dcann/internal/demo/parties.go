@@ -163,6 +163,7 @@ func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
 
 func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop.Shop, closeShop func(), _ error) {
 	flags := fmt.Sprintf("--role recipient --domain %s --use %s:%s", domain, shop.Purpose, shop.Class)
+	flags += " --use " + shop.NumberPurpose + ":" + shop.NumberClass
 	if err := s.register(ctx, "shop", shop.Name, home, flags); err != nil {
 		return nil, nil, err
 	}

@@ -105,7 +105,10 @@ func (h *Holder) Renew(ctx context.Context, old *Grant, life registry.Days) (*Gr
 		return nil, invalid("grant %s was given for %d days: its successor can have fewer, not %d", old.Name, longest, life)
 	}
 	c.Exp = c.Iat + int64(cmp.Or(life, longest))*day
-	if err := h.agree(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words()),
+	if c.Links, err = h.renewedLinks(ctx, &c); err != nil {
+		return nil, err
+	}
+	if err := h.agree(append(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words()), h.shownLines(&c)...),
 		"Do you grant this?"); err != nil {
 		return nil, err
 	}

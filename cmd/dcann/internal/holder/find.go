@@ -133,6 +133,9 @@ func (h *Holder) describe(ctx context.Context, list []*Grant) []*Grant {
 		for _, path := range g.grant.Paths {
 			g.Strands = append(g.Strands, h.strandAt(g.Provider, path))
 		}
+		if g.Shows = h.shownLines(&g.grant.Content); g.grant.LinksAlone() {
+			g.Strands = []string{LinksStrand}
+		}
 	}
 	slices.SortStableFunc(list, func(a, b *Grant) int { return cmp.Compare(a.grant.Iat, b.grant.Iat) })
 	return list
@@ -176,10 +179,14 @@ func (h *Holder) status(g *Grant) string {
 		content.Grantee, f.Grantee = grant.Grantee{ID: grant.Anyone}, grant.Party{}
 	}
 	var refusal error
-	for _, f.Path = range g.grant.Paths {
+	paths := content.Paths
+	if content.LinksAlone() {
+		paths = []string{""}
+	}
+	for _, f.Path = range paths {
 		f.Strands = nil
 		for _, d := range h.strands() {
-			if s := d.Strand; s.Provider == g.Provider && s.Path == f.Path {
+			if s := d.Strand; s.Provider == g.Provider && (s.Path == f.Path || content.LinksAlone()) {
 				f.Strands = append(f.Strands,
 					grant.Strand{Digest: d.Digest, Public: unjudged || s.Visibility == registry.Public, Class: s.Class})
 			}

@@ -54,7 +54,11 @@ func (h *Holder) Approve(ctx context.Context, r *grant.Request, names []string, 
 	} else if life > 0 {
 		ask.Life = life
 	}
-	p, err := h.pick(names, r.Permission)
+	links, err := h.show(ctx, r.Links)
+	if err != nil {
+		return Answer{}, err
+	}
+	p, err := h.pickFor(r.Ask, names)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -63,11 +67,13 @@ func (h *Holder) Approve(ctx context.Context, r *grant.Request, names []string, 
 		return Answer{}, err
 	}
 	head := fmt.Sprintf("%s (%s, accredited in country %s) asks", company.Record.Name, company.Record.Domain, r.Company.Country())
-	if yes, err := h.Confirm(inWords(head, p.names, h.nameOf(ctx, p.provider), ask.Words()),
-		"Do you grant this?"); err != nil || !yes {
+	lines := append(inWords(head, p.names, h.nameOf(ctx, p.provider), ask.Words()), h.shownLines(&grant.Content{Links: links})...)
+	if yes, err := h.Confirm(lines, "Do you grant this?"); err != nil || !yes {
 		return Answer{Link: r.Denied()}, err
 	}
-	g, err := h.deposit(ctx, r.Approve(p.provider, p.paths, company.Epoch, life, s.Gate.Now()))
+	c := r.Approve(p.provider, p.paths, company.Epoch, life, s.Gate.Now())
+	c.Links = links
+	g, err := h.deposit(ctx, c)
 	if err != nil {
 		return Answer{}, err
 	}
@@ -78,6 +84,18 @@ func (h *Holder) Approve(ctx context.Context, r *grant.Request, names []string, 
 type picked struct {
 	provider     registry.ID
 	names, paths []string
+}
+
+// pickFor is pick for a request. A grant for links alone goes to the vault of her links.
+func (h *Holder) pickFor(ask grant.Ask, names []string) (picked, error) {
+	if !ask.LinksAlone() {
+		return h.pick(names, ask.Permission)
+	}
+	if names != nil {
+		return picked{}, invalid("the request asks for links alone, so you cannot grant a strand")
+	}
+	d, err := h.strand(LinksStrand)
+	return picked{provider: d.Strand.Provider, names: []string{LinksStrand}}, err
 }
 
 func (h *Holder) pick(names []string, p grant.Permission) (out picked, err error) {
@@ -176,7 +194,8 @@ func (h *Holder) deposit(ctx context.Context, c grant.Content) (*Grant, error) {
 	for _, g := range all {
 		o := g.grant
 		if g.Status == vault.Live && o.Grantee == c.Grantee && o.Nonce == c.Nonce && o.Replaces == c.Replaces &&
-			slices.Equal(o.Paths, c.Paths) && o.Permission.Equal(c.Permission) && (o.Exp == c.Exp || o.Exp-o.Iat == c.Exp-c.Iat) {
+			slices.Equal(o.Paths, c.Paths) && slices.Equal(o.Links, c.Links) && o.Permission.Equal(c.Permission) &&
+			(o.Exp == c.Exp || o.Exp-o.Iat == c.Exp-c.Iat) {
 			return g, nil
 		}
 	}

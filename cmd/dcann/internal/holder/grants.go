@@ -37,7 +37,8 @@ type Grant struct {
 	Expires  time.Time   `json:"expires"`
 	Replaces grant.Name  `json:"replaces,omitzero"`
 	grant.Words
-	Text string `json:"grant"`
+	Shows []string `json:"shows,omitempty"` // its links, in words
+	Text  string   `json:"grant"`
 
 	grant    *grant.Grant
 	key      jws.Multikey // that has signed it
@@ -69,7 +70,7 @@ func (g *Grant) atGate() bool {
 func (g *Grant) toRevoke() bool { return !g.Ended() || g.atGate() }
 
 func (g *Grant) names(s registry.Strand) bool {
-	return g.Provider == s.Provider && slices.Contains(g.grant.Paths, s.Path)
+	return g.Provider == s.Provider && (slices.Contains(g.grant.Paths, s.Path) || g.grant.LinksAlone() && s.ID == LinksStrand)
 }
 
 // end returns the receipt that has ended the grant, or nil.
@@ -83,7 +84,7 @@ func (g *Grant) end() *grant.Receipt {
 // Lines returns the grant in words.
 func (g *Grant) Lines() []string {
 	head := fmt.Sprintf("Grant %s of %s, to %s", g.Name, g.Issued.Format("2 January 2006, 15:04 MST"), g.Company)
-	return inWords(head, g.Strands, g.Vault, g.Words)
+	return append(inWords(head, g.Strands, g.Vault, g.Words), g.Shows...)
 }
 
 func inWords(head string, strands []string, vault string, w grant.Words) []string {

@@ -38,6 +38,9 @@ type Holder struct {
 	// ReadKey reads a key file, which may be sealed.
 	ReadKey func(path string) (jws.PrivateKey, error)
 
+	// Showing chooses links and claims for Approve.
+	Showing Showing
+
 	// Attended says that Confirm gets an answer.
 	Attended bool
 

@@ -143,7 +143,7 @@ func (h *Holder) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			return nil, err
 		}
 		for _, g := range grants {
-			if g.Ended() || newPaths(g, moves) == nil {
+			if g.Ended() || !slices.ContainsFunc(moves, func(m *move) bool { return g.names(m.from) }) {
 				continue
 			}
 			for _, d := range h.strands() {

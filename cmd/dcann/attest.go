@@ -1,0 +1,139 @@
+package main
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/attest"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+var assuranceLevels = []string{string(grant.AssuranceLow), string(grant.AssuranceSubstantial), string(grant.AssuranceHigh)}
+
+func newAttestCommand(a *app) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "attest --attestor DID --sign-key FILE --kind KIND --claim NAME=VALUE… PASSPORT",
+		Short: "confirm a person whom you have checked at a desk; prints her link",
+		Long: `Signs that PASSPORT belongs to the person with these claims. Give her the output as a file. She
+keeps it with dcann link add, or in her browser. Nothing is stored, so note in your own records
+which passport a customer has: she should have one at a time.
+
+  passport    given_name, family_name, birthdate; age_over_18 follows from birthdate
+  mobile      phone_number
+  broadband   name, address; or address.street_address, .postal_code, .locality, .region, .country
+  bank        name, iban`,
+		Example: `  dcann attest --attestor did:dcann:xz:b… --sign-key sign.pem --kind passport --assurance high \
+      --claim given_name=Alice --claim family_name=Martin --claim birthdate=1990-12-31 did:dcann:xz:b… > passport.sd-jwt`,
+		Args: cli.Exactly("PASSPORT"),
+	}
+	var content grant.Attested
+	var attestor, keyFile string
+	var claims []string
+	f := c.Flags()
+	f.StringVar(&attestor, "attestor", "", "identifier of your organisation")
+	f.StringVar(&keyFile, "sign-key", "", "key file of a sign key in its record")
+	f.StringVar((*string)(&content.Kind), "kind", "", "passport, mobile, broadband or bank")
+	f.StringVar((*string)(&content.Assurance), "assurance", assuranceLevels[0], "how well you have checked her: low, substantial or high")
+	f.StringArrayVar(&claims, "claim", nil, "`NAME=VALUE` that you have checked; once for each claim")
+	days := f.Int("days", int(grant.MaxAttestationLife), "life of the link, at most 90")
+	a.zone.Add(f)
+	cli.Required(c, "attestor", "sign-key", "kind", "claim")
+	cli.Choices(c, "kind", linkKinds...)
+	cli.Choices(c, "assurance", assuranceLevels...)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if *days < 1 || *days > int(grant.MaxAttestationLife) {
+			return cli.Usagef("--days %d: expected 1 to 90", *days)
+		}
+		if content.Iss, err = cli.ParseID(attestor); err != nil {
+			return err
+		}
+		if content.Sub, err = cli.ParseID(args[0]); err != nil {
+			return err
+		}
+		now := a.Now()
+		if content.Claims, err = readClaims(content.Kind, claims, now); err != nil {
+			return cli.Usage(err)
+		}
+		content.Iat, content.Exp = now.Unix(), now.Unix()+int64(*days)*24*60*60
+		return a.attest(c.Context(), content, keyFile)
+	}
+	return c
+}
+
+// readClaims reads the values of --claim.
+func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]any, error) {
+	if _, err := grant.ParseLinkKind(string(kind)); err != nil {
+		return nil, err
+	}
+	known, address := map[string]any{}, map[string]any{}
+	for _, pair := range pairs {
+		name, value, _ := strings.Cut(pair, "=")
+		name, part, inParts := strings.Cut(strings.ToLower(input.Trim(name)), ".")
+		into, key := known, name
+		if name == "address" {
+			into, key, known[name] = address, "formatted", address
+		}
+		if inParts {
+			key = part
+		}
+		switch {
+		case !slices.Contains(kind.Claims(), name):
+			return nil, kind.CheckClaim(name, nil)
+		case inParts && (name != "address" || !slices.Contains(attest.AddressParts, part)):
+			return nil, cli.Usagef("--claim %s.%.40s: only an address has parts: %s", name, part, strings.Join(attest.AddressParts, ", "))
+		case into[key] != nil || strings.TrimSpace(value) == "":
+			return nil, cli.Usagef("--claim %s: expected NAME=VALUE, once for each name", name)
+		}
+		into[key] = value
+	}
+	return attest.Claims(kind, known, now)
+}
+
+// attest proves both records, so that the link counts when she gets it.
+func (a *app) attest(ctx context.Context, content grant.Attested, keyFile string) error {
+	key, err := a.Key(keyFile)
+	if err != nil {
+		return err
+	}
+	p, err := a.newProving(ctx)
+	if err != nil {
+		return err
+	}
+	defer p.resolver.Close()
+	own, err := p.resolve(ctx, content.Iss, a.Retry)
+	if err != nil {
+		return err
+	}
+	by, err := signKeyOf(own, key)
+	if err != nil {
+		return err
+	}
+	hers, err := p.resolve(ctx, content.Sub, a.Retry)
+	if err != nil {
+		return err
+	}
+	if record := resolver.Party(hers, nil).Record; record == nil || record.Kind != registry.Passport {
+		return grant.Errorf(grant.PassportInactive, "%s is not an active passport", content.Sub)
+	}
+	attestation, err := content.Sign(by)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	if err := attestation.Verify(resolver.Party(own, nil), content.Sub, a.Now()); err != nil {
+		return err
+	}
+	a.Say("confirmed until %s: %s", when(time.Unix(content.Exp, 0)), attest.InWords(content))
+	return a.Show(struct {
+		grant.Attested
+		Text string `json:"attestation"`
+	}{content, attestation.Text()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", attestation.Text()) })
+}

@@ -1,0 +1,202 @@
+// Package attestorcmd is dcann attestor: the settings and the commands around package attestor.
+package attestorcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/attest"
+	"github.com/dcann/dcann/internal/attestor"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Kind is the server.
+var Kind = orgserver.Kind{Name: "attestor", HTTP: "127.0.0.1:7460", New: func() orgserver.Role { return new(role) }}
+
+const (
+	accountsFile = "accounts.db"
+	pathRelease  = "/v1/release"
+)
+
+// NewCommand returns dcann attestor.
+func NewCommand(a *cli.Session) *cobra.Command {
+	c := Kind.Command(a, &cobra.Command{
+		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
+		Short: "confirm that passports belong to your customers, by their login",
+		Long: `Runs an attestor until it is interrupted. A wallet sends a person here, she logs in at your OpenID
+Connect provider, and her passport gets an attestation of the claims that the provider gives.
+
+It answers below /dcann/attestor/ on your accredited domain. At the provider, register a client
+with the redirect URI https://DOMAIN/dcann/attestor/callback. One account gets links for one
+passport at a time. For checks in person, see dcann attest.`,
+		Example: `  dcann attestor --attestor did:dcann:fr:b… --sign-key sign.pem --data ./attestor --trust trust.txt --kind mobile \
+      --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
+      --wallet-url https://wallet.example/
+  dcann attestor --config /etc/dcann/attestor.yaml`,
+	})
+	c.AddCommand(newReleaseCommand(a))
+	return c
+}
+
+func newReleaseCommand(a *cli.Session) *cobra.Command {
+	return Kind.Operating(a, &cobra.Command{
+		Use:   "release ACCOUNT|PASSPORT",
+		Short: "let a customer who has lost her passport link a new one",
+		Long: `Frees an account, which is named by its sub at your provider, or all accounts of a passport.
+Make sure first that it is your customer who asks. What the old passport has got counts until it
+expires, so until then the customer has two.`,
+		Example: "  dcann attestor release --config attestor.yaml customer-4711",
+		Args:    cli.Exactly("ACCOUNT|PASSPORT"),
+	}, func(ctx context.Context, o *orgserver.Operator, args []string) error {
+		var links []attestor.Link
+		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {cli.CleanID(args[0])}}.Encode(), &links); err != nil {
+			return err
+		}
+		return a.Show(links, func(w io.Writer) {
+			for _, l := range links {
+				fmt.Fprintf(w, "released from %s, whose link counts until %s\n", l.Passport, time.Unix(l.Until, 0).UTC().Format(time.RFC3339))
+			}
+		})
+	})
+}
+
+// role has the attestor's own settings.
+type role struct {
+	config                attestor.Config
+	kinds, names          []string
+	assurance, secretFile string
+	days                  int
+}
+
+func (r *role) Add(f *pflag.FlagSet) {
+	p := &r.config.Provider
+	f.StringSliceVar(&r.kinds, "kind", nil, "what you confirm: passport, mobile, broadband or bank; several with commas")
+	f.StringVar(&r.assurance, "assurance", string(grant.AssuranceLow), "how well you know who logs in: low, substantial or high")
+	f.IntVar(&r.days, "days", int(grant.MaxAttestationLife), "life of an attestation, at most 90")
+	f.StringSliceVar(&r.config.Wallets, "wallet-url", nil,
+		"`URL`s of the wallets in a browser that may get links; loopback always may")
+	f.StringVar(&p.Issuer, "oidc-issuer", "", "`URL` of your OpenID Connect provider")
+	f.StringVar(&p.ClientID, "oidc-client-id", "", "the attestor's client id there")
+	f.StringVar(&r.secretFile, "oidc-client-secret-file", "", "file with its client secret (default: none, for a public client)")
+	f.StringSliceVar(&p.Scopes, "oidc-scope", nil, "scopes to ask for beside openid (default: profile, phone or address, by the kind)")
+	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "values of acr, one of which a login must have (default: any login)")
+	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: the provider's name of a claim, such as iban=account_iban")
+	process.Mark(f, process.IsPath, "oidc-client-secret-file")
+}
+
+func (r *role) Check(*cli.Session) (err error) {
+	c := &r.config
+	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
+		return cli.Usagef("expected --kind, --oidc-issuer and --oidc-client-id: see dcann attestor --help")
+	}
+	for _, typed := range r.kinds {
+		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
+		if err != nil {
+			return cli.Usagef("--kind: %v", err)
+		}
+		c.Kinds = append(c.Kinds, kind)
+	}
+	if c.Life = registry.Days(r.days); r.days < 1 || r.days > int(grant.MaxAttestationLife) {
+		return cli.Usagef("days is %d: expected 1 to 90", r.days)
+	}
+	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.assurance))); err != nil {
+		return cli.Usage(err)
+	}
+	for i, typed := range c.Wallets {
+		u, err := webURL("wallet-url", typed)
+		if err != nil {
+			return err
+		}
+		u.Path, u.Host = cmp.Or(u.Path, "/"), strings.ToLower(u.Host) // as a browser names its own page
+		c.Wallets[i] = u.String()
+	}
+	return r.checkProvider()
+}
+
+func (r *role) checkProvider() error {
+	p := &r.config.Provider
+	p.Issuer, p.Names = input.Trim(p.Issuer), map[string]string{}
+	if _, err := webURL("oidc-issuer", p.Issuer); err != nil {
+		return err
+	}
+	for _, pair := range r.names {
+		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
+		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
+		if p.Names[ours] = theirs; theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
+			return cli.Usagef("oidc-claim is %q: expected OURS=THEIRS, where OURS is a claim of a kind in --kind", pair)
+		}
+	}
+	if r.secretFile == "" {
+		return nil
+	}
+	secret, err := cli.ReadText(r.secretFile, 4<<10)
+	if p.Secret = strings.TrimSpace(string(secret)); err != nil {
+		return cli.Usagef("--oidc-client-secret-file: %w", err)
+	}
+	if p.Secret == "" || strings.Contains(p.Secret, "\n") {
+		return cli.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.secretFile)
+	}
+	return nil
+}
+
+// webURL reads a setting that is a URL. The message leaves it out, since it may hold a password.
+func webURL(setting, typed string) (*url.URL, error) {
+	text := input.Trim(typed)
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" || u.User != nil || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL ||
+		u.Scheme != "https" && !attest.OnLoopback(text) {
+		return nil, cli.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment", setting)
+	}
+	return u, nil
+}
+
+func (r *role) Open(_ context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
+	transport, err := env.Session.Transport()
+	if err != nil {
+		return nil, err
+	}
+	logins := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_attestor_logins_total",
+		Help: "Logins by their end: attested, or the error. Look when server_error rises."}, []string{"result"})
+	env.Metrics.MustRegister(logins)
+	c := r.config
+	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
+	c.Signer, c.Resolver, c.Log, c.Now = env.Signer, env.Resolver, env.Log, time.Now
+	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
+	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Data, accountsFile)); err != nil {
+		return nil, cli.Usage(err)
+	}
+	server, err := attestor.New(c)
+	if err != nil {
+		return nil, cmp.Or(c.Accounts.Close(), err)
+	}
+	admin := http.NewServeMux()
+	admin.Handle("POST "+pathRelease, orgserver.Answer(func(call *http.Request) ([]attestor.Link, error) {
+		links, err := c.Accounts.Release(call.FormValue("who"))
+		if err == nil && links == nil {
+			err = fmt.Errorf("%.80q is no account or passport with a link here", call.FormValue("who"))
+		}
+		if err == nil {
+			env.Log.Info("the operator has released accounts", "count", len(links))
+		}
+		return links, err
+	}))
+	return &orgserver.Parts{Public: server, Admin: admin, Run: server.Run, Close: c.Accounts.Close,
+		Ready: func() ([]string, error) { return nil, server.NotReady() }}, nil
+}

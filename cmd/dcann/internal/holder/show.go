@@ -1,0 +1,127 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/dcann/dcann/internal/attest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Showing is what she has said beforehand about the links that a request asks for.
+type Showing struct {
+	Links  []string // the names of those to use; otherwise the one of each kind that lasts longest
+	Claims []string // the optional claims that she agrees to
+	Ask    bool     // ask her about each other optional claim
+}
+
+// show returns the attestations that answer a request, each with only the claims that are asked for and agreed to.
+func (h *Holder) show(ctx context.Context, asked []grant.LinkAsk) (texts []string, err error) {
+	for _, claim := range h.Showing.Claims {
+		asks := func(l grant.LinkAsk) bool {
+			return slices.Contains(l.Optional, claim) || slices.Contains(l.Claims, claim)
+		}
+		if !slices.ContainsFunc(asked, asks) {
+			return nil, invalid("the request does not ask for the claim %.40q, so it cannot be shown", claim)
+		}
+	}
+	if len(asked) == 0 {
+		return nil, nil
+	}
+	kept, err := h.Links(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range h.Showing.Links {
+		if !slices.ContainsFunc(kept, func(l *Link) bool { return l.is(name) }) {
+			return nil, registry.Errorf(registry.NotFound, "you have no link %.40q: see dcann link list", name)
+		}
+	}
+	for _, want := range asked {
+		l, err := h.choose(kept, want)
+		if err != nil {
+			return nil, err
+		}
+		h.WarnOfEnd(l)
+		claims, err := h.agreedClaims(l, want)
+		if err != nil {
+			return nil, err
+		}
+		texts = append(texts, l.attestation.Show(claims...))
+	}
+	return texts, nil
+}
+
+func (h *Holder) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
+	kept = slices.DeleteFunc(slices.Clone(kept), func(l *Link) bool { return l.Kind != want.Kind })
+	named := func(l *Link) bool { return slices.ContainsFunc(h.Showing.Links, l.is) }
+	why := ""
+	for _, l := range kept {
+		if !named(l) && slices.ContainsFunc(kept, named) {
+			continue
+		}
+		unfit := l.refusal
+		if unfit == nil {
+			unfit = want.Fits(l.attestation)
+		}
+		if unfit == nil {
+			return l, nil
+		}
+		why += fmt.Sprintf(" That of %s does not do: %v.", l.By, unfit)
+	}
+	return nil, registry.Errorf(registry.NotFound, "the request asks for a link of the kind %s, and you have none that fits.%s "+
+		"To get one, see dcann link --help", want.Kind, why)
+}
+
+func (h *Holder) agreedClaims(l *Link, want grant.LinkAsk) (claims []string, err error) {
+	claims = slices.Clone(want.Claims)
+	for _, claim := range want.Optional {
+		one := l.Attested
+		one.Claims = maps.Clone(l.Claims)
+		maps.DeleteFunc(one.Claims, func(name string, _ any) bool { return name != claim })
+		yes := slices.Contains(h.Showing.Claims, claim)
+		if !yes && h.Showing.Ask && len(one.Claims) > 0 {
+			if yes, err = h.Confirm(nil, "They would like to see "+attest.InWords(one)+", and do not need it. Do you show it?"); err != nil {
+				return nil, err
+			}
+		}
+		if yes {
+			claims = append(claims, claim)
+		}
+	}
+	return claims, nil
+}
+
+// renewedLinks returns the links of a grant. Each gives way to a newer one of its attestor that has the same claims.
+func (h *Holder) renewedLinks(ctx context.Context, c *grant.Content) (texts []string, err error) {
+	if c.Links == nil {
+		return nil, nil
+	}
+	kept, err := h.Links(ctx)
+	for _, a := range c.Shown() {
+		same := grant.LinkAsk{Kind: a.Kind, Claims: slices.Collect(maps.Keys(a.Claims)), Assurance: a.Assurance}
+		for _, l := range kept {
+			if l.Iss == a.Iss && l.Exp > a.Exp && l.refusal == nil && same.Fits(l.attestation) == nil {
+				a = l.attestation
+			}
+		}
+		texts = append(texts, a.Show(same.Claims...))
+	}
+	return texts, err
+}
+
+// shownLines says which values a grant shows. It names the attestors that are proved already, and looks none up.
+func (h *Holder) shownLines(c *grant.Content) (lines []string) {
+	for _, a := range c.Shown() {
+		by := string(a.Iss)
+		if record := h.parties[a.Iss].Record; record != nil {
+			by = record.Name
+		}
+		lines = append(lines, fmt.Sprintf("You show your %s link of %s: %s", a.Kind, by, cmp.Or(attest.InWords(a.Attested), "no claim")))
+	}
+	return lines
+}

@@ -1,0 +1,61 @@
+package shop
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+// For a customer's mobile number, the shop's record needs the accredited use NumberPurpose:NumberClass.
+const (
+	NumberPurpose = "DeliveryOfGoods"
+	NumberClass   = "TelephoneNumber"
+)
+
+const numberCookie = "corner-shop-number"
+
+// askNumber asks for a link alone, and of that for one claim. It has a cookie of its own, so a connected customer stays so.
+func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
+	request, err := s.Company.Request(r.Context(), grant.Ask{
+		Links:      []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"phone_number"}}},
+		Permission: grant.Permission{Purpose: dpv.PurposePrefix + NumberPurpose, Retention: 30, Onward: grant.OnwardNone},
+		Life:       1, RedirectURI: s.URL + "/confirmed",
+	}, time.Hour)
+	if err != nil {
+		return err
+	}
+	id, link := rand.Text(), request.Link(s.Wallet)
+	s.keep(id, visit{request: request})
+	http.SetCookie(w, &http.Cookie{Name: numberCookie, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: strings.HasPrefix(s.URL, "https:")})
+	w.Header().Set("Location", link)
+	w.Header().Set("Content-Type", "text/plain")
+	w.WriteHeader(http.StatusSeeOther)
+	fmt.Fprintln(w, link) // for those who answer with dcann grant approve
+	return nil
+}
+
+// showNumber takes the wallet's answer. Accept verifies the grant, and its link: attestor, key, time and holder.
+func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
+	_, v := s.visitBy(numberCookie, r)
+	if v.request == nil || v.request.Links == nil {
+		return errNoVisit
+	}
+	access, err := s.Company.Accept(r.Context(), v.request, r.URL.Query())
+	if err != nil {
+		return err
+	}
+	link := access.Link(grant.LinkMobile)
+	page := Page{Number: link.Claims["phone_number"].(string), Attestor: string(link.Iss)}
+	if p := resolver.Party(s.Resolver.Find(r.Context(), string(link.Iss), resolver.Query{RecordOnly: true})); p.Record != nil {
+		page.Attestor = p.Record.Name
+	}
+	s.Show(w, r, page)
+	return nil
+}
