@@ -67,6 +67,7 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		newVerifyCommand(a),
 		newTrustCommand(a),
 		newWatchCommand(a),
+		newHealthCommand(a),
 		newVersionCommand(a),
 	)
 	root.AddCommand(serverCommands(a)...)

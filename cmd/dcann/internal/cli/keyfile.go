@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 
 	"github.com/dcann/dcann/internal/keyfile"
 	"github.com/dcann/dcann/registry/jws"
@@ -40,7 +39,7 @@ func PeekKey(path string) (KeyFile, error) {
 		k.Sealed = true
 	case err != nil:
 		return KeyFile{}, fmt.Errorf("key file %s: %w", path, err)
-	case k.Private != nil && runtime.GOOS != "windows" && info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0:
+	case k.Private != nil && info.Mode().IsRegular() && othersHaveAccess(info):
 		return KeyFile{}, fmt.Errorf("key file %s has mode %04o: others can read it; expected 0600 (chmod 600 %[1]s)",
 			path, info.Mode().Perm())
 	default:
