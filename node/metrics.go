@@ -76,40 +76,40 @@ func is(b bool) float64 {
 var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, witnessMetrics, zoneMetrics)
 
 var healthMetrics = []metric{
-	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests. Page when 0 for 2 minutes.", func(l values) float64 { return is(l.ready) }),
+	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests.", func(l values) float64 { return is(l.ready) }),
 	metricOf("dcann_build_info", "1, with the release that runs.", prometheus.GaugeValue,
 		func(l values, emit func(float64, ...string)) { emit(1, l.node.version) }, "version"),
-	gauge("dcann_staleness_seconds", "What this node shows may be so old; +Inf before it has caught up. Page when above 5 for a minute: it refuses reads.", func(l values) float64 {
+	gauge("dcann_staleness_seconds", "What this node shows may be so old; +Inf before it has caught up.", func(l values) float64 {
 		if !l.Fresh {
 			return math.Inf(1)
 		}
 		return l.Staleness.Seconds()
 	}),
 	counter("dcann_forwards_total", "Writes that this node sent to the leader.", func(l values) float64 { return float64(l.Forwarded) }),
-	counter("dcann_forward_errors_total", "Forwarded writes that failed, or got no answer. Page when more than 1 in 100 for 5 minutes.", func(l values) float64 { return float64(l.ForwardErrors) }),
-	counter("dcann_pauses_total", "Times that the process stood still while it led, longer than half a lease. Look when more than 3 an hour.", func(l values) float64 { return float64(l.Pauses) }),
-	metricOf("dcann_clock_offset_seconds", "How far this clock is ahead of the voters' median, as the leader finds. Page when beyond 2 either way: beyond 5 it stops leading.", prometheus.GaugeValue,
+	counter("dcann_forward_errors_total", "Forwarded writes that failed, or got no answer.", func(l values) float64 { return float64(l.ForwardErrors) }),
+	counter("dcann_pauses_total", "Times that the process stood still while it led, longer than half a lease.", func(l values) float64 { return float64(l.Pauses) }),
+	metricOf("dcann_clock_offset_seconds", "How far this clock is ahead of the voters' median, as the leader finds.", prometheus.GaugeValue,
 		func(l values, emit func(float64, ...string)) {
 			if l.ClockKnown {
 				emit(l.ClockOffset.Seconds())
 			}
 		}),
-	gauge("dcann_clock_doubted", "1 if this node writes nothing because its clock may be wrong. Page at once.", func(l values) float64 { return is(l.session.cluster.Clock().Doubt != "") }),
-	gauge("dcann_registry_time_ahead_seconds", "How far registry time is ahead of this node's clock, 0 if no more than clocks may differ. Page when above 0.", func(l values) float64 { return l.session.cluster.TimeAhead().Seconds() }),
-	ofMembers("dcann_member_clock_offset_seconds", "How far a member's clock is ahead of the leader's. Page when beyond 2 either way.", false, func(m wire.NodeStatus) float64 {
+	gauge("dcann_clock_doubted", "1 if this node writes nothing because its clock may be wrong.", func(l values) float64 { return is(l.session.cluster.Clock().Doubt != "") }),
+	gauge("dcann_registry_time_ahead_seconds", "How far registry time is ahead of this node's clock, 0 if no more than clocks may differ.", func(l values) float64 { return l.session.cluster.TimeAhead().Seconds() }),
+	ofMembers("dcann_member_clock_offset_seconds", "How far a member's clock is ahead of the leader's.", false, func(m wire.NodeStatus) float64 {
 		return (time.Duration(m.ClockOffset) * time.Millisecond).Seconds()
 	}),
-	ofMembers("dcann_member_healthy", "1 if the leader has heard from a member lately and it has caught up. Page when 0 for 5 minutes.", true, func(m wire.NodeStatus) float64 { return is(m.Healthy) }),
-	ofMembers("dcann_member_state_differs", "1 if a member's state is not that of the majority, as the leader finds every minute. Page at once.", true, func(m wire.NodeStatus) float64 { return is(m.Differs) }),
+	ofMembers("dcann_member_healthy", "1 if the leader has heard from a member lately and it has caught up.", true, func(m wire.NodeStatus) float64 { return is(m.Healthy) }),
+	ofMembers("dcann_member_state_differs", "1 if a member's state is not that of the majority, as the leader finds every minute.", true, func(m wire.NodeStatus) float64 { return is(m.Differs) }),
 	ofMembers("dcann_member_lag_entries", "Entries that a member has yet to apply, as it last said.", false, func(m wire.NodeStatus) float64 { return float64(m.Lag) }),
-	counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the log was slow or gone. Look when it grows.", func(l values) float64 {
+	counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the log was slow or gone.", func(l values) float64 {
 		// The log handler drops lines when its reader is slow.
 		if log, ok := l.node.log.Handler().(interface{ Dropped() uint64 }); ok {
 			return float64(log.Dropped())
 		}
 		return 0
 	}),
-	metricOf("dcann_certificate_expiry_timestamp_seconds", "When a certificate in use ends: node for the other nodes, public for HTTPS. Page 14 days before.", prometheus.GaugeValue, certificates, "certificate"),
+	metricOf("dcann_certificate_expiry_timestamp_seconds", "When a certificate in use ends: node for the other nodes, public for HTTPS.", prometheus.GaugeValue, certificates, "certificate"),
 }
 
 func certificates(l values, emit func(float64, ...string)) {
@@ -123,7 +123,7 @@ func certificates(l values, emit func(float64, ...string)) {
 
 var connectionMetrics = []metric{
 	gauge("dcann_http_connections", "Connections to the public address.", func(l values) float64 { open, _, _ := l.node.connections.Counts(); return float64(open) }),
-	metricOf("dcann_http_connections_closed_total", "Connections to the public address that were closed because there were too many: those that waited for a request, or new ones. Look when new ones are.", prometheus.CounterValue,
+	metricOf("dcann_http_connections_closed_total", "Connections to the public address that were closed because there were too many: those that waited for a request, or new ones.", prometheus.CounterValue,
 		func(l values, emit func(float64, ...string)) {
 			_, gaveWay, refused := l.node.connections.Counts()
 			emit(float64(gaveWay), "waiting")
@@ -136,7 +136,7 @@ var connectionMetrics = []metric{
 				emit(float64(waiting))
 			}
 		}),
-	metricOf("dcann_node_strangers_closed_total", "Such connections that were closed because there were too many. Look when it rises: somebody crowds the port.", prometheus.CounterValue,
+	metricOf("dcann_node_strangers_closed_total", "Such connections that were closed because there were too many.", prometheus.CounterValue,
 		func(l values, emit func(float64, ...string)) {
 			if l.node.mesh != nil {
 				_, gaveWay := l.node.mesh.Strangers()
@@ -147,24 +147,24 @@ var connectionMetrics = []metric{
 
 var raftMetrics = []metric{
 	gauge("dcann_raft_leader", "1 if this node leads. Their sum is 1.", func(l values) float64 { return is(l.Role == "leader") }),
-	gauge("dcann_raft_leader_known", "1 if this node knows who leads. Page when 0 for 30 seconds: nothing can be written here.", func(l values) float64 { return is(l.Leader != "") }),
-	counter("dcann_raft_leader_changes_total", "Changes of the leader, or of its term. Look when more than 3 an hour.", func(l values) float64 { return float64(l.LeaderChanges) }),
+	gauge("dcann_raft_leader_known", "1 if this node knows who leads.", func(l values) float64 { return is(l.Leader != "") }),
+	counter("dcann_raft_leader_changes_total", "Changes of the leader, or of its term.", func(l values) float64 { return float64(l.LeaderChanges) }),
 	gauge("dcann_raft_term", "Raft term.", func(l values) float64 { return float64(l.Term) }),
-	gauge("dcann_raft_voters", "Members that vote. Look when not what it was set up to be: a dead one is removed after 10 minutes.", func(l values) float64 { return members(l, true) }),
+	gauge("dcann_raft_voters", "Members that vote.", func(l values) float64 { return members(l, true) }),
 	gauge("dcann_raft_nonvoters", "Members that do not vote: read replicas, and new nodes that have not caught up.", func(l values) float64 { return members(l, false) }),
 	gauge("dcann_raft_commit_index", "Index that a majority has, as far as this node knows.", func(l values) float64 { return float64(l.Commit) }),
 	gauge("dcann_raft_applied_index", "Index that the state shows.", func(l values) float64 { return float64(l.Applied) }),
 	gauge("dcann_raft_durable_index", "Index that the state on disk holds.", func(l values) float64 { return float64(l.Durable) }),
-	gauge("dcann_raft_apply_lag_entries", "Entries committed and not applied. Page when above 10000 for 5 minutes.", func(l values) float64 { return behind(l.Applied, l.Commit) }),
-	gauge("dcann_raft_durable_lag_entries", "Entries applied and not flushed, to be replayed after a crash. Page when it grows for 10 minutes: flushing fails.", func(l values) float64 { return behind(l.Durable, l.Applied) }),
-	metricOf("dcann_raft_log_write_seconds", "Time of a write to the Raft log, fsync included. Page when 99 in 100 are not below 0.5 for 10 minutes.", 0, nil),
-	gauge("dcann_raft_log_stalled_seconds", "How long the write to the log under way has taken. Page when above 3: at 5 the node is not ready, at 10 it ends.", func(l values) float64 { return l.LogStalled.Seconds() }),
-	gauge("dcann_raft_log_bytes", "Bytes of the entries in the Raft log. Look when above 600 MB for an hour: it is to be cut at 268 MB.", func(l values) float64 { return float64(l.LogBytes) }),
+	gauge("dcann_raft_apply_lag_entries", "Entries committed and not applied.", func(l values) float64 { return behind(l.Applied, l.Commit) }),
+	gauge("dcann_raft_durable_lag_entries", "Entries applied and not flushed, to be replayed after a crash.", func(l values) float64 { return behind(l.Durable, l.Applied) }),
+	metricOf("dcann_raft_log_write_seconds", "Time of a write to the Raft log, fsync included.", 0, nil),
+	gauge("dcann_raft_log_stalled_seconds", "How long the write to the log under way has taken.", func(l values) float64 { return l.LogStalled.Seconds() }),
+	gauge("dcann_raft_log_bytes", "Bytes of the entries in the Raft log.", func(l values) float64 { return float64(l.LogBytes) }),
 	gauge("dcann_raft_queued_commands", "Commands that wait for a batch.", func(l values) float64 { return float64(l.Queued) }),
 	counter("dcann_raft_batches_total", "Batches proposed.", func(l values) float64 { return float64(l.Batches) }),
 	counter("dcann_raft_commands_total", "Commands proposed in them.", func(l values) float64 { return float64(l.Commands) }),
-	counter("dcann_raft_states_sent_total", "Whole states made for nodes that the log does not reach. Look when more than 3 an hour: somebody starts over and over.", func(l values) float64 { return float64(l.StatesSent) }),
-	counter("dcann_raft_states_installed_total", "Whole states taken from other nodes. Look when more than 3 an hour.", func(l values) float64 { return float64(l.node.installed.Load()) }),
+	counter("dcann_raft_states_sent_total", "Whole states made for nodes that the log does not reach.", func(l values) float64 { return float64(l.StatesSent) }),
+	counter("dcann_raft_states_installed_total", "Whole states taken from other nodes.", func(l values) float64 { return float64(l.node.installed.Load()) }),
 }
 
 func members(l values, voters bool) float64 {
@@ -182,13 +182,13 @@ func members(l values, voters bool) float64 {
 func behind(index, of uint64) float64 { return float64(of - min(index, of)) }
 
 var diskMetrics = []metric{
-	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is. Page when below 4 times min-free (1 GiB unless set).", func(l values) float64 { return float64(l.Free) }),
-	gauge("dcann_disk_low", "1 if writes are refused because the disk is too full. Page at once.", func(l values) float64 { return is(l.Free < l.node.config.MinFree) }),
+	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", func(l values) float64 { return float64(l.Free) }),
+	gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.", func(l values) float64 { return is(l.Free < l.node.config.MinFree) }),
 	gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", func(l values) float64 { return float64(l.session.store.Metrics().DiskBytes) }),
 	gauge("dcann_state_level", "Level of the state (dcann cluster upgrade).", func(l values) float64 { return float64(l.session.store.Level()) }),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(l values) float64 { return float64(l.session.store.NextPosition()) }),
-	gauge("dcann_log_entries", "Entries of the journal that are in the log. Look when it has not grown for 2 minutes: nothing is sealed.", func(l values) float64 { return float64(l.session.store.LogSize()) }),
-	gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none. Page when above 120: at 300 clients refuse all proofs.", func(l values) float64 {
+	gauge("dcann_log_entries", "Entries of the journal that are in the log.", func(l values) float64 { return float64(l.session.store.LogSize()) }),
+	gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", func(l values) float64 {
 		if p := l.session.store.Log().Published(); p != nil {
 			return max(0, time.Since(p.Time).Seconds())
 		}

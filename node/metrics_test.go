@@ -57,8 +57,7 @@ func metricsOf(t *testing.T) (metrics []shownMetric) {
 	return metrics
 }
 
-// TestMetricsTable compares the table of metrics in docs/monitoring.md with the code. It also checks that the page
-// says what to do about each metric that pages somebody.
+// TestMetricsTable compares the table of metrics in docs/monitoring.md with the code.
 func TestMetricsTable(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../docs/monitoring.md")
@@ -66,7 +65,7 @@ func TestMetricsTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, after, _ := strings.Cut(string(text), "\n## Metrics\n")
-	table, pages, _ := strings.Cut(after, "\n## Alerts\n")
+	table, _, _ := strings.Cut(after, "\n## Alerts\n")
 	listed := map[string]string{}
 	for _, row := range metricRow.FindAllStringSubmatch(table, -1) {
 		listed[row[1]] = row[2] + ": " + row[3]
@@ -87,9 +86,6 @@ func TestMetricsTable(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | %s |", name, kind, help))
 		if listed[name] != what {
 			t.Errorf("%s is %q: the table in docs/monitoring.md says %q", name, what, listed[name])
-		}
-		if strings.Contains(help, "Page ") && !strings.Contains(pages, "\n| `"+name+"` ") {
-			t.Errorf("%s: docs/monitoring.md does not say, under Alerts, what to do", name)
 		}
 	}
 	for name := range listed {

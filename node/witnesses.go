@@ -80,24 +80,24 @@ func silent(cosigners map[string]bool) []string {
 }
 
 var witnessMetrics = []metric{
-	gauge("dcann_witnesses", "Witnesses and auditors that are configured. Look when 0 on a voter: nobody else vouches for the log.",
+	gauge("dcann_witnesses", "Witnesses and auditors that are configured.",
 		func(l values) float64 { return float64(len(l.cosigners)) }),
-	metricOf("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint. Look when 0 for 10 minutes.",
+	metricOf("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint.",
 		prometheus.GaugeValue,
 		func(l values, emit func(float64, ...string)) {
 			for name, cosigned := range l.cosigners {
 				emit(is(cosigned), strings.ToValidUTF8(name, "?"))
 			}
 		}, "witness"),
-	gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed. Page when above 0.",
+	gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
 		func(l values) float64 { return float64(len(l.session.cluster.Objections())) }),
-	metricOf("dcann_node_resolvable", "1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses. Page when 0 for 2 minutes.",
+	metricOf("dcann_node_resolvable", "1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses.",
 		prometheus.GaugeValue,
 		func(l values, emit func(float64, ...string)) {
 			if l.node.checksItself() {
 				emit(is(l.node.whyRefused(l.session) == nil))
 			}
 		}),
-	counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses. Page when it grows: clients refuse their proofs.",
+	counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses.",
 		func(l values) float64 { return float64(l.Unwitnessed) }),
 }

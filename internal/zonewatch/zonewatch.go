@@ -64,7 +64,7 @@ type Gauge struct {
 // The metrics of the zone.
 var (
 	ValidityLeft = Gauge{"dcann_zone_validity_left",
-		"Share of its validity that a file of the root zone has left; 0 without a zone. Page when below 0.5.",
+		"Share of its validity that a file of the root zone has left; 0 without a zone.",
 		func(r federation.Role) float64 { return max(0, float64(time.Until(r.Expires))/float64(r.Validity)) }}
 	Version = Gauge{"dcann_zone_version", "Version of a file of the root zone.",
 		func(r federation.Role) float64 { return float64(r.Version) }}

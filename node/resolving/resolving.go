@@ -107,7 +107,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.HTTP.Metrics.MustRegister(s.fetches, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
-			Help: "Files with evidence against a log. Page when above 0."}, func() float64 { return float64(s.evidence()) }))
+			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Ready: s.ready, Deadline: c.Deadline,
 		MissesPerSecond: c.MissesPerSecond}, log)
 	if err != nil {

@@ -109,7 +109,7 @@ func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 
 var (
 	sizeMetric = prometheus.NewDesc("dcann_witness_log_size", "Size up to which a log was cosigned.", []string{"origin"}, nil)
-	forkMetric = prometheus.NewDesc("dcann_witness_log_forked", "1 if there is evidence that a log has forked. Page at once.",
+	forkMetric = prometheus.NewDesc("dcann_witness_log_forked", "1 if there is evidence that a log has forked.",
 		[]string{"origin"}, nil)
 )
 

@@ -173,7 +173,9 @@ func (r *role) Open(_ context.Context, env *orgserver.Env) (*orgserver.Parts, er
 		return nil, err
 	}
 	logins := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_attestor_logins_total",
-		Help: "Logins by their end: attested, or the error. Look when server_error rises."}, []string{"result"})
+		Help: "Logins by their end: attested, or the error."}, []string{"result"})
+	logins.WithLabelValues("attested") // these start at 0, so that the first one shows as a rise
+	logins.WithLabelValues("server_error")
 	env.Metrics.MustRegister(logins)
 	c := r.config
 	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}

@@ -1,0 +1,99 @@
+# A country, a resolver, a gate and a wallet's host, each under a profile of its name. See containers.md in the manual.
+# All ports are on this machine's loopback: put a proxy with HTTPS in front of them.
+name: dcann
+
+x-server: &server
+  image: ${DCANN_IMAGE:?name the image, such as dcann:VERSION}
+  user: "65532:65532"
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  restart: unless-stopped
+  stop_grace_period: 1m
+  mem_limit: 2g
+  ulimits: {nofile: 65536}
+  logging: {driver: local} # rotates
+
+# A directory, not single files: a container would not see a file that is replaced, such as a renewed certificate.
+x-settings: &settings {type: bind, target: /etc/dcann, read_only: true, bind: {create_host_path: false}}
+
+x-proxy: &proxy {DCANN_TRUSTED_PROXIES: 172.28.74.1/32} # this machine, as the containers see it
+
+x-health: &health {interval: 10s, timeout: 5s, start_period: 1m}
+
+x-node: &node
+  <<: *server
+  profiles: [country]
+  command: [serve]
+  environment:
+    <<: *proxy
+    DCANN_CONFIG: /etc/dcann/node.yaml
+  healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7400"]}
+
+services:
+  node-0:
+    <<: *node
+    networks: {default: {aliases: [node-0.nodes]}}
+    ports: ["127.0.0.1:7401:7400"]
+    volumes:
+      - {<<: *settings, source: ./country/D/node-0}
+      - node-0:/var/lib/dcann
+  node-1:
+    <<: *node
+    networks: {default: {aliases: [node-1.nodes]}}
+    ports: ["127.0.0.1:7402:7400"]
+    volumes:
+      - {<<: *settings, source: ./country/D/node-1}
+      - node-1:/var/lib/dcann
+  node-2:
+    <<: *node
+    networks: {default: {aliases: [node-2.nodes]}}
+    ports: ["127.0.0.1:7403:7400"]
+    volumes:
+      - {<<: *settings, source: ./country/D/node-2}
+      - node-2:/var/lib/dcann
+  resolver:
+    <<: *server
+    profiles: [resolver]
+    command: [resolver]
+    environment:
+      <<: *proxy
+      DCANN_CONFIG: /etc/dcann/resolver.yaml
+    healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7420"]}
+    ports: ["127.0.0.1:7420:7420"]
+    volumes:
+      - {<<: *settings, source: ./resolver}
+      - resolver:/var/lib/dcann
+  gate:
+    <<: *server
+    profiles: [gate]
+    command: [gate]
+    environment:
+      <<: *proxy
+      DCANN_CONFIG: /etc/dcann/gate.yaml
+    healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7431"]}
+    ports: ["127.0.0.1:7430:7430", "127.0.0.1:7431:7431"]
+    volumes:
+      - {<<: *settings, source: ./gate}
+      - gate:/var/lib/dcann
+      # It must outlive the gate's volume, so name a directory on another disk.
+      - {type: bind, source: "${DCANN_REVOCATIONS:-./revocations}", target: /var/lib/dcann-revocations, bind: {create_host_path: false}}
+  wallet:
+    <<: *server
+    profiles: [wallet]
+    command: [wallet, serve]
+    environment:
+      <<: *proxy
+      DCANN_CONFIG: /etc/dcann/wallet.yaml
+    healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7440"]}
+    ports: ["127.0.0.1:7440:7440"]
+    volumes:
+      - {<<: *settings, source: ./wallet}
+      - wallet:/var/lib/dcann
+
+networks:
+  default:
+    ipam:
+      config: [{subnet: 172.28.74.0/24, gateway: 172.28.74.1}]
+
+volumes: {node-0: {}, node-1: {}, node-2: {}, resolver: {}, gate: {}, wallet: {}}

@@ -1,0 +1,25 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: dcann-country
+resources: [manifests.yaml]
+images:
+  - {name: dcann, newName: images.example/dcann, newTag: VERSION}
+configMapGenerator: # a change restarts the pods, one after the other
+  - name: settings
+    files:
+      - node-0.yaml=D/node-0/node.yaml
+      - node-1.yaml=D/node-1/node.yaml
+      - node-2.yaml=D/node-2/node.yaml
+      - D/node-0/policy.jwt
+secretGenerator:
+  - name: keys
+    options: {disableNameSuffixHash: true} # nodes take up renewed certificates without a restart
+    files:
+      - D/node-0/ca.pem
+      - D/node-0/checkpoint-key.pem
+      - node-0.crt=D/node-0/cert.pem
+      - node-0.key=D/node-0/key.pem
+      - node-1.crt=D/node-1/cert.pem
+      - node-1.key=D/node-1/key.pem
+      - node-2.crt=D/node-2/cert.pem
+      - node-2.key=D/node-2/key.pem

@@ -1,0 +1,359 @@
+# Prometheus rules for all DCANN servers; see monitoring.md in the manual.
+#
+# Give each registry, and each other kind of server, a job of its own whose name begins with "dcann".
+# The severity "page" means that somebody must look now; "ticket" can wait until the morning.
+groups:
+  # Every server.
+  - name: dcann-all
+    rules:
+      - alert: DcannDown
+        expr: up{job=~"dcann.*"} == 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer /metrics."
+          runbook: runbook.md#a-server-is-down-or-not-ready
+      - alert: DcannNotReady
+        expr: dcann_node_ready == 0 or dcann_ready == 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} must not get requests. Its /readyz says why."
+          runbook: runbook.md#a-server-is-down-or-not-ready
+      - alert: DcannWarning
+        expr: dcann_warning == 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot do all its work. Its /readyz says why."
+          runbook: runbook.md#a-server-is-down-or-not-ready
+      - alert: DcannDiskFillsUp
+        expr: dcann_disk_free_bytes < 2 ^ 30 # four times the default of min-free
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left."
+          runbook: runbook.md#a-full-disk
+      - alert: DcannCertificateExpires
+        expr: dcann_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: page}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} has less than 14 days left."
+          runbook: runbook.md#a-certificate-expires
+      - alert: DcannZoneExpires
+        expr: dcann_zone_validity_left < 0.5
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The {{ $labels.role }} of the root zone at {{ $labels.instance }} has less than half of its validity left."
+          runbook: runbook.md#the-root-zone-expires
+      - alert: DcannRequestsFail
+        expr: >-
+          sum by (job, instance) (rate(dcann_http_requests_total{status="500"}[5m])) > 0
+          or sum by (job, instance) (rate(dcann_attestor_requests_total{code=~"500|502"}[5m])) > 0
+          or sum by (job, instance) (rate(dcann_coalition_requests_total{code=~"500|502"}[5m])) > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} keeps failing to answer requests."
+          runbook: runbook.md#requests-fail
+      - alert: DcannConnectionsRefused
+        expr: rate(dcann_http_connections_closed_total{which="new"}[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has no room for new connections."
+          runbook: runbook.md#too-many-connections
+      - alert: DcannDescriptorsRunOut
+        expr: process_open_fds{job=~"dcann.*"} / process_max_fds > 0.9
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has used nine tenths of its descriptors."
+          runbook: runbook.md#too-many-connections
+      - alert: DcannRestarts
+        expr: changes(process_start_time_seconds{job=~"dcann.*"}[30m]) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} starts over and over."
+          runbook: runbook.md#a-server-is-down-or-not-ready
+
+  # Nodes: the cluster. Only the leader has the metrics of members.
+  - name: dcann-cluster
+    rules:
+      - alert: DcannNoLeader
+        expr: dcann_raft_leader_known == 0
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader, so nothing can be written there."
+          runbook: runbook.md#a-node-hears-from-no-leader
+      - alert: DcannStale
+        expr: dcann_staleness_seconds > 5
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is behind, and refuses bounded reads."
+          runbook: runbook.md#a-node-hears-from-no-leader
+      - alert: DcannForwardsFail
+        expr: rate(dcann_forward_errors_total[2m]) / rate(dcann_forwards_total[2m]) > 0.01
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "Writes at {{ $labels.instance }} fail on their way to the leader."
+          runbook: runbook.md#a-node-hears-from-no-leader
+      - alert: DcannMemberUnhealthy
+        expr: min by (job, member) (dcann_member_healthy) == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.member }} is down, cut off or behind."
+          runbook: runbook.md#losing-a-minority
+      - alert: DcannVoterLost
+        expr: dcann_raft_voters < max_over_time(dcann_raft_voters[1h])
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} counts fewer voters than before."
+          runbook: runbook.md#taking-a-node-out
+      - alert: DcannStateDiffers
+        expr: dcann_member_state_differs == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The state of {{ $labels.member }} is not that of the majority."
+          runbook: runbook.md#data-that-are-damaged-or-differ
+      - alert: DcannLeaderChanges
+        expr: increase(dcann_raft_leader_changes_total[1h]) > 3 or increase(dcann_pauses_total[1h]) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} sees leaders change or stand still often."
+          runbook: runbook.md#a-slow-node
+      - alert: DcannStatesCopied
+        expr: increase(dcann_raft_states_sent_total[1h]) > 3 or increase(dcann_raft_states_installed_total[1h]) > 3
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} sends or takes the whole state over and over."
+          runbook: runbook.md#a-slow-node
+      - alert: DcannNodePortCrowded
+        expr: rate(dcann_node_strangers_closed_total[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Strangers crowd the node port of {{ $labels.instance }}."
+          runbook: runbook.md#too-many-connections
+      - alert: DcannLogLinesDropped
+        expr: increase(dcann_log_lines_dropped_total[10m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped lines of its log."
+          runbook: runbook.md#log-lines-are-dropped
+
+  # Nodes: disks and clocks.
+  - name: dcann-machine
+    rules:
+      - alert: DcannDiskFull
+        expr: dcann_disk_low == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes, because its disk is full."
+          runbook: runbook.md#a-full-disk
+      - alert: DcannDiskHangs
+        expr: dcann_raft_log_stalled_seconds > 3
+        labels: {severity: page}
+        annotations:
+          summary: "A write to the disk of {{ $labels.instance }} hangs."
+          runbook: runbook.md#a-slow-node
+      - alert: DcannDiskSlow
+        expr: histogram_quantile(0.99, rate(dcann_raft_log_write_seconds_bucket[5m])) >= 0.5
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} syncs slowly, and every write waits for it."
+          runbook: runbook.md#a-slow-node
+      - alert: DcannApplyLags
+        expr: dcann_raft_apply_lag_entries > 10000
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} applies more slowly than the registry writes."
+          runbook: runbook.md#a-slow-node
+      - alert: DcannFlushFails
+        expr: dcann_raft_durable_lag_entries > 0 and changes(dcann_raft_durable_index[5m]) == 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} does not flush its state."
+          runbook: runbook.md#a-slow-node
+      - alert: DcannRaftLogGrows
+        expr: dcann_raft_log_bytes > 600e6 # the default of log-bytes is 268e6
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "The Raft log of {{ $labels.instance }} is not cut."
+          runbook: runbook.md#a-slow-node
+      - alert: DcannClockDoubted
+        expr: dcann_clock_doubted == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} writes nothing, because its clock may be wrong."
+          runbook: runbook.md#a-wrong-clock
+      - alert: DcannClockOff
+        expr: abs(dcann_clock_offset_seconds) > 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The clock of the leader {{ $labels.instance }} is off."
+          runbook: runbook.md#a-wrong-clock
+      - alert: DcannMemberClockOff
+        expr: abs(dcann_member_clock_offset_seconds) > 2
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The clock of {{ $labels.member }} differs from that of the leader."
+          runbook: runbook.md#a-wrong-clock
+      - alert: DcannRegistryTimeAhead
+        expr: dcann_registry_time_ahead_seconds > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Registry time is ahead of the clock of {{ $labels.instance }}."
+          runbook: runbook.md#registry-time-that-is-ahead
+
+  # Nodes: the published log.
+  - name: dcann-log
+    rules:
+      - alert: DcannLogNotPublished
+        expr: dcann_log_published_age_seconds > 120
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no new checkpoint. At 5 minutes, clients refuse all proofs."
+          runbook: runbook.md#the-log-is-not-published
+      - alert: DcannLogNotSealed
+        expr: dcann_journal_entries > dcann_log_entries and changes(dcann_log_entries[2m]) == 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The log of {{ $labels.instance }} does not take up new entries."
+          runbook: runbook.md#the-log-is-not-published
+      - alert: DcannWitnessObjects
+        expr: dcann_witness_objections > 0
+        labels: {severity: page}
+        annotations:
+          summary: "A witness keeps {{ $labels.instance }} from signing the log."
+          runbook: runbook.md#a-witness-objects
+      - alert: DcannLogUnwitnessed
+        expr: increase(dcann_log_unwitnessed_total[5m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} publishes without a quorum of witnesses, so clients refuse its proofs."
+          runbook: runbook.md#witnesses-do-not-cosign
+      - alert: DcannWitnessSilent
+        expr: max by (job, witness) (dcann_witness_cosigned) == 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The witness {{ $labels.witness }} does not cosign."
+          runbook: runbook.md#witnesses-do-not-cosign
+      - alert: DcannNoWitnesses
+        expr: dcann_witnesses == 0 and dcann_raft_leader == 1
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Nobody vouches for the log of {{ $labels.instance }}."
+          runbook: runbook.md#witnesses
+      - alert: DcannUnresolvable
+        expr: dcann_node_resolvable == 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} finds that foreign resolvers refuse this country."
+          runbook: runbook.md#resolvers-refuse-the-country
+
+  # Resolvers, and the servers that prove records themselves: the wallet's host, gates, attestors and coalitions.
+  - name: dcann-resolving
+    rules:
+      - alert: DcannEvidence
+        expr: dcann_resolver_evidence > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has evidence that a registry has lied."
+          runbook: runbook.md#evidence-of-a-lie
+      - alert: DcannCountryFails
+        expr: >-
+          sum by (job, instance, country) (rate(dcann_resolver_fetches_total{result!~"proved|cache-failed"}[5m]))
+          / sum by (job, instance, country) (rate(dcann_resolver_fetches_total[5m])) > 0.5
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Country {{ $labels.country }} gives {{ $labels.instance }} few proved answers."
+          runbook: runbook.md#a-country-gives-no-proved-answers
+      - alert: DcannCacheFails
+        expr: rate(dcann_resolver_fetches_total{result="cache-failed"}[5m]) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot store what it has proved."
+          runbook: runbook.md#a-full-disk
+      - alert: DcannGateFails
+        expr: sum by (job, instance, reason) (rate(dcann_gate_requests_total{reason=~"internal|full|upstream"}[5m])) > 0
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing requests for the reason {{ $labels.reason }}."
+          runbook: runbook.md#requests-fail
+      - alert: DcannOffersNotCollected
+        expr: >-
+          sum by (job, instance) (rate(dcann_offer_fetches_total{result=~"unreachable|unproved"}[1h]))
+          / sum by (job, instance) (rate(dcann_offer_fetches_total[1h])) > 0.9
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} gets the offers of hardly any company."
+          runbook: runbook.md#offers-are-not-collected
+      - alert: DcannLoginsFail
+        expr: >-
+          sum by (job, instance) (rate(dcann_attestor_logins_total{result="server_error"}[15m]))
+          / sum by (job, instance) (rate(dcann_attestor_logins_total{result=~"attested|server_error"}[15m])) > 0.5
+        for: 20m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot verify most logins."
+          runbook: runbook.md#logins-fail-at-an-attestor
+      - alert: DcannTableLate
+        expr: time() - dcann_coalition_due_seconds > 8 * 3600 # the default of wait is 6 hours
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has not published a table that is due."
+          runbook: runbook.md#a-table-is-late
+
+  # Witnesses and auditors.
+  - name: dcann-watchers
+    rules:
+      - alert: DcannLogForked
+        expr: dcann_witness_log_forked == 1
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has evidence that the log {{ $labels.origin }} has forked."
+          runbook: runbook.md#evidence-of-a-lie
+      - alert: DcannWitnessNotAsked
+        expr: changes(dcann_witness_log_size[10m]) == 0
+        for: 20m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cosigns nothing new of the log {{ $labels.origin }}."
+          runbook: runbook.md#witnesses-do-not-cosign
+      - alert: DcannAuditFindsLie
+        expr: dcann_audit_failing{cause="rules"} == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The registry {{ $labels.country }} fails the audit of {{ $labels.instance }}."
+          runbook: runbook.md#an-audit-fails
+      - alert: DcannAuditStands
+        expr: dcann_audit_failing{cause!="rules"} == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot audit the registry {{ $labels.country }} ({{ $labels.cause }})."
+          runbook: runbook.md#an-audit-fails

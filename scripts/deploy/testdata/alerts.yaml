@@ -1,0 +1,130 @@
+# For each alert of docs/deploy/rules.yaml: cases in which it fires, and cases in which it is quiet.
+#
+# A case is one series and its values in promtool's notation, or several with " & " between. There is one value a minute,
+# and the alert is looked at in the minute `at`. Each series also gets the labels job="dcann" and instance="a", unless it has a job.
+DcannDown: {at: 3, fires: [up 1 0 0 0], quiet: [up 1 1 0 0, 'up{job="other"} 0x3']}
+DcannNotReady: {at: 3, fires: [dcann_node_ready 1 0 0 0, dcann_ready 1 0 0 0], quiet: [dcann_node_ready 0 1 0 0 & dcann_ready 1x3]}
+DcannWarning: {at: 30, fires: [dcann_warning 1x30], quiet: [dcann_warning 0 1x29]}
+DcannDiskFillsUp: {at: 5, fires: [dcann_disk_free_bytes 1000000000x5], quiet: [dcann_disk_free_bytes 1100000000x5]}
+DcannCertificateExpires:
+  at: 1
+  fires: [dcann_certificate_expiry_timestamp_seconds 1200000x1]
+  quiet: [dcann_certificate_expiry_timestamp_seconds 1300000x1]
+DcannZoneExpires: {at: 10, fires: [dcann_zone_validity_left 0.49x10], quiet: [dcann_zone_validity_left 0 0.51x9]}
+DcannRequestsFail:
+  at: 12
+  fires:
+    - dcann_http_requests_total{status="500"} 0+1x12
+    - dcann_attestor_requests_total{code="502"} 0+1x12
+    - dcann_coalition_requests_total{code="500"} 0+1x12
+  quiet:
+    - dcann_http_requests_total{status="503"} 0+1x12 & dcann_attestor_requests_total{code="400"} 0+1x12
+    - dcann_http_requests_total{status="500"} 0x8 1x3
+DcannConnectionsRefused:
+  at: 12
+  fires: ['dcann_http_connections_closed_total{which="new"} 0+1x12']
+  quiet: ['dcann_http_connections_closed_total{which="waiting"} 0+1x12']
+DcannDescriptorsRunOut:
+  at: 5
+  fires: [process_open_fds 950x5 & process_max_fds 1000x5]
+  quiet: [process_open_fds 850x5 & process_max_fds 1000x5]
+DcannRestarts: {at: 4, fires: [process_start_time_seconds 1+60x4], quiet: [process_start_time_seconds 1 1 1 170 170]}
+
+DcannNoLeader: {at: 2, fires: [dcann_raft_leader_known 1 0 0], quiet: [dcann_raft_leader_known 1 1 0]}
+DcannStale: {at: 1, fires: [dcann_staleness_seconds 6 66], quiet: [dcann_staleness_seconds 4 6]}
+DcannForwardsFail:
+  at: 7
+  fires: [dcann_forward_errors_total 0+20x7 & dcann_forwards_total 0+1000x7]
+  quiet: [dcann_forward_errors_total 0+5x7 & dcann_forwards_total 0+1000x7, dcann_forward_errors_total 9x7 & dcann_forwards_total 9x7]
+DcannMemberUnhealthy:
+  at: 5
+  fires: # also if the leader changes meanwhile
+    - dcann_member_healthy{member="c"} 0 0 0 stale & dcann_member_healthy{job="dcann",instance="b",member="c"} _ _ _ 0 0 0
+  quiet: ['dcann_member_healthy{member="c"} 1 0x4']
+DcannVoterLost: {at: 16, fires: [dcann_raft_voters 5 4x15], quiet: [dcann_raft_voters 3 4x15, dcann_raft_voters 3 2x5 3x9]}
+DcannStateDiffers: {at: 1, fires: [dcann_member_state_differs 0 1], quiet: [dcann_member_state_differs 0 0]}
+DcannLeaderChanges:
+  at: 5
+  fires: [dcann_raft_leader_changes_total 0+1x5, dcann_pauses_total 0+1x5]
+  quiet: [dcann_raft_leader_changes_total 9 9 10 10 11 11 & dcann_pauses_total 9x5]
+DcannStatesCopied:
+  at: 5
+  fires: [dcann_raft_states_sent_total 0+1x5, dcann_raft_states_installed_total 0+1x5]
+  quiet: [dcann_raft_states_sent_total 0 1x4 & dcann_raft_states_installed_total 0 1x4]
+DcannNodePortCrowded: {at: 12, fires: [dcann_node_strangers_closed_total 0+5x12], quiet: [dcann_node_strangers_closed_total 0 5x11]}
+DcannLogLinesDropped: {at: 1, fires: [dcann_log_lines_dropped_total 0 1], quiet: [dcann_log_lines_dropped_total 7 7]}
+
+DcannDiskFull: {at: 1, fires: [dcann_disk_low 0 1], quiet: [dcann_disk_low 1 0]}
+DcannDiskHangs: {at: 1, fires: [dcann_raft_log_stalled_seconds 0 4], quiet: [dcann_raft_log_stalled_seconds 0 2]}
+DcannDiskSlow:
+  at: 12
+  fires:
+    - dcann_raft_log_write_seconds_bucket{le="0.5"} 0+95x12 & dcann_raft_log_write_seconds_bucket{le="+Inf"} 0+100x12
+  quiet:
+    - dcann_raft_log_write_seconds_bucket{le="0.5"} 0+995x12 & dcann_raft_log_write_seconds_bucket{le="+Inf"} 0+1000x12
+DcannApplyLags: {at: 5, fires: [dcann_raft_apply_lag_entries 10001x5], quiet: [dcann_raft_apply_lag_entries 9000x5]}
+DcannFlushFails:
+  at: 10
+  fires: [dcann_raft_durable_lag_entries 5+5x10 & dcann_raft_durable_index 70x10]
+  quiet:
+    - dcann_raft_durable_lag_entries 5+5x10 & dcann_raft_durable_index 70+100x10
+    - dcann_raft_durable_lag_entries 0x10 & dcann_raft_durable_index 70x10
+DcannRaftLogGrows: {at: 60, fires: [dcann_raft_log_bytes 700000000x60], quiet: [dcann_raft_log_bytes 500000000x60]}
+DcannClockDoubted: {at: 1, fires: [dcann_clock_doubted 0 1], quiet: [dcann_clock_doubted 0 0]}
+DcannClockOff:
+  {at: 1, fires: [dcann_clock_offset_seconds 3 3, dcann_clock_offset_seconds -3 -3], quiet: [dcann_clock_offset_seconds -1 -1]}
+DcannMemberClockOff: {at: 1, fires: [dcann_member_clock_offset_seconds -3 -3], quiet: [dcann_member_clock_offset_seconds 1 1]}
+DcannRegistryTimeAhead: {at: 1, fires: [dcann_registry_time_ahead_seconds 0 60], quiet: [dcann_registry_time_ahead_seconds 0 0]}
+
+DcannLogNotPublished: {at: 2, fires: [dcann_log_published_age_seconds 70+60x2], quiet: [dcann_log_published_age_seconds 90x2]}
+DcannLogNotSealed:
+  at: 3
+  fires: [dcann_journal_entries 10+1x3 & dcann_log_entries 9x3]
+  quiet: [dcann_journal_entries 10+1x3 & dcann_log_entries 9+1x3, dcann_journal_entries 9x3 & dcann_log_entries 9x3]
+DcannWitnessObjects: {at: 1, fires: [dcann_witness_objections 0 1], quiet: [dcann_witness_objections 0 0]}
+DcannLogUnwitnessed: {at: 1, fires: [dcann_log_unwitnessed_total 0 1], quiet: [dcann_log_unwitnessed_total 4 4]}
+DcannWitnessSilent:
+  at: 10
+  fires: ['dcann_witness_cosigned{witness="w"} 0x10 & dcann_witness_cosigned{witness="v"} 1x10']
+  quiet: ['dcann_witness_cosigned{witness="w"} 0x4 1 0x4']
+DcannNoWitnesses:
+  at: 60
+  fires: [dcann_witnesses 0x60 & dcann_raft_leader 1x60]
+  quiet: [dcann_witnesses 2x60 & dcann_raft_leader 1x60, dcann_witnesses 0x60 & dcann_raft_leader 0x60]
+DcannUnresolvable: {at: 2, fires: [dcann_node_resolvable 0 0 0], quiet: [dcann_node_resolvable 1 0 0]}
+
+DcannEvidence: {at: 1, fires: [dcann_resolver_evidence 0 1], quiet: [dcann_resolver_evidence 0 0]}
+DcannCountryFails:
+  at: 12
+  fires:
+    - dcann_resolver_fetches_total{country="xa",result="unreachable"} 0+1x12 & dcann_resolver_fetches_total{country="xb",result="proved"} 0+9x12
+  quiet:
+    - dcann_resolver_fetches_total{country="xa",result="unreachable"} 0+1x12 & dcann_resolver_fetches_total{country="xa",result="proved"} 0+9x12
+DcannCacheFails:
+  at: 3
+  fires: ['dcann_resolver_fetches_total{result="cache-failed"} 0+1x3']
+  quiet: ['dcann_resolver_fetches_total{result="stale"} 0+1x3']
+DcannGateFails:
+  at: 12
+  fires: ['dcann_gate_requests_total{reason="upstream"} 0+1x12']
+  quiet: ['dcann_gate_requests_total{reason="quota"} 0+1x12']
+DcannOffersNotCollected:
+  at: 62
+  fires: ['dcann_offer_fetches_total{result="unreachable"} 0+9x62 & dcann_offer_fetches_total{result="ok"} 5x62']
+  quiet: ['dcann_offer_fetches_total{result="unreachable"} 0+9x62 & dcann_offer_fetches_total{result="ok"} 0+5x62']
+DcannLoginsFail:
+  at: 22
+  fires: ['dcann_attestor_logins_total{result="server_error"} 0+3x22 & dcann_attestor_logins_total{result="access_denied"} 0+9x22']
+  quiet: ['dcann_attestor_logins_total{result="server_error"} 0+3x22 & dcann_attestor_logins_total{result="attested"} 0+9x22']
+DcannTableLate: {at: 10, fires: [dcann_coalition_due_seconds -29000x10], quiet: [dcann_coalition_due_seconds -21600x10]}
+
+DcannLogForked: {at: 1, fires: [dcann_witness_log_forked 0 1], quiet: [dcann_witness_log_forked 0 0]}
+DcannWitnessNotAsked: {at: 20, fires: [dcann_witness_log_size 7x20], quiet: [dcann_witness_log_size 7+1x20]}
+DcannAuditFindsLie:
+  at: 1
+  fires: ['dcann_audit_failing{cause="rules"} 1 1']
+  quiet: ['dcann_audit_failing{cause="rules"} 0 0 & dcann_audit_failing{cause="files"} 1 1']
+DcannAuditStands:
+  at: 10
+  fires: ['dcann_audit_failing{cause="release"} 1x10']
+  quiet: ['dcann_audit_failing{cause="unreachable"} 0 1x9 & dcann_audit_failing{cause="rules"} 1x10']
