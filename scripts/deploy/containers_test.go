@@ -98,6 +98,7 @@ func runAll(t *testing.T, dir string, all map[string]*container) {
 		}
 		if strings.HasPrefix(name, "node-") {
 			c.await(t, []string{"cluster", "status"})
+			c.await(t, []string{"backup", "--to", "-"})
 		}
 		if strings.HasPrefix(name, "resolver") {
 			until(t, func() error {
