@@ -20,14 +20,9 @@ import (
 	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
-// bench measures a resolver in front of ten countries of one node each. The zone demands no witness. The
-// time limits are long, so that a slow disk does not end the run.
+// bench measures a resolver in front of ten countries.
 func bench(n *network, passports int, round time.Duration) {
-	for range 10 {
-		n.addCountry(1)
-	}
-	n.begin(func(*country) string { return "" }, "", "--refresh 5m --node-timeout 20s --deadline 20s")
-	ids := n.fill(max(passports, 10) + singles)
+	ids := n.tenCountries(max(passports, 10) + singles)
 	cold, ids := ids[:singles], ids[singles:]
 	node, batch := n.countries[0].nodes[0], ids[:min(len(ids), wire.MaxResolve)]
 	row := func(what, format string, args ...any) {
@@ -72,6 +67,16 @@ func bench(n *network, passports int, round time.Duration) {
 		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak",
 			rogue.Must(strconv.Atoi(string(peak[1])))>>10)
 	}
+}
+
+// tenCountries starts ten countries of one node each, with so many passports in all, and a resolver. The zone demands
+// no witness. The time limits are long, so that a slow disk does not end the run.
+func (n *network) tenCountries(passports int) []registry.ID {
+	for range 10 {
+		n.addCountry(1)
+	}
+	n.begin(func(*country) string { return "" }, "", "--refresh 5m --node-timeout 20s --deadline 20s")
+	return n.fill(passports)
 }
 
 // singles is how many passports are resolved cold, one by one.

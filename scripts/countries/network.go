@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
+	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // network is the directory, the cables and the processes of a run. Each process has a place of its own in the
@@ -63,7 +64,8 @@ const (
 )
 
 // withNetwork runs play, and ends all that it has started. The error is the first that was given to must.
-func withNetwork(ctx context.Context, netns bool, play func(*network)) (err error) {
+// binary is the path of dcann; if it is empty, this tree is built.
+func withNetwork(ctx context.Context, netns bool, binary string, play func(*network)) (err error) {
 	n := new(network)
 	if n.wires, err = fleet.NewWires(places, netns); err != nil {
 		return err
@@ -74,7 +76,11 @@ func withNetwork(ctx context.Context, netns bool, play func(*network)) (err erro
 	}
 	n.ctx, n.fail = context.WithCancelCause(ctx)
 	n.work.Go(func() {
-		n.must(fleet.Build(ctx, n.path("dcann"), ""))
+		if binary == "" {
+			n.must(fleet.Build(ctx, n.path("dcann"), ""))
+		} else {
+			n.must(os.Symlink(rogue.Must(filepath.Abs(binary)), n.path("dcann")))
+		}
 		play(n)
 	})
 	n.work.Wait()
