@@ -154,6 +154,12 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	return a
 }
 
+// fetchedOf returns when a stored answer, which is longer than its mark, was fetched.
+func fetchedOf(raw []byte) time.Time {
+	fetched, _ := binary.Uvarint(raw[markSize:])
+	return time.UnixMilli(int64(fetched))
+}
+
 // goodFor returns when the answer was fetched less than within ago, and its seal is at most maxAge old.
 func (a *answer) goodFor(within, maxAge time.Duration) period {
 	return period{a.fetched, a.fetched.Add(min(within, (a.Proof.AsOf.Millis().Add(maxAge) + 1).Time().Sub(a.fetched)))}
@@ -190,7 +196,7 @@ const usual = `{"kind":"passport","status":"active","head":"bciq","seq":0,"creat
 // coders are safe for concurrent use. They check that a stored answer is whole.
 var coders = sync.OnceValues(func() (*zstd.Encoder, *zstd.Decoder) {
 	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderDictRaw(1, []byte(usual)), zstd.WithWindowSize(1<<16),
-		zstd.WithEncoderConcurrency(2))
+		zstd.WithEncoderConcurrency(2), zstd.WithEncoderLevel(zstd.SpeedFastest))
 	decoder, other := zstd.NewReader(nil, zstd.WithDecoderDictRaw(1, []byte(usual)), zstd.WithDecoderMaxMemory(proof.MaxBundle),
 		zstd.WithDecoderConcurrency(0))
 	if err = cmp.Or(err, other); err != nil {

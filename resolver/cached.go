@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -97,6 +98,12 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 	return a
 }
 
+// hasRecent guesses whether recent would return an answer. It reads only when that was fetched.
+func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
+	raw := c.store.shelves(country, nil).rawAnswer(id)
+	return len(raw) > markSize && c.options.Now().Sub(fetchedOf(raw)) < c.options.Refresh
+}
+
 // standIn returns the stored answer, marked as stale, if it may stand in during an outage. It outlasts what is
 // routine: a change of the root zone that removes none of its keys, a restore, and a change of a provider, whose
 // strands it then withholds.
@@ -165,9 +172,10 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 				err = errorf(Unverifiable, "a defect of this resolver, while it read an answer of country %s: %v", country, p)
 			}
 		}()
+		growStack()
 		c.flying.RLock()
 		defer c.flying.RUnlock()
-		a, failure := c.fetch(c.life, country, id, home, Query{byHash: q.byHash})
+		a, failure := c.fetch(c.life, country, id, home, Query{Batch: q.Batch, byHash: q.byHash})
 		if failure != nil {
 			return nil, failure
 		}
@@ -182,6 +190,15 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 		}
 		return done.Val.(*answer).clone(), nil
 	}
+}
+
+// growStack gives a new goroutine the stack that a fetch needs. Growing it step by step, deep in the calls, takes a
+// twentieth of a fetch's time.
+//
+//go:noinline
+func growStack() {
+	var frame [24 << 10]byte
+	runtime.KeepAlive(&frame)
 }
 
 // fetch asks the fetcher, and stores the answer. A wrong answer removes the stored one; an outage leaves it.
@@ -295,10 +312,7 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 // answer returns the stored answer, and the present log of its country. It returns nil if there is none, or if its
 // log has lied.
 func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log present) {
-	raw, _ := s.Get(Answers, s.answerKey(id))
-	if raw == nil {
-		raw, _ = s.of.absent.Get(Answers, s.answerKey(id))
-	}
+	raw := s.rawAnswer(id)
 	if raw == nil {
 		return nil, log
 	}
@@ -308,6 +322,16 @@ func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log pr
 		return nil, log
 	}
 	return a, log
+}
+
+// rawAnswer returns the stored form of an answer, or nil.
+func (s shelves) rawAnswer(id registry.ID) []byte {
+	key := s.answerKey(id)
+	raw, _ := s.Get(Answers, key)
+	if raw == nil {
+		raw, _ = s.of.absent.Get(Answers, key)
+	}
+	return raw
 }
 
 // keepAnswer stores an answer. If that fails, it is fetched again.

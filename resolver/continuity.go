@@ -24,12 +24,13 @@ type largest struct {
 }
 
 // advance checks that a verified checkpoint is of the same log as all before it, and remembers the largest.
-func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (err error) {
+// restarted is as for enterLog.
+func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (restarted string, _ error) {
 	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
 		var known largest
 		before, err := l.cache.read(Logs, keyOf(c.Origin), &known)
 		if err != nil {
-			return err
+			return "", err
 		}
 		next := largest{s, l.signers.Sum()}
 		behind, err := l.compare(ctx, known.Sealed, s, c)
@@ -37,7 +38,7 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 			err = l.askWitnesses(ctx, c)
 		}
 		if err != nil {
-			return err
+			return "", err
 		}
 		if behind {
 			next.Sealed = known.Sealed
@@ -46,11 +47,10 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 			break
 		}
 		if done, err = l.cache.swap(Logs, keyOf(c.Origin), before, next); err != nil {
-			return err
+			return "", err
 		}
 	}
-	l.restarted, err = l.cache.enterLog(c, l.signers)
-	return err
+	return l.cache.enterLog(c, l.signers)
 }
 
 // compare holds a signed seal against the known one. behind is true if the known one is larger.

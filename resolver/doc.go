@@ -47,5 +47,6 @@
 //   - cached.go answers for one country from the cache, and alone reads and writes cached answers.
 //   - fetch.go asks the nodes of one country, within the limits of guard.go. lookup.go verifies what one node
 //     says, continuity.go compares checkpoints, and counts.go compares subjects. settle.go hands each answer to the
-//     cache before it writes its counts.
+//     cache before it writes its counts. For a [Batch], ahead.go fetches bundles in groups, and common.go checks once
+//     what they have in common.
 package resolver

@@ -32,8 +32,12 @@ type fetcher struct {
 // fetch asks the nodes of a country for a record. keep also gets an answer whose providers an outage has left unproved.
 func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	keep keeper) (a *answer, _ *Error) {
+	var ahead part
+	if q.Batch != nil && !q.byHash && !q.past() {
+		ahead = q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
+	}
 	refused, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
-		l.keep = keep
+		l.keep, l.ahead, ahead = keep, ahead, part{} // only for the first try
 		if a, err = l.resolve(ctx, id, q); a != nil && (err == nil || classify(err).Kind.outage()) {
 			return cmp.Or(err, l.settle(a, true))
 		}
@@ -90,9 +94,9 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	first := f.firstOf(country, home.Nodes)
 	worst = errorf(Unreachable, "no node of country %s is known", country)
 	for i, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
-		l := &lookup{fetcher: f, country: country, cache: f.store.shelves(country, nil), signers: home.Signers, zone: home.Zone,
-			transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{}}
-		err := l.askNode(ctx, url, q)
+		l := &lookup{fetcher: f, country: country, url: url, cache: f.store.shelves(country, nil), signers: home.Signers, zone: home.Zone,
+			transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{}, counts: map[merkle.Key]readCount{}}
+		err := l.askNode(ctx, q)
 		if err == nil {
 			f.first.Store(country, url)
 			return refused, nil
@@ -129,11 +133,11 @@ func (f *fetcher) passOver(country registry.Country, nodes []string, i int) {
 }
 
 // askNode puts a question to one node. A node that is behind is asked again, to catch up first.
-func (l *lookup) askNode(ctx context.Context, url string, q question) (err error) {
+func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
 	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
-		if l.node, err = client.New(url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
+		if l.node, err = client.New(l.url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
 			Consistency: how, Long: l.guardOf(l.country).takeLong}); err != nil {
 			return errorf(Invalid, "%v", err)
 		}
@@ -146,7 +150,7 @@ func (l *lookup) askNode(ctx context.Context, url string, q question) (err error
 		}
 	}
 	if l.zone != nil && err != nil {
-		return l.explainKeys(ctx, url, err)
+		return l.explainKeys(ctx, l.url, err)
 	}
 	return err
 }

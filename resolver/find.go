@@ -39,6 +39,9 @@ type Query struct {
 	// Stamp is set to what the result rests on: see Resolver.Current. It may be nil.
 	Stamp *Stamp
 
+	// Batch is the list that the identifier is in: see Resolver.NewBatch. It may be nil.
+	Batch *Batch
+
 	byHash bool // the country learns the identifier only after it has proved that it knows its hash
 }
 

@@ -33,6 +33,7 @@ type guard struct {
 	slots  chan struct{}
 	long   chan struct{} // the one fetch that may hold many pages
 	queued atomic.Int64
+	groups atomic.Int64 // that batches hold: see readAhead
 
 	mu        sync.Mutex
 	signers   *proof.Trust // under which the failures happened

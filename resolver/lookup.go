@@ -24,6 +24,7 @@ type lookup struct {
 	zone      *Zone
 	transport http.RoundTripper
 	signers   *proof.Trust
+	url       string // of the node
 	node      *client.Client
 	restarted string // see Proof.Restarted
 
@@ -32,8 +33,13 @@ type lookup struct {
 
 	lost map[merkle.Key]uint64 // strands and providers of which a restore has lost a change, with their proved counts
 
-	due  map[merkle.Key]count // proved, and not written yet: see settle.go
-	keep keeper
+	due    map[merkle.Key]count // proved, and not written yet: see settle.go
+	keep   keeper
+	counts map[merkle.Key]readCount // see storedCount
+
+	ahead      part          // see fetchedAhead
+	early      *proof.Bundle // that it has returned
+	earlyGroup *group
 
 	unknownKey string // has signed a part of a refused bundle, and is not in the root zone
 }
@@ -119,6 +125,9 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country,
 		fetched: l.options.Now(), Keys: keysOf(l.signers, a.Origin), partial: len(l.unproved(a)) > 0,
 		past: version != ""}
+	if b != nil && b == l.early {
+		found.fetched = l.earlyGroup.fetched
+	}
 	found.Proof = l.proofOf(a)
 	if found.Status == registry.Moved {
 		found.To, found.Openings = b.Record.To, map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
@@ -161,6 +170,11 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 		l.epoch = l.held.get(policy).epoch
 	}
 	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
+	if b := l.fetchedAhead(id, q); b != nil {
+		if a, err := l.verifyAndHold(ctx, b); err == nil || !classify(err).Kind.outage() { // or it has only aged
+			return b, a, err
+		}
+	}
 	b, _, err := l.node.Bundle(ctx, id, q, false)
 	if q.From+q.PolicyFrom > 0 && (errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch) {
 		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, false) // the node lacks what is held
@@ -168,16 +182,22 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	if err != nil {
 		return nil, nil, err
 	}
+	a, err := l.verifyAndHold(ctx, b)
+	return b, a, err
+}
+
+// verifyAndHold verifies the bundle of a record, and holds the histories that other bundles build on.
+func (l *lookup) verifyAndHold(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	a, err := l.verify(ctx, b)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	for _, s := range []*proof.Subject{a.Subject(policy), a.Subject(record)} {
+	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
 		if s != nil && (s.Policy() != nil || s.Standing() != "") {
 			l.held.put(heldSubject{s, l.epoch, l.signers})
 		}
 	}
-	return b, a, nil
+	return a, nil
 }
 
 // wholeBundle fetches and verifies a bundle that does not build on what is held, and returns its pages.
@@ -222,13 +242,17 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if country, _ := proof.SplitOrigin(claimed.Origin); country != l.country {
 		return nil, errorf(Unverifiable, "the bundle is from the log %.80q: expected one of country %s", claimed.Origin, l.country)
 	}
-	if err := l.cache.checkEvidence(claimed.Origin, l.signers); err != nil {
+	common := l.commonOf(b)
+	if _, err := common.honest.run(l, func() (struct{}, error) {
+		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
+	}); err != nil {
 		return nil, err
 	}
 	if claimed.Epoch = b.Seal.Epoch; claimed.Epoch != l.epoch {
 		l.epoch = claimed.Epoch
 		clear(l.histories)
 	}
+	clear(l.counts) // another process may have written them
 	var unread error
 	id := cmp.Or(b.Record, new(proof.History)).ID
 	asked := merkle.RecordKey(string(id))
@@ -237,7 +261,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	}
 	now := l.options.Now()
 	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow has led to it
-	a, err := proof.VerifyAt(here, b, l.signers, func(k merkle.Key) *proof.Subject {
+	a, err := common.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
 		s, err := l.subject(k, asked, claimed)
 		unread = cmp.Or(unread, err)
 		return s
@@ -249,13 +273,14 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		l.unknownKey = l.unknownKeyIn(b)
 		return nil, l.cache.keepEvidence(l.explain(ctx, b.Sealed(), err), l.signers)
 	}
-	if err := l.advance(ctx, b.Sealed(), a.Checkpoint); err != nil {
+	l.restarted, err = common.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
+	if err != nil {
 		return nil, l.cache.keepEvidence(err, l.signers)
 	}
 	if err := l.noteCounts(id, a); err != nil {
 		return nil, err
 	}
-	if err := l.checkStatuses(b, a); err != nil {
+	if err := l.checkStatuses(b, a, common); err != nil {
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {

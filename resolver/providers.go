@@ -23,7 +23,7 @@ func withhold(s *wire.Strand, why registry.Withheld) {
 // placeAbroad proves the providers of other countries, and fills in their strands. A country that fails
 // withholds only the strands with its own providers.
 func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
-	q.Version, q.Time = "", 0
+	q.Version, q.Time, q.Batch = "", 0, nil
 	byCountry := map[registry.Country][]foreign{}
 	for _, said := range a.Foreign {
 		country := a.Strands[said.Strand].Provider.Country()

@@ -32,7 +32,7 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable, "its status is signed
 
 // checkStatuses refuses a verified bundle if the status of its record rests on a removed key, and adds such
 // providers to l.lost. A refused history is never held, so the entries of the bundle are enough.
-func (l *lookup) checkStatuses(b *proof.Bundle, a *proof.Answer) error {
+func (l *lookup) checkStatuses(b *proof.Bundle, a *proof.Answer, common *common) error {
 	if b.Policy == nil {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (l *lookup) checkStatuses(b *proof.Bundle, a *proof.Answer) error {
 	if held := l.history(key); policies.From > 0 && held != nil {
 		before = held.Policy().Accreditation
 	}
-	removed, err := l.cache.keepRemovals(policies, before)
+	removed, err := common.removed.run(l, func() (removedKeys, error) { return l.cache.keepRemovals(policies, before) })
 	if err != nil || len(removed) == 0 {
 		return err
 	}

@@ -33,9 +33,28 @@ func (s shelves) lock(id registry.ID) *sync.Mutex {
 
 // count returns the most that was proved of a subject, also in this lookup.
 func (l *lookup) count(k merkle.Key) (count, error) {
-	c, err := l.cache.count(k)
+	c, err := l.storedCount(k)
 	if due, ok := l.due[k]; ok && err == nil {
 		c, _ = l.cache.after(k, c, due)
+	}
+	return c, err
+}
+
+// readCount is a count as it was read, with the version of its slot in the store.
+type readCount struct {
+	count
+	seen
+}
+
+// storedCount reads a count, unless that was done for this bundle, and this process has not written it since.
+func (l *lookup) storedCount(k merkle.Key) (count, error) {
+	if r, ok := l.counts[k]; ok && l.store.versions[r.slot].Load() == r.version {
+		return r.count, nil
+	}
+	var stamp Stamp
+	c, err := l.store.shelves(l.country, &stamp).count(k)
+	if err == nil {
+		l.counts[k] = readCount{c, stamp.read[0]}
 	}
 	return c, err
 }
@@ -43,14 +62,14 @@ func (l *lookup) count(k merkle.Key) (count, error) {
 // settle hands an answer to the keeper, unless another call has proved more of its record, and writes its counts.
 func (l *lookup) settle(a *answer, asked bool) error {
 	defer l.cache.lock(a.ID).Unlock()
-	before, err := l.cache.entries(merkle.RecordKey(string(a.ID)))
+	before, err := l.storedCount(merkle.RecordKey(string(a.ID)))
 	if err != nil {
 		return err
 	}
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
-			if subjects = append(subjects, k); before > 0 { // a first answer replaces none, and is smaller so
+			if subjects = append(subjects, k); before.Count > 0 { // a first answer replaces none, and is smaller so
 				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.bytes()})
 			}
 		}

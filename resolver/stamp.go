@@ -50,7 +50,7 @@ func (s *Stamp) limit(good period, country registry.Country, home Registry) {
 
 // Current reports whether Find would return the same result again. It reads nothing from the Cache.
 func (r *Resolver) Current(s *Stamp) bool {
-	if s.spoilt || slices.ContainsFunc(s.read, func(x seen) bool { return r.store.versions[x.slot].Load() != x.version }) {
+	if s.spoilt || !r.store.unchanged(s) {
 		return false
 	}
 	now := r.options.Now()
@@ -62,6 +62,11 @@ func (r *Resolver) Current(s *Stamp) bool {
 		}
 	}
 	return len(s.asked) > 0
+}
+
+// unchanged reports whether this process has written none of the values that a stamp has read.
+func (s *store) unchanged(stamp *Stamp) bool {
+	return !slices.ContainsFunc(stamp.read, func(x seen) bool { return s.versions[x.slot].Load() != x.version })
 }
 
 const versionSlots = 1 << 18

@@ -105,8 +105,13 @@ func (p *proving) awaitSeal(ctx context.Context, country registry.Country) bool 
 
 // resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
 func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
+	return p.resolveIn(ctx, nil, id, retry)
+}
+
+// resolveIn is resolve for an identifier of a batch, which can be nil.
+func (p *proving) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID, retry time.Duration) (*resolver.Result, error) {
 	var current bool
-	q := resolver.Query{Hint: p.hint, Miss: func(country registry.Country) error {
+	q := resolver.Query{Hint: p.hint, Batch: batch, Miss: func(country registry.Country) error {
 		current = p.awaitSeal(ctx, country)
 		return nil
 	}}
@@ -192,8 +197,8 @@ func (p *proving) each(keepGoing bool) listResolver {
 	if keepGoing {
 		retry = p.Retry
 	}
-	one := func(ctx context.Context, it item) (answer, error) {
-		r, err := p.resolve(ctx, it.id, retry)
+	one := func(ctx context.Context, batch *resolver.Batch, it item) (answer, error) {
+		r, err := p.resolveIn(ctx, batch, it.id, retry)
 		switch {
 		case ctx.Err() != nil, !keepGoing && cli.ExitCode(err) == cli.ExitUnavailable:
 			return answer{}, cmp.Or(ctx.Err(), err)
@@ -205,7 +210,13 @@ func (p *proving) each(keepGoing bool) listResolver {
 		return answer{ID: it.text, Status: http.StatusOK, Record: r, shown: &shown}, nil
 	}
 	return func(ctx context.Context, items []item, report func(answer) error) error {
-		return inOrder(ctx, items, provingAtOnce, one, report)
+		dids := make([]string, len(items))
+		for i, it := range items {
+			dids[i] = string(it.id)
+		}
+		batch := p.resolver.NewBatch(dids)
+		defer batch.Close()
+		return inOrder(ctx, items, provingAtOnce, func(ctx context.Context, it item) (answer, error) { return one(ctx, batch, it) }, report)
 	}
 }
 

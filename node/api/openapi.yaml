@@ -378,6 +378,61 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/bundles:
+    post:
+      tags: [proofs]
+      operationId: postBundles
+      summary: The proofs of up to 64 records under one checkpoint
+      description: |
+        The first line is the bundle of the policy. A line for each identifier follows, in order, with the members
+        `record`, `providers` and `strands` of its bundle. The bundle also has `v`, `log` and `seal` of the first line,
+        and its `policy` if the record has entries. A line is `{}` if the record has more than 16 entries and strands,
+        or if asking for it alone is refused. The answer ends early before it exceeds 1 MiB. Ask alone for what is
+        left out. The answer counts as a page.
+      parameters:
+        - name: policy_from
+          in: query
+          description: How many leaves of the policy the asker has already. They are left out
+          schema: {$ref: "#/components/schemas/Count"}
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      requestBody:
+        required: true
+        description: At most 16 KiB
+        content:
+          application/json:
+            schema: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/DID"}}
+      responses:
+        "200":
+          description: Lines of JSON; the schema is that of a line
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/x-ndjson:
+              schema:
+                oneOf:
+                  - $ref: "#/components/schemas/Bundle"
+                  - type: object
+                    title: BundlePart
+                    additionalProperties: false
+                    properties:
+                      record: {$ref: "#/components/schemas/ProvedHistory"}
+                      providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
+                      strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/CountUnknown"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /v1/subjects/{subject}/bundle:
     get:
       tags: [proofs]
@@ -2432,18 +2487,7 @@ components:
         record: {$ref: "#/components/schemas/ProvedHistory"}
         version: {$ref: "#/components/schemas/OpID"}
         providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
-        strands:
-          type: array
-          maxItems: 64
-          items:
-            type: object
-            additionalProperties: false
-            required: [disclosure, map]
-            properties:
-              disclosure: {type: string}
-              map: {$ref: "#/components/schemas/MapProof"}
-              chain: {$ref: "#/components/schemas/Bytes32"}
-              last: {$ref: "#/components/schemas/ProvedEntry"}
+        strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
         subject:
           type: object
           additionalProperties: false
@@ -2453,6 +2497,15 @@ components:
             map: {$ref: "#/components/schemas/MapProof"}
             chain: {$ref: "#/components/schemas/Bytes32"}
             last: {$ref: "#/components/schemas/ProvedEntry", description: "Only of the root zone: its text is the member zone of an event"}
+    ProvedStrand:
+      type: object
+      additionalProperties: false
+      required: [disclosure, map]
+      properties:
+        disclosure: {type: string}
+        map: {$ref: "#/components/schemas/MapProof"}
+        chain: {$ref: "#/components/schemas/Bytes32"}
+        last: {$ref: "#/components/schemas/ProvedEntry"}
     ProvedHistory:
       type: object
       additionalProperties: false

@@ -67,6 +67,7 @@ func TestOpenAPILimits(t *testing.T) {
 	record := schemas.at("OrganisationRecord", "properties")
 	use := record.at("uses", "items", "properties")
 	batch := file.at("paths", wire.PathResolve, "post", "requestBody")
+	bundles := file.at("paths", wire.PathBundles, "post")
 	did := file.at("paths", wire.PathIdentifiers+"{did}")
 	for _, c := range []struct {
 		in    place
@@ -74,6 +75,7 @@ func TestOpenAPILimits(t *testing.T) {
 		limit int
 	}{
 		{batch.at("content", wire.TypeJSON, "schema"), "maxItems", wire.MaxResolve},
+		{bundles.at("requestBody", "content", wire.TypeJSON, "schema"), "maxItems", wire.MaxBundles},
 		{file.at("components", "parameters", "didURL", "schema"), "maxLength", wire.MaxDIDURL},
 		{file.at("components", "parameters", "limit", "schema"), "maximum", wire.MaxPage},
 		{file.at("components", "parameters", "limit", "schema"), "default", wire.DefaultPage},
@@ -142,6 +144,8 @@ func TestOpenAPILimits(t *testing.T) {
 		{file.at("components", "parameters", "minIndex"), []string{"at most " + seconds(wire.MaxWait)}},
 		{did.at("get"), []string{fmt.Sprintf("at most %d bytes", wire.MaxDIDURL)}},
 		{did.at("post", "requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxOptions>>10)}},
+		{bundles, []string{fmt.Sprintf("more than %d entries", pageStep), fmt.Sprintf("exceeds %d MiB", wire.MaxPageBytes>>20)}},
+		{bundles.at("requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxBundlesBytes>>10)}},
 		{batch, []string{fmt.Sprintf("At most %d MiB", wire.MaxResolveBytes>>20)}},
 		{file.at("paths", wire.PathBatch, "post", "requestBody"), []string{
 			fmt.Sprintf("At most %d MiB, a line at most %d KiB", wire.MaxBatchBytes>>20, wire.MaxBatchLine>>10)}},

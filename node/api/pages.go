@@ -27,6 +27,8 @@ type page struct {
 	memory limit.Hold
 	left   int // entries that may still come
 
+	contentType []string // nil: JSON
+
 	strain *strain
 	began  time.Time     // the present step
 	rested time.Duration // after all steps
@@ -106,7 +108,9 @@ func (p *page) send(c echo.Context, s *Server, at asOf) error {
 	defer w.close()
 	h := w.header()
 	common(h)
-	h["Content-Type"] = valueJSON
+	if h["Content-Type"] = p.contentType; p.contentType == nil {
+		h["Content-Type"] = valueJSON
+	}
 	h["Cache-Control"] = valueNoStore
 	at.put(h)
 	h["Content-Length"] = []string{strconv.Itoa(len(p.body))}

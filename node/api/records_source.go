@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
 )
 
 // records is where a Server finds what it renders: in the state of a node, or with a resolver.
@@ -40,6 +41,7 @@ type wanted struct {
 	time    registry.Millis
 	fresh   bool             // past all caches
 	hint    registry.Country // only a resolver uses it
+	batch   *resolver.Batch  // the same; can be nil
 }
 
 // parseHint returns the parameter hint, or "". The error's kind is Invalid.

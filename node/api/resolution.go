@@ -104,7 +104,7 @@ func (s *Server) answer(c echo.Context, req *resolution) (err error) {
 			return s.send(c, a, at)
 		}
 	}
-	v, err := s.records.view(c.Request(), wanted{req.id, req.versionID, req.versionTime, fresh, req.hint})
+	v, err := s.records.view(c.Request(), wanted{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh, hint: req.hint})
 	if err != nil {
 		return at.failed(c, err)
 	}

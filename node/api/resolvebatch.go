@@ -270,7 +270,8 @@ func (s *Server) appendResolved(dst []byte, r *http.Request, did string, how wan
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}
-	v, err := s.records.view(r, wanted{id: id, fresh: how.fresh, hint: how.hint})
+	how.id = id
+	v, err := s.records.view(r, how)
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}

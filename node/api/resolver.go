@@ -117,7 +117,7 @@ func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
 }
 
 func (p *provedRecords) query(r *http.Request, w wanted, stamp *resolver.Stamp) resolver.Query {
-	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp,
+	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
 		Miss: func(registry.Country) error { return p.miss(r) }}
 }
 
@@ -200,6 +200,8 @@ func (p *provedRecords) lines(c echo.Context, ids []string, how wanted, w *strea
 	if err := memory.Resize(int(memory.Size()) + len(ids)*batchKeeps); err != nil {
 		return err
 	}
+	how.batch = p.Resolver.NewBatch(ids)
+	defer how.batch.Close()
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, stop := context.WithCancel(c.Request().Context())

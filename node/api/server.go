@@ -145,6 +145,7 @@ func (s *Server) register() {
 	get, post := []string{http.MethodGet, http.MethodHead}, []string{http.MethodPost}
 	s.route(get, wire.PathRecords+":did"+wire.SuffixOperations, s.history).vary = valueVaryCoding
 	s.route(slices.Concat(get, post), wire.PathRecords+":did"+wire.SuffixBundle, s.recordBundle).vary = valueVaryCoding
+	s.route(post, wire.PathBundles, s.bundles).vary = valueVaryCoding
 	s.route(post, wire.PathRecords+":did"+wire.SuffixPrivate, s.private)
 	s.route(get, wire.PathSubjects+":subject"+wire.SuffixBundle, s.subjectBundle).vary = valueVaryCoding
 	for _, prefix := range logPrefixes {

@@ -30,7 +30,8 @@ type store struct {
 	db         *pebble.DB
 	now        func() time.Time
 	reserve    uint64
-	locks      [256]sync.Mutex // by the first byte of a key
+	locks      [1 << 14]sync.RWMutex // see lock
+	syncing    atomic.Int64          // writes that wait for the disk
 	damage     atomic.Pointer[error]
 	background *background
 }
@@ -44,6 +45,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	path := filepath.Join(dir, "records")
 	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &background{log: log, first: make(chan error, 1)}}
+	o.WALMinSyncInterval = s.syncInterval
 	o.EventListener = &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
 		s.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver, and move records/ away", filepath.Base(i.Path))))
 	}, BackgroundError: s.background.fail}
@@ -71,12 +73,31 @@ func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 	return append([]byte{s[0]}, k[:]...)
 }
 
+// lock is held until a write is on disk. Pebble shows it earlier, and an answer must not rest on a count that a crash can lose.
+func (s *store) lock(k resolver.Key) *sync.RWMutex {
+	return &s.locks[int(binary.BigEndian.Uint16(k[:]))%len(s.locks)]
+}
+
+// syncInterval makes many writes share a sync. A few, like those of a single resolve, do not wait.
+func (s *store) syncInterval() time.Duration {
+	if s.syncing.Load() < 4 {
+		return 0
+	}
+	return time.Millisecond
+}
+
 // Get implements resolver.Cache.
 func (s *store) Get(shelf resolver.Shelf, k resolver.Key) ([]byte, error) {
 	key := rowKey(shelf, k)
 	if key == nil {
 		return s.Dir.Get(shelf, k)
 	}
+	s.lock(k).RLock()
+	defer s.lock(k).RUnlock()
+	return s.read(key)
+}
+
+func (s *store) read(key []byte) ([]byte, error) {
 	value, closer, err := s.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
@@ -94,9 +115,9 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	if key == nil {
 		return s.Dir.Update(shelf, k, change)
 	}
-	s.locks[k[0]].Lock()
-	defer s.locks[k[0]].Unlock()
-	old, err := s.Get(shelf, k)
+	s.lock(k).Lock()
+	defer s.lock(k).Unlock()
+	old, err := s.read(key)
 	if err != nil {
 		return err
 	}
@@ -111,7 +132,12 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 		return err
 	}
 	row := append(binary.BigEndian.AppendUint64(nil, uint64(s.now().Unix())), value...)
-	return s.db.Set(key, row, &pebble.WriteOptions{Sync: shelf != resolver.Answers})
+	if shelf == resolver.Answers {
+		return s.db.Set(key, row, pebble.NoSync)
+	}
+	s.syncing.Add(1)
+	defer s.syncing.Add(-1)
+	return s.db.Set(key, row, pebble.Sync)
 }
 
 // check returns why the store does not work, or nil.

@@ -6,7 +6,9 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -97,4 +99,36 @@ func TestAFlushThatFailsIsToldAndHoldsUpNoStart(t *testing.T) {
 	running.full.Store(false)
 	<-flushed
 	rogue.Must(0, s.db.Close())
+}
+
+func TestACountThatWasReadSurvivesACrash(t *testing.T) {
+	t.Parallel()
+	dir, disk := t.TempDir(), vfs.NewCrashableMem()
+	open := func(on vfs.FS) *store {
+		return rogue.Must(openStoreOn(on, dir, 1, time.Now, slog.New(slog.DiscardHandler)))
+	}
+	s := open(disk)
+	defer s.db.Close()
+	s.syncing.Add(100) // as in a batch, whose syncs are apart
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	writing.Go(func() {
+		for i := range byte(8) {
+			rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, func([]byte) []byte { return []byte{1} }))
+		}
+	})
+	var crashes []vfs.FS
+	for i := range byte(8) {
+		for rogue.Must(s.Get(resolver.Counts, resolver.Key{i})) == nil {
+			runtime.Gosched()
+		}
+		crashes = append(crashes, disk.CrashClone(vfs.CrashCloneCfg{}))
+	}
+	for i, crashed := range crashes {
+		after := open(crashed)
+		if rogue.Must(after.Get(resolver.Counts, resolver.Key{byte(i)})) == nil {
+			t.Errorf("count %d was read, and then lost", i)
+		}
+		rogue.Must(0, after.db.Close())
+	}
 }

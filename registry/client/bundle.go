@@ -57,6 +57,34 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 	return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: expected at most %d pages and %d bytes", id, proof.MaxPages, proof.MaxPagesBytes)
 }
 
+// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. head is the bundle of
+// the policy, without its first policyFrom entries. head.WithPart makes the bundle of ids[i] from parts[i]. There may
+// be fewer parts than ids. Nothing is checked: if a part is missing, or is not that of its record, call Bundle.
+//
+// The errors are those that every read can have. A node of an earlier release refuses the request.
+func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
+	r := c.read(fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom))
+	r.method, r.typ, r.accept, r.plain = http.MethodPost, wire.TypeJSON, wire.TypeNDJSON, true
+	if r.body, err = wire.Encode(ids); err != nil {
+		return nil, nil, err
+	}
+	body, err := c.fetch(ctx, r, wire.MaxPageBytes)
+	if err != nil {
+		return nil, nil, err
+	}
+	first, rest, _ := bytes.Cut(body, []byte{'\n'})
+	if head, err = parseBundle(first); err != nil {
+		return nil, nil, err
+	}
+	for line := range bytes.Lines(rest) {
+		if len(parts) == len(ids) {
+			break
+		}
+		parts = append(parts, line)
+	}
+	return head, parts, nil
+}
+
 // parseBundle tells a wrong bundle from the JSON of another server, which has no version.
 func parseBundle(body []byte) (*proof.Bundle, error) {
 	b, err := proof.ParseBundle(body)

@@ -137,6 +137,7 @@ type call struct {
 	tries  *int         // counts the tries; may be nil
 	writes bool         // later reads wait for the Dcann-Index of the answer
 	waits  *wire.Cursor // the min_index in path; nil: none
+	plain  bool         // the answer is mostly hashes and signatures: compressing it takes more time than it saves
 	live   bool         // the stream has heartbeats
 	opened func()       // called when a stream begins, before its first line; may be nil
 }
@@ -191,6 +192,9 @@ func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	if r.typ != "" {
 		req.Header.Set("Content-Type", r.typ)
 	}
+	if r.plain {
+		req.Header.Set("Accept-Encoding", "identity")
+	}
 	req.Header.Set("Accept", r.accept)
 	req.Header.Set("User-Agent", c.options.UserAgent)
 	res, err := c.http.Do(req)
@@ -209,7 +213,9 @@ func (c *Client) once(ctx context.Context, r call, limit int64) ([]byte, *http.R
 		return nil, nil, err
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(res.Body, limit+1))
+	read := bytes.NewBuffer(make([]byte, 0, min(max(res.ContentLength, 0), limit, maxAnswer)+bytes.MinRead))
+	_, err = read.ReadFrom(io.LimitReader(res.Body, limit+1))
+	body := read.Bytes()
 	switch {
 	case err != nil:
 		return nil, nil, unreachable(r.base, err)

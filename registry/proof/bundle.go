@@ -111,22 +111,29 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 	if b.V != 1 {
 		return nil, wrong("the bundle has version %d: expected 1", b.V)
 	}
+	if err := b.checkLimits(); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+func (b *Bundle) checkLimits() error {
 	histories := b.Providers
 	if b.Record != nil { // the policy has no pages: only MaxBundle limits its history
 		histories = append(histories[:len(histories):len(histories)], *b.Record)
 	}
 	for _, h := range histories {
 		if len(h.Closings) > registry.MaxMoves {
-			return nil, wrong("%s has %d closings: expected at most %d", h.name(), len(h.Closings), registry.MaxMoves)
+			return wrong("%s has %d closings: expected at most %d", h.name(), len(h.Closings), registry.MaxMoves)
 		}
 		if len(h.Entries) > MaxEntries {
-			return nil, wrong("%s has %d entries on one page: expected at most %d", h.name(), len(h.Entries), MaxEntries)
+			return wrong("%s has %d entries on one page: expected at most %d", h.name(), len(h.Entries), MaxEntries)
 		}
 	}
 	if len(b.Providers) > registry.MaxStrands || len(b.Strands) > registry.MaxStrands {
-		return nil, wrong("the bundle has %d strands and %d providers: expected at most %d of each", len(b.Strands), len(b.Providers), registry.MaxStrands)
+		return wrong("the bundle has %d strands and %d providers: expected at most %d of each", len(b.Strands), len(b.Providers), registry.MaxStrands)
 	}
-	return b, nil
+	return nil
 }
 
 func (h *History) name() string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"sync"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -56,10 +57,31 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 // passport of foreign birth was erased, or has moved on and was purged. Verify refuses that, since such a
 // bundle has no history to show that the passport ever lived there.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
-	c, err := b.Sealed().open(trust)
+	return NewVerifier(b.Sealed(), trust).VerifyAt(home, b, known, now)
+}
+
+// Verifier verifies bundles under one seal, whose signatures it checks only once. It is safe for concurrent use.
+type Verifier struct {
+	sealed Sealed
+	trust  *Trust
+	open   func() (*opened, error)
+}
+
+// NewVerifier returns the Verifier of a seal. It checks nothing yet.
+func NewVerifier(s Sealed, trust *Trust) *Verifier {
+	return &Verifier{s, trust, sync.OnceValues(func() (*opened, error) { return s.open(trust) })}
+}
+
+// VerifyAt returns what the function VerifyAt does, also for a bundle under another seal.
+func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now time.Time) (*Answer, error) {
+	if b.Sealed() != under.sealed {
+		return VerifyAt(home, b, under.trust, known, now)
+	}
+	shared, err := under.open()
 	if err != nil {
 		return nil, err
 	}
+	c, trust := new(*shared), under.trust
 	unsigned := c.checkTime(c.Time, trust, now)
 	if unsigned != nil && !errors.Is(unsigned, ErrNoQuorum) {
 		return nil, unsigned

@@ -62,6 +62,10 @@ type prover struct {
 	bundle  *proof.Bundle
 	bytes   int // of the entries in bundle
 	step    func() error
+
+	// Only for Log.Bundles.
+	policyApart bool                        // the policy is proved in a bundle of its own
+	providers   map[registry.ID]proof.Bytes // proofs that were made for an earlier bundle
 }
 
 // prove lets fill complete a bundle under the published checkpoint.
@@ -204,6 +208,9 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 
 // policies adds the history of the policy, without the first from entries.
 func (p *prover) policies(from uint64) error {
+	if p.policyApart {
+		return nil
+	}
 	opening, proved, err := p.lookUp(merkle.PolicyKey(string(p.country)))
 	if err == nil && from > opening.Count {
 		err = unknownEntries("policy_from", from, opening.Count)
@@ -305,7 +312,15 @@ func (w *walk) next(p *prover, rec *record) (e proof.Entry, err error) {
 
 // strands adds the public and the known strands of the record that operation seq carried, and their
 // providers.
-func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
+func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) (err error) {
+	if seq == rec.lineage.RecordSeq && rec.Kept == 0 && len(known) == 0 { // the row has them all, in the same order
+		for i := range rec.Strands {
+			if s := &rec.Strands[i]; s.public() && err == nil {
+				err = p.strand(rec, s.disclosure())
+			}
+		}
+		return err
+	}
 	row, err := operationAt(p, rec, seq)
 	if err != nil || row.recordJSON() == nil {
 		return err
@@ -360,7 +375,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	if listed || p.home.Of(provider) != p.country {
 		return nil
 	}
-	_, proved, err = p.lookUp(merkle.RecordKey(string(provider)))
+	proved, err = p.provider(provider)
 	b.Providers = append(b.Providers, proof.History{ID: provider, Map: proved})
 	return err
 }

@@ -18,6 +18,8 @@ const (
 	MaxOptions      = 4 << 10                      // body of DID Resolution by POST
 	MaxResolve      = 10_000                       // identifiers in one batch
 	MaxResolveBytes = 1 << 20                      // body of one batch of identifiers
+	MaxBundles      = 64                           // identifiers in one request for bundles
+	MaxBundlesBytes = 16 << 10                     // its body
 	MaxBatch        = 10_000                       // operations in one batch
 	MaxBatchBytes   = 64 << 20                     // body of one batch of operations
 	MaxBatchLine    = registry.MaxOperation + 1024 // one line of it: a JSON string of an operation

@@ -20,6 +20,7 @@ const (
 	PathCheckpoint    = "/checkpoint"
 	PathTiles         = "/tile/" // + level and index, as C2SP tlog-tiles says
 	PathResolve       = "/v1/resolve"
+	PathBundles       = "/v1/bundles"
 	PathBatch         = "/v1/operations/batch"
 	PathEvents        = "/v1/events"
 	PathOrganisations = "/v1/organisations"

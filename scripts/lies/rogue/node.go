@@ -2,6 +2,7 @@ package rogue
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -24,6 +25,8 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		typ, body = wire.TypeCheckpoint, []byte(v.Note)
 	case strings.HasPrefix(path, fmt.Sprintf("%s%x", wire.PathSubjects, merkle.ZoneKey())):
 		body = v.ZoneBundle().JSON()
+	case path == wire.PathBundles:
+		typ, body = wire.TypeNDJSON, v.bundles(r)
 	case strings.HasSuffix(path, wire.SuffixBundle):
 		var q proof.Query
 		q.From, _ = strconv.ParseUint(r.FormValue(wire.ParamFrom), 10, 64)
@@ -42,6 +45,19 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", typ)
 	_, _ = w.Write(body)
+}
+
+func (v View) bundles(r *http.Request) []byte {
+	var q proof.Query
+	var ids []registry.ID
+	q.PolicyFrom, _ = strconv.ParseUint(r.FormValue(wire.ParamPolicyFrom), 10, 64)
+	body, _ := io.ReadAll(r.Body)
+	_ = wire.Decode(body, &ids) // none if the client has gone
+	lines := append(v.Bundle("", q).JSON(), '\n')
+	for _, id := range ids {
+		lines = append(append(lines, v.Bundle(id, q).Part()...), '\n')
+	}
+	return lines
 }
 
 // Refuse answers with a problem document.

@@ -1,0 +1,96 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+var errPageFull = errors.New("the page is full")
+
+// bundles answers POST /v1/bundles. The answer is a page: it waits for its turn, and rests on a busy machine.
+func (s *Server) bundles(c echo.Context) error {
+	r := c.Request()
+	if err := expectType(r, wire.TypeJSON); err != nil {
+		return err
+	}
+	q, fresh, err := readQuery(r, wire.ParamPolicyFrom)
+	if err != nil {
+		return err
+	}
+	policyFrom, err := optionalUint(q, wire.ParamPolicyFrom)
+	if err != nil {
+		return err
+	}
+	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(r)}
+	defer memory.Release()
+	body, err := s.readBody(c, wire.MaxBundlesBytes, &memory)
+	if err != nil {
+		return err
+	}
+	ids, err := parseBundleIDs(body)
+	if err != nil {
+		return err
+	}
+	at, err := s.readBarrier(r.Context(), fresh)
+	if err != nil {
+		return err
+	}
+	at.sealed = s.sealedValue()
+	return s.page(c, at, 0, func(ctx context.Context, p *page) error { return s.renderBundles(ctx, p, ids, policyFrom) })
+}
+
+// parseBundleIDs reads the body. The error's kind is Invalid or TooLarge.
+func parseBundleIDs(body []byte) ([]registry.ID, error) {
+	texts, err := parseIdentifiers(body)
+	if err != nil {
+		return nil, err
+	}
+	if len(texts) > wire.MaxBundles {
+		return nil, registry.Errorf(registry.TooLarge, "body has %d identifiers: expected at most %d", len(texts), wire.MaxBundles)
+	}
+	ids := make([]registry.ID, len(texts))
+	for i, text := range texts {
+		if ids[i], err = registry.ParseID(text); err != nil {
+			return nil, fmt.Errorf("identifier %d: %w", i+1, err)
+		}
+	}
+	return ids, nil
+}
+
+// renderBundles writes the bundle of the policy, and a line for each record that fits into the page.
+func (s *Server) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
+	p.contentType = valueNDJSON
+	lines, read := 0, 0
+	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone
+	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {
+		var line []byte
+		switch {
+		case b == nil:
+			line, read = []byte("{}"), read+pageStep
+		case b.Record == nil:
+			line, read = b.JSON(), read+len(b.Policy.Entries)
+		default:
+			line, read = b.Part(), read+max(1, len(b.Record.Entries)+len(b.Strands))
+		}
+		if lines > 0 && len(p.body)+len(line) >= wire.MaxPageBytes {
+			return errPageFull
+		}
+		p.body = append(append(p.body, line...), '\n')
+		if lines++; lines%pageStep != 0 {
+			return nil
+		}
+		return p.stepped(ctx, 0)
+	})
+	if err != nil && !errors.Is(err, errPageFull) {
+		return err
+	}
+	return p.stepped(ctx, 0)
+}

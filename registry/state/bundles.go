@@ -1,0 +1,51 @@
+package state
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Bundles proves several records under one seal. It calls each with the bundle of the policy, without its first
+// policyFrom entries, and then with that of each record, without the policy. An error of each ends the work.
+//
+// Instead of a bundle, each gets nil if that has more than steps entries and strands, or if Bundle would return an
+// error for it. The error's kind is Unavailable, or Conflict for policyFrom.
+func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, steps int, each func(*proof.Bundle) error) error {
+	_, err := l.prove(ctx, func(p *prover) error {
+		p.step, p.providers = ctx.Err, map[registry.ID]proof.Bytes{}
+		if err := p.policies(policyFrom); err != nil {
+			return err
+		}
+		head, left := p.bundle, 0
+		p.policyApart, p.step = true, func() error {
+			if left--; left < 0 {
+				return registry.TooLarge
+			}
+			return nil
+		}
+		err := each(head)
+		for i := 0; i < len(ids) && err == nil; i++ {
+			p.bundle, p.bytes, left = &proof.Bundle{V: head.V, Log: head.Log, Seal: head.Seal}, 0, steps
+			if p.record(ids[i], proof.Query{}) != nil || p.bundle.Record.More {
+				p.bundle = nil
+			}
+			err = each(p.bundle)
+		}
+		return err
+	})
+	return err
+}
+
+// provider returns the proof of a provider from the map.
+func (p *prover) provider(id registry.ID) (proved proof.Bytes, err error) {
+	if proved = p.providers[id]; proved != nil {
+		return proved, nil
+	}
+	if _, proved, err = p.lookUp(merkle.RecordKey(string(id))); err == nil && p.providers != nil {
+		p.providers[id] = proved
+	}
+	return proved, err
+}

@@ -1,0 +1,233 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file fetches the bundles of a Batch in groups, ahead of their lookups. It judges nothing: a lookup verifies
+// its bundle like any other. A lookup whose bundle does not come in time, or at all, asks for it alone.
+
+const (
+	groupsKept    = 3                // of one country in one batch: the next, the present one, and one for stragglers
+	groupsAtOnce  = 12               // of one country in all batches; each has at most wire.MaxPageBytes
+	groupLife     = 10 * time.Second // an older bundle is not used
+	groupPause    = time.Second      // after a failure; a node of an earlier release has no route for groups
+	aheadPerFetch = 2                // bundles that may be fetched ahead for each that a caller has needed
+)
+
+// readAhead is the state of a Batch.
+type readAhead struct {
+	*fetcher
+	places func() map[registry.ID]place
+	wanted func(id registry.ID, fresh bool) bool // whether a lookup in the country of the identifier is to be expected
+
+	life    context.Context // of the requests
+	end     context.CancelFunc
+	running sync.WaitGroup
+
+	mu     sync.Mutex // also guards the queues
+	queues map[*queue]bool
+}
+
+// place is where an identifier stands in the queue of its country.
+type place struct {
+	*queue
+	index int
+}
+
+// queue has the identifiers of one country, in the order of the batch.
+type queue struct {
+	country registry.Country
+	ids     []registry.ID
+	groups  []*group // oldest first
+	credit  int      // for how many more bundles; so a caller whom Query.Miss limits cannot flood a node
+	pause   period
+}
+
+// group is one request, for the identifiers of a queue from one index up to another.
+type group struct {
+	from, to int
+	node     string
+	signers  *proof.Trust
+	fetched  time.Time       // when the request began
+	waiting  context.Context // ends when the request has, or has taken too long to wait for
+	done     chan struct{}   // the fields below are set
+
+	policyFrom uint64
+	head       *proof.Bundle
+	common     *common
+	parts      map[registry.ID]part
+}
+
+// part is what a node has sent of one record. It is read by the lookup, so on all processors.
+type part struct {
+	*group
+	text []byte
+	turn turn // before the request
+}
+
+func placesOf(dids []string) map[registry.ID]place {
+	places, queues := make(map[registry.ID]place, len(dids)), map[registry.Country]*queue{}
+	for _, did := range dids {
+		id, err := registry.ParseID(did)
+		if _, twice := places[id]; err != nil || twice {
+			continue
+		}
+		q := queues[id.Country()]
+		if q == nil {
+			q = &queue{country: id.Country()}
+			queues[q.country] = q
+		}
+		places[id], q.ids = place{q, len(q.ids)}, append(q.ids, id)
+	}
+	return places
+}
+
+// take returns the part of a record, once, or the zero part. It begins the next group when that is due.
+func (r *readAhead) take(ctx context.Context, country registry.Country, id registry.ID, home Registry, fresh bool) part {
+	at, listed := r.places()[id]
+	if !listed || at.country != country || len(home.Nodes) == 0 {
+		return part{}
+	}
+	g := r.reach(at, home, fresh)
+	if g == nil {
+		return part{}
+	}
+	select {
+	case <-g.waiting.Done():
+	case <-ctx.Done():
+	}
+	select {
+	case <-g.done:
+	default:
+		return part{}
+	}
+	r.mu.Lock()
+	p := g.parts[id]
+	delete(g.parts, id)
+	r.mu.Unlock()
+	if !(period{g.fetched, g.fetched.Add(groupLife)}).has(r.options.Now()) || p.turn != r.store.forgettings.turn(id) {
+		return part{}
+	}
+	return p
+}
+
+// reach returns the group of a place, or nil. If no later group has begun, it begins one.
+func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	q, next := at.queue, at.index+1
+	q.credit += aheadPerFetch
+	for _, g := range q.groups {
+		switch {
+		case at.index < g.from:
+			return own
+		case at.index < g.to:
+			own, next = g, g.to
+		}
+	}
+	guard, now := r.guardOf(q.country), r.options.Now()
+	size := min(q.credit, wire.MaxBundles, len(q.ids)-next)
+	if size < 2 || r.life.Err() != nil || q.pause.has(now) || guard.pauses(now) {
+		return own
+	}
+	if len(q.groups) == groupsKept {
+		q.groups = slices.Delete(q.groups, 0, 1)
+	} else if guard.groups.Add(1) > groupsAtOnce {
+		guard.groups.Add(-1)
+		return own
+	}
+	g := &group{from: next, to: next + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
+		fetched: now, done: make(chan struct{})}
+	var ended func()
+	g.waiting, ended = context.WithTimeout(r.life, r.options.Timeout/4) // leaves a caller the time for a second node
+	q.groups, q.credit, r.queues[q] = append(q.groups, g), q.credit-size, true
+	r.running.Go(func() {
+		defer ended()
+		defer close(g.done)
+		r.fill(q, g, home, fresh)
+	})
+	return own
+}
+
+// fill fetches the bundles of a group that are wanted.
+func (r *readAhead) fill(q *queue, g *group, home Registry, fresh bool) {
+	ids := slices.DeleteFunc(slices.Clone(q.ids[g.from:g.to]), func(id registry.ID) bool { return !r.wanted(id, fresh) })
+	var err error
+	if len(ids) > 1 {
+		err = r.request(q.country, g, home, ids)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	q.credit += g.to - g.from - len(ids)
+	if now := r.options.Now(); err != nil {
+		q.pause = period{now, now.Add(groupPause)}
+	}
+}
+
+func (r *readAhead) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
+	node, err := client.New(g.node, client.Options{Transport: cmp.Or(home.Transport, r.options.Transport), Timeout: r.options.Timeout})
+	if err != nil {
+		return err
+	}
+	select {
+	case r.guardOf(country).slots <- struct{}{}:
+		defer func() { <-r.guardOf(country).slots }()
+	case <-g.waiting.Done():
+		return late(country)
+	}
+	turns := make([]turn, len(ids))
+	for i, id := range ids {
+		turns[i] = r.store.forgettings.turn(id)
+	}
+	if policy := r.held.get(merkle.PolicyKey(string(country))); policy.signers == g.signers {
+		g.policyFrom = policy.From()
+	}
+	var texts [][]byte
+	if g.head, texts, err = node.Bundles(r.life, ids, g.policyFrom); err != nil {
+		return err
+	}
+	g.common, g.parts = newCommon(g.head, g.signers), make(map[registry.ID]part, len(texts))
+	for i, text := range texts {
+		g.parts[ids[i]] = part{g, text, turns[i]}
+	}
+	return nil
+}
+
+func (r *readAhead) close() {
+	r.end()
+	r.mu.Lock()
+	for q := range r.queues {
+		r.guardOf(q.country).groups.Add(-int64(len(q.groups)))
+		q.groups = nil
+	}
+	r.mu.Unlock()
+	r.running.Wait()
+}
+
+// fetchedAhead returns the bundle that was fetched for this lookup, once, if it is what q asks of this node. Otherwise
+// it returns nil.
+func (l *lookup) fetchedAhead(id registry.ID, q proof.Query) *proof.Bundle {
+	p := l.ahead
+	l.ahead = part{}
+	if p.group == nil || p.node != l.url || p.signers != l.signers || q.Version != "" ||
+		p.policyFrom > 0 && (p.policyFrom != q.PolicyFrom || p.head.Seal.Epoch != l.epoch) {
+		return nil
+	}
+	b, err := p.head.WithPart(p.text)
+	if err != nil || b.Record.ID != id || b.Record.More || b.Record.From > 0 {
+		return nil
+	}
+	l.early, l.earlyGroup = b, p.group
+	return b
+}
