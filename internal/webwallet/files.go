@@ -58,10 +58,7 @@ func Files() ([]*File, error) {
 	texts[pathIndex] = withPreloads(texts[pathIndex], staticImports(texts, pathMain))
 	var files []*File
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
-		text := texts[name]
-		sum := sha256.Sum256(text)
-		f := &File{Path: name, SHA256: hex.EncodeToString(sum[:]), Size: len(text), mediaType: mediaTypes[path.Ext(name)],
-			text: text, packed: pack(text)}
+		f := newFile(name, mediaTypes[path.Ext(name)], texts[name])
 		if name == pathIndex {
 			f.Path = "/"
 		}
@@ -69,6 +66,12 @@ func Files() ([]*File, error) {
 	}
 	slices.SortFunc(files, func(a, b *File) int { return strings.Compare(a.Path, b.Path) })
 	return files, nil
+}
+
+func newFile(name, mediaType string, text []byte) *File {
+	sum := sha256.Sum256(text)
+	return &File{Path: name, SHA256: hex.EncodeToString(sum[:]), Size: len(text), mediaType: mediaType,
+		text: text, packed: pack(text)}
 }
 
 // readAll adds the files that browsers need to texts, with prefix before their names.
@@ -129,6 +132,11 @@ func (h *Host) file(w http.ResponseWriter, r *http.Request) error {
 	if f == nil {
 		return registry.Errorf(registry.NotFound, "the wallet has no such file")
 	}
+	f.serve(w, r)
+	return nil
+}
+
+func (f *File) serve(w http.ResponseWriter, r *http.Request) {
 	body, tag, header := f.text, f.SHA256, w.Header()
 	if acceptsGzip(r) && len(f.packed) < len(f.text) {
 		body, tag = f.packed, tag+"-gzip"
@@ -139,7 +147,6 @@ func (h *Host) file(w http.ResponseWriter, r *http.Request) error {
 	header.Set("Etag", `"`+tag+`"`)
 	header.Set("Vary", "Accept-Encoding")
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
-	return nil
 }
 
 func acceptsGzip(r *http.Request) bool {

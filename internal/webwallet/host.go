@@ -10,7 +10,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 
+	"github.com/dcann/dcann/internal/offers"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -26,6 +28,7 @@ type Host struct {
 	files     map[string]*File // by path
 	attestors providerLists
 	providers providerLists
+	offers    atomic.Pointer[File] // the list at offers.Path
 }
 
 // New adds the wallet's routes to a resolver, which must not serve yet. name is the host name in the wallet's URL, in
@@ -38,12 +41,14 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 	h := &Host{name: name, resolver: resolver, files: map[string]*File{}}
 	h.attestors.list = resolver.Attestors
 	h.providers.list = resolver.Providers
+	h.publishOffers(offers.List{V: 1})
 	for _, f := range files {
 		h.files[f.Path] = f
 	}
 	for path, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
 		"/": h.file, pathPage + "*": h.file, pathClient + "*": h.file, pathWords: h.file, pathVocabulary: h.file,
 		pathFacts: h.facts, pathProviders: h.listProviders, pathKeyrings + "*": h.keyring,
+		offers.Path: h.listOffers,
 	} {
 		resolver.API().Handle(path, handle)
 	}
@@ -63,7 +68,7 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"Open %s%s instead.", h.name, h.name, port), http.StatusMisdirectedRequest)
 		return
 	case h.files[path] == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
-		!strings.HasPrefix(path, pathKeyrings) && !strings.HasPrefix(path, wire.PathRecords):
+		path != offers.Path && !strings.HasPrefix(path, pathKeyrings) && !strings.HasPrefix(path, wire.PathRecords):
 		http.Error(w, "There is no such page. The wallet is at /.", http.StatusNotFound)
 		return
 	case name == LocalName: // or the resolver would take the browser for a proxy, and warn

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"net/http"
 	"path/filepath"
@@ -31,6 +32,8 @@ type resolverSettings struct {
 	zone    cli.ZoneFlags
 	trust   string
 	nodes   []string
+
+	beside func(context.Context, *slog.Logger) // runs while the server does; may be nil
 }
 
 func (s *resolverSettings) add(f *pflag.FlagSet, a *cli.Session) {
@@ -176,6 +179,9 @@ func (s *resolverSettings) run(ctx context.Context, a *cli.Session,
 	ctx, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() { server.Run(ctx) })
+	if s.beside != nil {
+		work.Go(func() { s.beside(ctx, log) })
+	}
 	log.Info("ready", "http", service.URL())
 	err = service.Serve(ctx, handler)
 	end()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -14,20 +15,23 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/offers"
 	"github.com/dcann/dcann/internal/webwallet"
 	"github.com/dcann/dcann/node/resolving"
 )
 
-// walletSettings are the flags of dcann wallet serve: those of its resolver, and two more.
+// walletSettings are the flags of dcann wallet serve: those of its resolver, and its own.
 type walletSettings struct {
 	resolverSettings
 	name, readyFile string
+	offersRefresh   time.Duration
 }
 
 func (s *walletSettings) flags(a *cli.Session) *pflag.FlagSet {
@@ -37,6 +41,8 @@ func (s *walletSettings) flags(a *cli.Session) *pflag.FlagSet {
 	f.Lookup("listen").DefValue = s.service.HTTP
 	f.StringVar(&s.name, "host-name", webwallet.LocalName, "name in the wallet's URL; passkeys belong to it, so never change it")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that has the wallet's URL, as JSON, while it listens")
+	f.DurationVar(&s.offersRefresh, "offers-refresh", offers.DefaultRefresh,
+		"how often each company is asked for its offers: 1s to 24h; 0: never")
 	process.Mark(f, process.IsPath, "ready-file")
 	return f
 }
@@ -47,6 +53,9 @@ var domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a
 func (s *walletSettings) read(a *cli.Session, f *pflag.FlagSet) error {
 	if err := s.resolverSettings.read(a, f); err != nil {
 		return err
+	}
+	if d := s.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
+		return cli.Usagef("offers-refresh is %s: expected 1s to 24h, or 0 for no offers", d)
 	}
 	if s.name = strings.ToLower(strings.TrimSpace(s.name)); !domainName.MatchString(s.name) {
 		return cli.Usagef("host-name is %q: expected a domain name such as wallet.example, without scheme or port", s.name)
@@ -63,6 +72,7 @@ func NewWalletCommand(a *cli.Session) *cobra.Command {
 		Long: `Serves the wallet as a web page, until it is interrupted. In it a person gets a passport with a
 passkey, keeps data in vaults, answers companies, and sees who looked. The server holds no key
 and no account. It hands out the page's files, and proves records as dcann resolver does.
+It also collects the offers of accredited companies from their domains, for /v1/offers.
 
 Whoever serves the page can use its holders' keys: run it yourself, or use a host that you
 trust. On your own machine, open http://dcann-wallet.localhost:7440/. For others, give
@@ -89,7 +99,14 @@ Settings come from flags, then from DCANN_* variables, then from the YAML file o
 func (s *walletSettings) serve(ctx context.Context, a *cli.Session) error {
 	signal.Ignore(syscall.SIGHUP) // operators send it after a new certificate, which the server notices by itself
 	var host *webwallet.Host
-	err := s.run(ctx, a, func(server *resolving.Server, listener string) (_ http.Handler, err error) {
+	guarded, err := a.GuardedTransport()
+	if err != nil {
+		return err
+	}
+	if s.offersRefresh > 0 {
+		s.beside = func(ctx context.Context, log *slog.Logger) { host.CollectOffers(ctx, guarded, s.offersRefresh, log) }
+	}
+	err = s.run(ctx, a, func(server *resolving.Server, listener string) (_ http.Handler, err error) {
 		if host, err = webwallet.New(s.name, server); err != nil {
 			return nil, err
 		}

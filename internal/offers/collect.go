@@ -1,0 +1,238 @@
+package offers
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+// DefaultRefresh is how often each company is asked.
+const DefaultRefresh = 10 * time.Minute
+
+const (
+	// pace is the time between the fetches of one country. None waits for another, so a domain that hangs holds up no
+	// other, and FetchTakes bounds how many are under way.
+	pace = 20 * time.Millisecond
+
+	outage     = time.Hour        // for so long after a fetch was due, the last good offers stand in
+	retryAfter = 30 * time.Second // a country that has not listed its companies
+)
+
+// Source is where a Collector finds companies. Its methods are called concurrently.
+type Source interface {
+	// Countries returns those that are believed now.
+	Countries(context.Context) []registry.Country
+
+	// Recipients returns the companies that a country lists as active.
+	Recipients(context.Context, registry.Country) ([]registry.ID, error)
+
+	// Prove returns a record as it is now.
+	Prove(context.Context, registry.ID) (*resolver.Result, error)
+
+	// Transport returns the guarded transport that reaches the domains of companies.
+	Transport(context.Context) http.RoundTripper
+}
+
+// Collector keeps the good offers of all accredited companies. It is safe for concurrent use.
+type Collector struct {
+	source  Source
+	refresh time.Duration
+	log     *slog.Logger
+	changed chan struct{}
+
+	fetches *prometheus.CounterVec
+	refused prometheus.Counter
+	listed  prometheus.Gauge
+
+	mu   sync.Mutex
+	held map[registry.ID]*held
+	busy map[registry.ID]bool // a fetch is under way
+}
+
+// held has the good offers of a company. It is immutable.
+type held struct {
+	Company
+	expires []time.Time // of each offer
+	fetched time.Time
+}
+
+// NewCollector returns a Collector that asks each company once in the time refresh. It does no I/O.
+func NewCollector(s Source, refresh time.Duration, metrics prometheus.Registerer, log *slog.Logger) *Collector {
+	c := &Collector{source: s, refresh: refresh, log: log, changed: make(chan struct{}, 1),
+		held: map[registry.ID]*held{}, busy: map[registry.ID]bool{},
+		fetches: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_offer_fetches_total",
+			Help: "Times that a company was asked for its offers, by result: ok, none, refused, unreachable or unproved."},
+			[]string{"result"}),
+		refused: prometheus.NewCounter(prometheus.CounterOpts{Name: "dcann_offers_refused_total",
+			Help: "Lines of companies' files that were left out: forged, expired, beyond the company's uses, or no offers."}),
+		listed: prometheus.NewGauge(prometheus.GaugeOpts{Name: "dcann_offers", Help: "Offers in the list."})}
+	metrics.MustRegister(c.fetches, c.refused, c.listed)
+	return c
+}
+
+// Run collects until ctx is done. It calls publish with each new List, one call at a time.
+func (c *Collector) Run(ctx context.Context, publish func(List)) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() { c.publishChanges(ctx, publish) })
+	followed := map[registry.Country]context.CancelFunc{}
+	for tick := time.Tick(time.Second); ; {
+		countries := c.source.Countries(ctx)
+		for _, country := range countries {
+			if followed[country] == nil {
+				own, stop := context.WithCancel(ctx)
+				followed[country] = stop
+				work.Go(func() { c.follow(own, country) })
+			}
+		}
+		for country, stop := range followed {
+			if !slices.Contains(countries, country) { // it was suspended, or has left
+				stop()
+				delete(followed, country)
+			}
+		}
+		if !wait(ctx, tick) {
+			return
+		}
+	}
+}
+
+func wait[T any](ctx context.Context, event <-chan T) bool {
+	select {
+	case <-event:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// follow asks the companies of one country, round after round. Its offers go when it ends.
+func (c *Collector) follow(ctx context.Context, country registry.Country) {
+	defer c.keepOnly(country, nil)
+	var work sync.WaitGroup
+	defer work.Wait()
+	for failing := false; ; {
+		next := time.After(c.refresh)
+		ids, err := c.source.Recipients(ctx, country)
+		if err == nil {
+			c.keepOnly(country, ids)
+		} else if next = time.After(min(c.refresh, retryAfter)); !failing && ctx.Err() == nil {
+			c.log.Warn("a country does not list its companies", "country", country, "error", err)
+		}
+		failing = err != nil
+		for _, id := range ids {
+			work.Go(func() { c.ask(ctx, id) })
+			if !wait(ctx, time.After(pace)) {
+				return
+			}
+		}
+		if !wait(ctx, next) {
+			return
+		}
+	}
+}
+
+// keepOnly drops the offers of a country's other companies.
+func (c *Collector) keepOnly(country registry.Country, ids []registry.ID) {
+	listed := map[registry.ID]bool{}
+	for _, id := range ids {
+		listed[id] = true
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	before := len(c.held)
+	maps.DeleteFunc(c.held, func(id registry.ID, _ *held) bool { return id.Country() == country && !listed[id] })
+	if len(c.held) != before {
+		c.announce()
+	}
+}
+
+func (c *Collector) announce() {
+	select {
+	case c.changed <- struct{}{}:
+	default:
+	}
+}
+
+// ask renews what is held of a company, unless that is under way.
+func (c *Collector) ask(ctx context.Context, id registry.ID) {
+	c.mu.Lock()
+	old, busy := c.held[id], c.busy[id]
+	c.busy[id] = true
+	c.mu.Unlock()
+	if busy {
+		return
+	}
+	now, result := c.fetch(ctx, id, old)
+	c.fetches.WithLabelValues(result).Inc()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.busy, id)
+	switch old = c.held[id]; {
+	case now == nil || len(now.Offers) == 0:
+		delete(c.held, id)
+		if old != nil {
+			c.announce()
+		}
+	default:
+		c.held[id] = now
+		if old == nil || !reflect.DeepEqual(old.Company, now.Company) {
+			c.announce()
+		}
+	}
+}
+
+// fetch returns what to hold of a company, which may be nil, and the result for the metric.
+func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *held, result string) {
+	proved, err := c.source.Prove(ctx, id)
+	party := resolver.Party(proved, err)
+	switch {
+	case party.Unproved != nil && party.Unproved.Reason == grant.CountryUnreachable:
+		return old, "unproved"
+	case party.Unproved != nil:
+		return nil, "unproved"
+	case party.Record == nil || party.Standing != registry.OrgActive || !party.Record.HasRole(registry.RoleRecipient) ||
+		party.Record.Domain == "":
+		return nil, "none"
+	}
+	h := &held{fetched: time.Now(),
+		Company: Company{ID: id, Record: proved.Record, Organisation: *proved.Organisation, AccreditedUses: party.Uses}}
+	file, err := Fetch(ctx, c.source.Transport(ctx), party.Record.Domain)
+	if err != nil {
+		c.log.Debug("a company gives no offers", "company", id, "error", err)
+	}
+	switch result = "ok"; {
+	case errors.Is(err, registry.NotFound):
+		return nil, "none"
+	case errors.Is(err, registry.Unavailable) && old == nil:
+		return nil, "unreachable"
+	case errors.Is(err, registry.Unavailable): // the last good ones are checked again, with the present record
+		h.fetched, result = old.fetched, "unreachable"
+		for _, text := range old.Offers {
+			file = append(append(file, text...), '\n')
+		}
+	case err != nil:
+		return nil, "refused"
+	}
+	for _, line := range grant.CheckOffers(file, id, party, time.Now()) {
+		if line.Err != nil {
+			c.refused.Inc()
+			c.log.Debug("an offer is left out", "company", id, "line", line.Number, "error", line.Err)
+			continue
+		}
+		h.Offers, h.expires = append(h.Offers, line.Offer.Text()), append(h.expires, line.Offer.Expires)
+	}
+	return h, result
+}

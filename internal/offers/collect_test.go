@@ -1,0 +1,235 @@
+package offers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+const (
+	purchases = "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"
+	purpose   = "https://w3id.org/dpv#ServicePersonalisation"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+var key = must(jws.GenerateKey(jws.Ed25519))
+
+func idOf(name string) registry.ID {
+	return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name))))
+}
+
+// line returns an offer of the company with this domain.
+func line(domain, id string, valid time.Duration) string {
+	l := grant.Listing{ID: id, Title: "Coffee", Tags: []string{"coffee"}, Ask: grant.Ask{Life: 30, RedirectURI: "https://" + domain + "/",
+		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose}}}
+	return must(l.Sign(grant.Signer{ID: idOf(domain), KeyID: "sign-1", Key: key}, time.Now(), valid)).Text() + "\n"
+}
+
+type site func(*http.Request) (status int, body io.Reader)
+
+func serving(status int, text string) site {
+	return func(*http.Request) (int, io.Reader) { return status, strings.NewReader(text) }
+}
+
+type readFunc func([]byte) (int, error)
+
+func (f readFunc) Read(p []byte) (int, error) { return f(p) }
+
+// world is a country and the domains of its companies, without a network. Its time is that of synctest.
+type world struct {
+	mu        sync.Mutex
+	domains   []string // in the order in which the country lists them
+	sites     map[string]site
+	suspended string // a domain
+	down      bool   // the country does not answer
+	gone      bool   // the country is not believed
+	list      List
+}
+
+func (w *world) with(f func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f()
+}
+
+func (w *world) set(domain string, s site) {
+	w.with(func() {
+		if w.sites[domain] == nil {
+			w.domains = append(w.domains, domain)
+		}
+		w.sites[domain] = s
+	})
+}
+
+func (w *world) Countries(context.Context) (all []registry.Country) {
+	w.with(func() {
+		if !w.gone {
+			all = append(all, "xz")
+		}
+	})
+	return all
+}
+
+func (w *world) Recipients(context.Context, registry.Country) (ids []registry.ID, _ error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.down {
+		return nil, errors.New("no answer")
+	}
+	for _, domain := range w.domains {
+		ids = append(ids, idOf(domain))
+	}
+	return ids, nil
+}
+
+func (w *world) Prove(_ context.Context, id registry.ID) (*resolver.Result, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	domain := w.domains[slices.IndexFunc(w.domains, func(d string) bool { return idOf(d) == id })]
+	standing := registry.OrgActive
+	if domain == w.suspended {
+		standing = registry.OrgSuspended
+	}
+	record := fmt.Sprintf(`{"kind":"organisation","domain":%q,"roles":["recipient"],"keys":[{"id":"sign-1","key":%q,"use":["sign"]}]}`,
+		domain, key.Public().Multikey())
+	return &resolver.Result{ID: id, Status: registry.Active, Record: []byte(record), Organisation: &wire.Standing{Status: standing, Epoch: 1},
+		AccreditedUses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}}}}, nil
+}
+
+func (w *world) Transport(context.Context) http.RoundTripper { return w }
+
+func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
+	var s site
+	w.with(func() { s = w.sites[r.URL.Host] })
+	status, body := s(r)
+	return &http.Response{StatusCode: status, Body: io.NopCloser(body)}, r.Context().Err()
+}
+
+func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids string)) {
+	c := NewCollector(w, time.Minute, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
+	go c.Run(t.Context(), func(l List) { w.with(func() { w.list = l }) })
+	return func(after time.Duration, want string) {
+		t.Helper()
+		time.Sleep(after)
+		synctest.Wait()
+		var ids []string
+		w.with(func() {
+			for _, o := range must(ParseList(must(json.Marshal(w.list)), time.Time{})) {
+				if ids = append(ids, o.ID); o.Check(time.Now()) != nil {
+					t.Errorf("the list has %s: %v", o.ID, o.Check(time.Now()))
+				}
+			}
+		})
+		if slices.Sort(ids); strings.Join(ids, " ") != want {
+			t.Fatalf("the list has %q: expected %q", ids, want)
+		}
+	}
+}
+
+func TestBadDomainsHoldUpNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{sites: map[string]site{}}
+		for i := range 100 {
+			w.set(fmt.Sprintf("hangs%d.example", i), func(r *http.Request) (int, io.Reader) { <-r.Context().Done(); return 0, nil })
+		}
+		var dripped time.Duration
+		w.set("drips.example", func(r *http.Request) (int, io.Reader) {
+			return 200, readFunc(func(p []byte) (int, error) {
+				time.Sleep(time.Second)
+				w.with(func() { dripped += time.Second })
+				return copy(p, "\n"), r.Context().Err()
+			})
+		})
+		w.set("endless.example", func(*http.Request) (int, io.Reader) {
+			return 200, io.MultiReader(strings.NewReader(line("endless.example", "endless", time.Hour)),
+				readFunc(func(p []byte) (int, error) { return copy(p, strings.Repeat("\n", len(p))), nil }))
+		})
+		w.set("redirects.example", serving(302, line("redirects.example", "redirected", time.Hour)))
+		w.set("html.example", serving(200, "<!doctype html>\n<script>alert(1)</script>"))
+		w.set("copies.example", serving(200, line("good.example", "copied", time.Hour)))
+		w.set("many.example", serving(200, strings.Repeat("rubbish\n", 19)+line("many.example", "the-20th", time.Hour)+
+			line("many.example", "the-21st", time.Hour)))
+		forged := line("good.example", "forged", time.Hour)
+		forged = forged[:strings.LastIndex(forged, ".")+1] + strings.Split(line("good.example", "other", time.Hour), ".")[2]
+		w.set("good.example", serving(200, forged+line("good.example", "good", time.Hour)))
+		expect := collecting(t, w)
+		expect(3*time.Second, "good the-20th")
+		expect(50*time.Second, "good the-20th")
+		w.with(func() {
+			if dripped > FetchTakes+time.Second {
+				t.Errorf("a slow answer was read for %s", dripped)
+			}
+		})
+	})
+}
+
+func TestOffersComeAndGo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const day, round = 24 * time.Hour, time.Minute + time.Second
+		w := &world{sites: map[string]site{}}
+		a, b := serving(200, line("a.example", "a", day)), serving(200, line("b.example", "b", day))
+		w.set("a.example", serving(200, line("a.example", "a", day)+line("a.example", "short", 30*time.Second)))
+		w.set("b.example", b)
+		expect := collecting(t, w)
+		expect(time.Second, "a b short")
+		expect(30*time.Second, "a b") // between two rounds
+
+		w.set("a.example", serving(503, ""))
+		w.set("b.example", serving(404, ""))
+		expect(round, "a")
+		expect(outage, "")
+		w.set("a.example", a)
+		w.set("b.example", b)
+		expect(round, "a b")
+
+		w.set("a.example", serving(503, ""))
+		w.with(func() { w.suspended = "a.example" }) // although the country lists it
+		expect(round, "b")
+		w.with(func() { w.down = true })
+		expect(round, "b")
+		expect(outage, "")
+		w.with(func() { w.down = false })
+		expect(round, "b")
+		w.with(func() { w.gone = true })
+		expect(2*time.Second, "")
+		w.with(func() { w.gone = false })
+		expect(2*time.Second, "b")
+		w.with(func() { w.domains = w.domains[:1] })
+		expect(round, "")
+	})
+}
+
+func TestThoseWithManyOffersLoseFirst(t *testing.T) {
+	offer := strings.Repeat("x", 1000)
+	all := []Company{{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},
+		{ID: "one", Record: []byte("{}"), Offers: []string{offer}}}
+	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListed, 4000)} {
+		if size := len(must(json.Marshal(list))); len(list.Companies) != 2 || list.Omitted != 18 || size > 4000 {
+			t.Errorf("%d companies in %d bytes, and %d offers left out", len(list.Companies), size, list.Omitted)
+		}
+	}
+}

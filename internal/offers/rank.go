@@ -1,0 +1,137 @@
+package offers
+
+import (
+	"cmp"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// The limits of wishes.
+const (
+	MaxWishes = 100
+	MaxWish   = 100 // characters
+)
+
+// Wish is something that she looks for.
+type Wish struct {
+	Text  string `json:"text"`
+	Until string `json:"until,omitzero"` // its last day, such as 2027-03-31
+}
+
+// Over reports whether the wish's last day is before today.
+func (w Wish) Over(today time.Time) bool {
+	return w.Until != "" && w.Until < today.Format(time.DateOnly)
+}
+
+// Ranked is an offer with the reasons for showing it to her. It has none if it does not match.
+type Ranked struct {
+	Listed
+	Wishes, Tags []string // hers, which the offer matches
+
+	worth *big.Int // money in ten-thousandths, or a discount in percent
+	group string   // the currency, or empty
+}
+
+// Matches reports whether the offer fits one of her wishes or tags.
+func (r Ranked) Matches() bool { return len(r.Wishes)+len(r.Tags) > 0 }
+
+// Rank matches offers with her tags and wishes, and orders them by what she gets. docs/offers.md has the rules.
+// registry/client/js/matching.js does the same, and testdata/vectors.json holds both to it.
+func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked {
+	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Over(today) })
+	tags = slices.Compact(slices.Sorted(slices.Values(tags)))
+	wished, tagged := make([][]string, len(wishes)), make([]string, len(tags))
+	for i, w := range wishes {
+		wished[i] = Words(w.Text)
+	}
+	for i, tag := range tags {
+		tagged[i] = stem(tag)
+	}
+	ranked, uses := make([]Ranked, len(all)), map[string]int{}
+	for i, o := range all {
+		r := Ranked{Listed: o}
+		var own []string
+		for _, tag := range o.Tags {
+			own = append(own, stem(tag))
+		}
+		words := Words(o.Title + " " + strings.Join(o.Tags, " "))
+		for i, wish := range wished {
+			isTag := func(word string) bool { return slices.Contains(own, word) }
+			lacks := func(word string) bool { return !slices.Contains(words, word) }
+			if len(wish) > 0 && (slices.ContainsFunc(wish, isTag) || !slices.ContainsFunc(wish, lacks)) {
+				r.Wishes = append(r.Wishes, wishes[i].Text)
+			}
+		}
+		for i, tag := range tagged {
+			if slices.Contains(own, tag) {
+				r.Tags = append(r.Tags, tags[i])
+			}
+		}
+		if r.worth, r.group = worth(o); r.group != "" {
+			uses[r.group]++
+		}
+		ranked[i] = r
+	}
+	slices.SortFunc(ranked, func(a, b Ranked) int {
+		return cmp.Or(cmp.Compare(uses[b.group], uses[a.group]), cmp.Compare(a.group, b.group), b.worth.Cmp(a.worth),
+			cmp.Compare(a.Life, b.Life), cmp.Compare(a.Company, b.Company), cmp.Compare(a.ID, b.ID))
+	})
+	return ranked
+}
+
+// worth returns what she gets over the whole life of the grant. A payment for each access counts once, since the
+// company need not come back.
+func worth(o Listed) (_ *big.Int, currency string) {
+	c := o.Consideration
+	if c == nil {
+		return new(big.Int), ""
+	}
+	if c.Kind != "money" {
+		return big.NewInt(int64(c.Percent)), ""
+	}
+	whole, fraction, _ := strings.Cut(c.Amount, ".")
+	amount, _ := new(big.Int).SetString(whole+(fraction + "0000")[:4], 10) // grant.ParseOffer has checked it
+	if period, err := registry.ParseDays(c.Per); err == nil {
+		amount.Quo(amount.Mul(amount, big.NewInt(int64(o.Life))), big.NewInt(int64(period)))
+	}
+	if amount.Sign() == 0 { // or a promise of nothing would come before each discount
+		return amount, ""
+	}
+	return amount, c.Currency
+}
+
+// fillers are the words of English and German that say nothing about what is wanted.
+var fillers = strings.Fields(`a an and for i in like my need new of on or some the to want with would
+	brauche das dem den der die ein eine einen einem fur ich im mein meine meinen mit mochte neue neuen neuer neues oder
+	suche und von zu`)
+
+// Words returns the words of a text that count for a match: in lower case, without accents and without a plural s.
+func Words(text string) (words []string) {
+	plain := strings.Map(func(c rune) rune {
+		if unicode.IsMark(c) || c == '\'' || c == '’' {
+			return -1
+		}
+		return unicode.ToLower(c)
+	}, norm.NFKD.String(text))
+	plain = strings.NewReplacer("ß", "ss", "ς", "σ").Replace(plain)
+	for word := range strings.FieldsFuncSeq(plain, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsNumber(c) }) {
+		if !slices.Contains(fillers, word) {
+			words = append(words, stem(word))
+		}
+	}
+	return words
+}
+
+func stem(word string) string {
+	if cut, plural := strings.CutSuffix(word, "s"); plural && len([]rune(cut)) > 2 {
+		return cut
+	}
+	return word
+}

@@ -1,0 +1,60 @@
+package resolving
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+const maxRecipients = 10_000 // of one country
+
+// Recipients returns the first 10,000 companies that a node of a country lists as active. That is the node's word:
+// Prove each.
+func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, err error) {
+	if c.transport == nil {
+		own := client.NewTransport()
+		own.TLSClientConfig = s.config.Zone.TLS.Clone()
+		defer own.CloseIdleConnections()
+		c.transport = own
+	}
+	for _, url := range c.Nodes {
+		if ids, err = s.recipientsAt(ctx, url, c.transport); err == nil {
+			break
+		}
+	}
+	return slices.DeleteFunc(ids, func(id registry.ID) bool { return id.Country() != c.Code }), err
+}
+
+func (s *Server) recipientsAt(ctx context.Context, url string, transport http.RoundTripper) (ids []registry.ID, _ error) {
+	node, err := client.New(url, client.Options{Transport: transport})
+	if err != nil {
+		return nil, err
+	}
+	query := wire.OrganisationQuery{Role: registry.RoleRecipient, Status: registry.OrgActive, Limit: wire.MaxPage}
+	for range maxRecipients / 10 { // a node could send empty pages without end
+		ctx, cancel := context.WithTimeout(ctx, 5*cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout))
+		page, err := node.Organisations(ctx, query)
+		cancel()
+		if err != nil {
+			return nil, err
+		}
+		for _, listed := range page.Organisations {
+			ids = append(ids, listed.ID)
+		}
+		if query.After = page.Next; page.Next == "" || len(ids) >= maxRecipients {
+			break
+		}
+	}
+	return ids[:min(len(ids), maxRecipients)], nil
+}
+
+// Prove returns a record as its country proves it now, and never from the cache. The errors are those of resolver.Find.
+func (s *Server) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+	return s.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true})
+}
