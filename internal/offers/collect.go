@@ -211,7 +211,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 		Company: Company{ID: id, Record: proved.Record, Organisation: *proved.Organisation, AccreditedUses: party.Uses}}
 	file, err := Fetch(ctx, c.source.Transport(ctx), party.Record.Domain)
 	if err != nil {
-		c.log.Debug("a company gives no offers", "company", id, "error", err)
+		c.log.Debug("a company gives no offers", "error", err)
 	}
 	switch result = "ok"; {
 	case errors.Is(err, registry.NotFound):
@@ -229,7 +229,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 	for _, line := range grant.CheckOffers(file, id, party, time.Now()) {
 		if line.Err != nil {
 			c.refused.Inc()
-			c.log.Debug("an offer is left out", "company", id, "line", line.Number, "error", line.Err)
+			c.log.Debug("an offer is left out", "domain", party.Record.Domain, "line", line.Number)
 			continue
 		}
 		h.Offers, h.expires = append(h.Offers, line.Offer.Text()), append(h.expires, line.Offer.Expires)

@@ -59,11 +59,11 @@ func ParseList(body []byte, now time.Time) (all []Listed, _ error) {
 		return nil, registry.Errorf(registry.Invalid, "the list of offers has version %d: a newer release can read it", list.V)
 	}
 	for _, c := range list.Companies {
-		party := &grant.Party{Record: new(registry.Record), Standing: c.Organisation.Status, Epoch: c.Organisation.Epoch,
-			Uses: c.AccreditedUses}
-		if json.Unmarshal(c.Record, party.Record) != nil {
+		record, err := registry.ReplayRecord(c.Record)
+		if err != nil {
 			continue
 		}
+		party := &grant.Party{Record: record, Standing: c.Organisation.Status, Epoch: c.Organisation.Epoch, Uses: c.AccreditedUses}
 		for _, text := range c.Offers[:min(len(c.Offers), grant.MaxOffers)] {
 			if o, err := grant.ParseOffer(text); err == nil && o.Company == c.ID && now.Before(o.Expires) {
 				all = append(all, Listed{o, party})

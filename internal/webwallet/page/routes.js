@@ -28,6 +28,9 @@ export const routes = [
 
   // What her passport brings her.
   { hash: /^#\/benefits$/, tab: 'benefits', load: () => import('./screens/benefits.js') },
+  { hash: /^#\/offers(?:\/([\w:]+)\/([\w-]+))?$/, tab: 'benefits', load: () => import('./screens/offers.js') },
+  { hash: /^#\/wishes$/, tab: 'benefits', load: () => import('./screens/wishes.js') },
+  { hash: /^#\/owed$/, tab: 'benefits', load: () => import('./screens/statement.js') },
 
   // Her identity links. An attestor's answer is a query in the fragment.
   { hash: /^#\/identities$/, tab: 'benefits', load: () => import('./screens/identities.js') },

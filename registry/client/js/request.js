@@ -19,10 +19,10 @@ const maxRequestLife = 30 * day
 export class GrantRequest {
   #signed
 
-  /** The reason of an error is invalid or too-large. @param {string} text a compact JWS */
-  constructor(text) {
+  /** The reason of an error is invalid or too-large. @param {string} text a compact JWS @param envelope is for Offer */
+  constructor(text, envelope = checkEnvelope) {
     const { header, payload } = (this.#signed = split(text))
-    checkEnvelope(header, payload)
+    envelope(header, payload)
     const [detail, ...links] = payload.authorization_details
     // A misspelt member must not drop a promise.
     demandOnly(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
@@ -104,7 +104,7 @@ export class GrantRequest {
   /** @param {Record<string, string>} answer */
   #back(answer) {
     const { redirect_uri: address, state } = this.#signed.payload
-    return `${address}${address.includes('?') ? '&' : '?'}${new URLSearchParams({ state, ...answer })}`
+    return `${address}${address.includes('?') ? '&' : '?'}${new URLSearchParams({ ...(state && { state }), ...answer })}`
   }
 }
 

@@ -256,7 +256,7 @@ export async function startWorld(front) {
   const [wallet, shop, vault, vault2, ...nodes] = await freePorts(8);
   await startCountries(nodes);
   world.wallet = dcannServer('wallet', ['wallet', 'serve', '--listen', `127.0.0.1:${wallet}`, '--data', join(dir, 'host'),
-    '--refresh', '1s', '--log-level', 'debug']);
+    '--refresh', '1s', '--offers-refresh', '2s', '--log-level', 'debug']);
   world.wallet.ready = async () => (await fetch(`http://127.0.0.1:${wallet}/readyz`)).ok;
   world.wallet.url = `http://dcann-wallet.localhost:${await front(wallet)}`;
   await Promise.all([world.wallet.start(), startVault('vault', 'Vault One', 'xz', vault),

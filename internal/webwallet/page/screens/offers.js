@@ -1,0 +1,100 @@
+// The offers, and one of them. Both are in one module: the request for another would tell the host that she has opened one.
+import { checked, lastOffers, offersOf } from '../model/offers.js'
+import { actions, button, link } from '../ui/actions.js'
+import { h, replace } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
+import { paged } from '../ui/lists.js'
+import { badge, empty, list, note, notice, page, row, section } from '../ui/parts.js'
+import { countryName, date, t } from '../ui/text.js'
+import { days, dotted, kindName, listOf, reward, terms } from '../ui/words.js'
+import { answerForm, isFault } from './request.js'
+
+/** @import { Ranked } from '../../../../registry/client/js/matching.js' */
+/** @import { Offer } from '../../../../registry/client/js/offer.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default ({ session, params: [company, id] }) => (company ? one(session, company, id) : all(session))
+
+/** @param {Session} session */
+async function all(session) {
+  const { ranked, grantOf, wishError } = await offersOf(session)
+  const matches = (/** @type {Ranked} */ { wishes, tags }) => wishes.length + tags.length > 0
+  const [hers, others] = [ranked.filter(matches), ranked.filter((r) => !matches(r))]
+  const rows = (/** @type {Ranked[]} */ some) => Promise.all(some.map((r) => offerRow(session, r, grantOf(r.offer))))
+  return page({ title: t('offers.title'), lead: t('offers.lead'), back: '#/benefits' },
+    Boolean(wishError) && notice('warning', h('strong', null, t('offers.noWishes')), ' ', explain(wishError)),
+    ranked.length === 0 && empty('tag', h('p', null, t('offers.none'))),
+    ranked.length > 0 && section(t('offers.hers', { count: hers.length }),
+      hers.length > 0 ? await paged(hers, rows) : note(t('offers.noMatch'))),
+    list(row({ icon: 'star', href: '#/wishes', title: t('wishes.title'), detail: t('wishes.hint') })),
+    others.length > 0 && section(t('offers.others', { count: others.length }), await paged(others, rows)),
+    ranked.length > 0 && note(t('offers.order')))
+}
+
+/** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
+const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsWith('/.well-known/dcann-questions'))
+
+/** Nothing of an offer is shown unless it has passed every check.
+ * @param {Session} session @param {Ranked} ranked @param {string} [grant] */
+async function offerRow(session, { offer: listed, wishes, tags }, grant) {
+  const offer = await checked(session, listed).catch(() => undefined)
+  if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
+  return row({
+    href: hasQuestions(offer) ? `#/compare/${offer.company}` : `#/offers/${offer.company}/${offer.id}`,
+    title: offer.title,
+    detail: [
+      h('div', { class: 'clamp' }, dotted(listed.company.record?.name, listOf(offer.permission.class.map(kindName)))),
+      h('span', { class: 'marks' },
+        offer.permission.consideration && badge(reward(offer.permission), 'good'),
+        grant && badge(t('offers.accepted'), 'info'),
+        wishes.map((wish) => badge(t('offers.wish', { wish }))),
+        tags.map((tag) => badge(`#${tag}`))),
+    ],
+  })
+}
+
+/** @param {Session} session @param {string} company @param {string} id */
+async function one(session, company, id) {
+  const { ranked, grantOf, classes } = await lastOffers(session)
+  const listed = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
+  const refused = (/** @type {string} */ key) =>
+    page({ title: t('offers.refused'), back: '#/offers' }, h('div', { role: 'alert' }, notice('danger', t(key))))
+  if (!listed) return refused('offers.gone')
+  let offer
+  try {
+    offer = await checked(session, listed)
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return refused(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
+  }
+  const { name = company, domain } = listed.company.record ?? {}
+  return page({ title: t('offers.of', { company: name }), back: '#/offers' },
+    list(
+      row({ icon: 'tag', title: offer.title, detail: t('offers.until', { date: date(offer.expires * 1000) }) }),
+      row({
+        icon: 'building',
+        title: name,
+        detail: [h('div', null, domain),
+          h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(company.split(':')[2]) }), 'good'))],
+      })),
+    terms(offer.permission, { company: name, classes, howLong: t('request.long', { days: days(offer.days) }), links: offer.links }),
+    answer(session, offer, name, grantOf(listed)))
+}
+
+/** The form asks her vaults, so it waits for a sign from her. The company is looked up only after her yes.
+ * @param {Session} session @param {Offer} offer @param {string} company @param {string} [grant] */
+function answer(session, offer, company, grant) {
+  const place = h('div', { class: 'stack' })
+  const choose = async () => {
+    const staying = Object.assign(offer, { denied: () => '#/offers' })
+    replace(place, await answerForm(session, staying, company))
+    const first = place.querySelector('h2')
+    first?.setAttribute('tabindex', '-1')
+    first?.focus()
+  }
+  if (grant) replace(place, notice('good', t('offers.accepted.note')), actions(link(t('request.see'), `#/permissions/${grant}`)))
+  else if (hasQuestions(offer)) replace(place, actions(link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })))
+  else replace(place, actions(button(t('offers.choose'), choose, { kind: 'primary' })), note(t('offers.private', { company })))
+  return place
+}
