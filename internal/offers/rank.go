@@ -13,23 +13,6 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The limits of wishes.
-const (
-	MaxWishes = 100
-	MaxWish   = 100 // characters
-)
-
-// Wish is something that she looks for.
-type Wish struct {
-	Text  string `json:"text"`
-	Until string `json:"until,omitzero"` // its last day, such as 2027-03-31
-}
-
-// Over reports whether the wish's last day is before today.
-func (w Wish) Over(today time.Time) bool {
-	return w.Until != "" && w.Until < today.Format(time.DateOnly)
-}
-
 // Ranked is an offer with the reasons for showing it to her. It has none if it does not match.
 type Ranked struct {
 	Listed

@@ -1,7 +1,9 @@
 // These modules have their types in JSDoc.
 export * from './device.js'
 export * from './draft.js'
+export * from './matching.js'
 export * from './move.js'
+export * from './offer.js'
 export * from './qr.js'
 export * from './sheet.js'
 export * from './vault.js'

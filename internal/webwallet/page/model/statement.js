@@ -1,4 +1,4 @@
-// What each company owes her, from her grants and their checked receipts. dcann statement gives the same lines.
+// What each company owes her, from her grants and their checked receipts. dcann owed gives the same lines.
 import { isAccess, owed } from '../../../../registry/client/js/index.js'
 import { offerIdOf } from '../../../../registry/client/js/offer.js'
 import { csvLine } from './export.js'

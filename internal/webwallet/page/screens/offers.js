@@ -78,7 +78,7 @@ async function one(session, company, id) {
         detail: [h('div', null, domain),
           h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(company.split(':')[2]) }), 'good'))],
       })),
-    terms(offer.permission, { company: name, classes, howLong: t('request.long', { days: days(offer.days) }), links: offer.links }),
+    terms(offer.permission, { company: name, classes, howLong: t('request.long', { days: days(offer.days) }) }),
     answer(session, offer, name, grantOf(listed)))
 }
 

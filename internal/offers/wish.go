@@ -1,0 +1,70 @@
+package offers
+
+import (
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/names"
+)
+
+// The limits of wishes.
+const (
+	MaxWishes = 100
+	MaxWish   = 100 // characters
+)
+
+// Wish is something that she looks for.
+type Wish struct {
+	Text  string `json:"text"`
+	Until string `json:"until,omitzero"` // its last day, such as 2027-03-31
+}
+
+// Over reports whether the wish's last day is before today.
+func (w Wish) Over(today time.Time) bool { return w.Until != "" && w.Until < today.Format(time.DateOnly) }
+
+// NewWish reads a wish as it is typed. until is empty, a day, or a month; a month without a year is the next of that name.
+// If it is empty, the text may end with it: "a bicycle, until March". The error's kind is Invalid.
+func NewWish(text, until string, today time.Time) (Wish, error) {
+	w := Wish{Text: names.Normal(strings.Join(strings.Fields(text), " "))}
+	if what, when, ok := strings.Cut(w.Text, " until "); ok && until == "" {
+		w.Text, until = strings.TrimSuffix(what, ","), when
+	}
+	if len(Words(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWish {
+		return w, registry.Errorf(registry.Invalid, "expected the thing that you look for, in at most %d characters", MaxWish)
+	}
+	if err := names.CheckText(w.Text); err != nil {
+		return w, registry.Errorf(registry.Invalid, "the wish: %v", err)
+	}
+	if until == "" {
+		return w, nil
+	}
+	switch w.Until = lastDay(until, today); {
+	case w.Until == "":
+		return w, registry.Errorf(registry.Invalid, "until %.40q: expected a day such as 2027-03-15, or a month such as March", until)
+	case w.Over(today):
+		return w, registry.Errorf(registry.Invalid, "until %s: that is over", w.Until)
+	}
+	return w, nil
+}
+
+func lastDay(typed string, today time.Time) string {
+	if day, err := time.Parse("2006-1-2", typed); err == nil {
+		return day.Format(time.DateOnly)
+	}
+	for _, layout := range []string{"2006-1", "January 2006", "Jan 2006", "January", "Jan"} {
+		month, err := time.Parse(layout, typed)
+		if err != nil {
+			continue
+		}
+		year := month.Year()
+		if !strings.Contains(layout, "2006") {
+			if year = today.Year(); month.Month() < today.Month() {
+				year++
+			}
+		}
+		return time.Date(year, month.Month()+1, 0, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
+	}
+	return ""
+}
