@@ -102,3 +102,10 @@ func TestWalletTexts(t *testing.T) {
 	needNode(t)
 	script(t, "../internal/webwallet/test", nil, "node", "texts.mjs")
 }
+
+// TestWalletOffers holds the browser's matching and statement to the vectors that the Go code has.
+func TestWalletOffers(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	script(t, "../internal/webwallet/test", nil, "node", "offers.mjs")
+}

@@ -45,36 +45,48 @@ with -o json into the member links.`,
 		if err != nil {
 			return cli.Usagef("LINK: %v", err)
 		}
-		answer, err := url.Parse(input.Link(args[1]))
-		if err != nil || answer.RawQuery == "" {
-			return cli.Usagef("ANSWER: expected the whole URL at which the person came back, in quotes")
+		answer, err := answerIn(args[1])
+		if err != nil {
+			return err
 		}
 		return a.with(ctx, request.Company, nil, func(c *company.Company) error {
-			access, err := c.Accept(ctx, request, answer.Query())
+			access, err := c.Accept(ctx, request, answer)
 			if err != nil {
 				return err
 			}
-			g := access.Grant()
-			expires := time.Unix(g.Exp, 0).UTC()
-			a.Say("granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
-			var links []grant.Attested
-			for _, asked := range request.Links {
-				l := access.Link(asked.Kind).Attested
-				links = append(links, l)
-				a.Say("verified: %s link of %s, assurance %s%s", l.Kind, l.Iss, l.Assurance, after(": ", attest.InWords(l)))
-			}
-			return a.Show(struct {
-				Name      grant.Name       `json:"name"`
-				Passport  registry.ID      `json:"passport"`
-				Provider  registry.ID      `json:"provider"`
-				Expires   time.Time        `json:"expires"`
-				Locations []string         `json:"locations"`
-				Grant     string           `json:"grant"`
-				Links     []grant.Attested `json:"links,omitempty"`
-			}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text(), links},
-				func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
+			return a.showGranted(access, request.Links)
 		})
 	})
+}
+
+func answerIn(link string) (url.Values, error) {
+	answer, err := url.Parse(input.Link(link))
+	if err != nil || answer.RawQuery == "" {
+		return nil, cli.Usagef("ANSWER: expected the whole URL at which the person came back, in quotes")
+	}
+	return answer.Query(), nil
+}
+
+func (a *app) showGranted(access *company.Access, asks []grant.LinkAsk) error {
+	g := access.Grant()
+	expires := time.Unix(g.Exp, 0).UTC()
+	a.Say("granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
+	var links []grant.Attested
+	for _, asked := range asks {
+		l := access.Link(asked.Kind).Attested
+		links = append(links, l)
+		a.Say("verified: %s link of %s, assurance %s%s", l.Kind, l.Iss, l.Assurance, after(": ", attest.InWords(l)))
+	}
+	return a.Show(struct {
+		Name      grant.Name       `json:"name"`
+		Passport  registry.ID      `json:"passport"`
+		Provider  registry.ID      `json:"provider"`
+		Expires   time.Time        `json:"expires"`
+		Locations []string         `json:"locations"`
+		Grant     string           `json:"grant"`
+		Links     []grant.Attested `json:"links,omitempty"`
+	}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text(), links},
+		func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
 }
 
 func newTokenCommand(a *app) *cobra.Command {

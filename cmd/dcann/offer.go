@@ -168,10 +168,8 @@ wallet would refuse stays as it is, and the exit code is 1.`,
 			if err != nil || len(due) == 0 {
 				return err
 			}
-			return as.with(c.Context(), due[0].Company, nil, func(shop *company.Company) error {
-				refused = renewOffers(c.Context(), shop, f, due, *valid, a.Now())
-				return nil
-			})
+			refused, err = as.renewOffers(c.Context(), f, due, *valid)
+			return err
 		})
 		return errors.Join(err, refused)
 	}
@@ -179,23 +177,29 @@ wallet would refuse stays as it is, and the exit code is 1.`,
 	return c
 }
 
-func renewOffers(ctx context.Context, shop *company.Company, f *offerFile, due []*grant.Offer, valid time.Duration,
-	now time.Time) (refused error) {
-	for _, old := range due {
-		// Whoever can write to the web server's file must not get the company's signature on a line of his own.
-		err := shop.Signed(ctx, old)
-		var o *grant.Offer
-		if err == nil {
-			o, err = shop.Offer(ctx, old.Listing, valid)
-		}
-		if err == nil {
-			err = f.put(o, now)
-		}
-		if err != nil {
-			refused = errors.Join(refused, fmt.Errorf("%s is not renewed: %w", old.ID, err))
-		}
+// renewOffers signs only what the company has signed before. Otherwise whoever can write to the file of the web server
+// could get its signature on a line of his own.
+func (a *asCompany) renewOffers(ctx context.Context, f *offerFile, due []*grant.Offer, valid time.Duration) (refused, err error) {
+	self, err := a.provedCompany(ctx, due[0].Company)
+	if err != nil {
+		return nil, err
 	}
-	return refused
+	err = a.with(ctx, due[0].Company, nil, func(shop *company.Company) error {
+		for _, o := range due {
+			id, err := o.ID, o.VerifyAt(self.Keyring)
+			if err == nil {
+				o, err = shop.Offer(ctx, o.Listing, valid)
+			}
+			if err == nil {
+				err = f.put(o, a.Now())
+			}
+			if err != nil {
+				refused = errors.Join(refused, fmt.Errorf("%s is not renewed: %w", id, err))
+			}
+		}
+		return nil
+	})
+	return refused, err
 }
 
 func newOfferTakeCommand(a *app) *cobra.Command {
@@ -225,13 +229,20 @@ another person. The grant itself says whose it is.`,
 		if err != nil {
 			return err
 		}
+		self, err := a.provedCompany(ctx, all[0].Company)
+		if err != nil {
+			return err
+		}
 		return as.with(ctx, all[0].Company, nil, func(shop *company.Company) error {
 			access, o, err := shop.AcceptOffer(ctx, all, answer)
+			if err == nil {
+				err = o.VerifyAt(self.Keyring)
+			}
 			if err != nil {
 				return err
 			}
 			a.Say("the offer %s is accepted", o.ID)
-			return a.showGranted(access)
+			return a.showGranted(access, o.Links)
 		})
 	})
 }

@@ -221,18 +221,25 @@ With --file, it judges that file instead.`,
 	return c
 }
 
-// servedOffers returns a company as it is proved, and its file: the one at path, or else the one on its domain.
-func (a *app) servedOffers(ctx context.Context, id registry.ID, path string, private bool) (grant.Party, []byte, error) {
+func (a *app) provedCompany(ctx context.Context, id registry.ID) (grant.Party, error) {
 	p, err := a.newProving(ctx)
 	if err != nil {
-		return grant.Party{}, nil, err
+		return grant.Party{}, err
 	}
 	defer p.resolver.Close()
 	proved, err := p.resolve(ctx, id, a.Retry)
 	if err != nil {
-		return grant.Party{}, nil, err
+		return grant.Party{}, err
 	}
-	party := resolver.Party(proved, nil)
+	return resolver.Party(proved, nil), nil
+}
+
+// servedOffers returns a company as it is proved, and its file: the one at path, or else the one on its domain.
+func (a *app) servedOffers(ctx context.Context, id registry.ID, path string, private bool) (grant.Party, []byte, error) {
+	party, err := a.provedCompany(ctx, id)
+	if err != nil {
+		return party, nil, err
+	}
 	if path != "" {
 		file, err := cli.ReadAtMost(path, grant.MaxOfferFile) // byte for byte, as a host gets it
 		return party, file, err

@@ -169,8 +169,13 @@ func newOfferShowCommand(a *app) *cobra.Command {
 			o := foundOfferOf(offers.Ranked{Listed: listed})
 			return a.Show(o, func(w io.Writer) {
 				_ = cli.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)
-				for _, line := range holder.TermsInWords(o.Words) {
-					_ = cli.PrintLine(w, "%s", line)
+				_ = cli.PrintLine(w, "Your vault enforces:")
+				for _, sentence := range o.Enforced {
+					_ = cli.PrintLine(w, "  %s", sentence)
+				}
+				_ = cli.PrintLine(w, "Promised, and beyond what a vault can enforce:")
+				for _, sentence := range o.Promised {
+					_ = cli.PrintLine(w, "  %s", sentence)
 				}
 			})
 		},

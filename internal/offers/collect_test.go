@@ -114,7 +114,7 @@ func (w *world) Prove(_ context.Context, id registry.ID) (*resolver.Result, erro
 	if domain == w.suspended {
 		standing = registry.OrgSuspended
 	}
-	record := fmt.Sprintf(`{"kind":"organisation","name":"Shop","domain":%q,"roles":["recipient"],"rotation":[%q],`+
+	record := fmt.Sprintf(`{"kind":"organisation","name":"Shop","jurisdiction":"xz","domain":%q,"roles":["recipient"],"rotation":[%q],`+
 		`"keys":[{"id":"sign-1","key":%[2]q,"use":["sign"]}]}`, domain, key.Public().Multikey())
 	return &resolver.Result{ID: id, Status: registry.Active, Record: []byte(record), Organisation: &wire.Standing{Status: standing, Epoch: 1},
 		AccreditedUses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}}}}, nil

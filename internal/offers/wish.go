@@ -22,7 +22,9 @@ type Wish struct {
 }
 
 // Over reports whether the wish's last day is before today.
-func (w Wish) Over(today time.Time) bool { return w.Until != "" && w.Until < today.Format(time.DateOnly) }
+func (w Wish) Over(today time.Time) bool {
+	return w.Until != "" && w.Until < today.Format(time.DateOnly)
+}
 
 // NewWish reads a wish as it is typed. until is empty, a day, or a month; a month without a year is the next of that name.
 // If it is empty, the text may end with it: "a bicycle, until March". The error's kind is Invalid.

@@ -21,12 +21,15 @@ type Page struct {
 	Err   error // why it has read nothing
 
 	Number, Attestor string // her mobile number, and the name of who has confirmed it; empty on other pages
+
+	Accepted *grant.Offer // that somebody has just accepted
 }
 
 const unknownProduct grant.Reason = "unknown-product"
 
 // messages has words for the reasons that a customer meets most often.
 var messages = map[grant.Reason]string{
+	company.OfferEnded:     "That offer has ended, so we read nothing. You can take your permission back.",
 	company.Denied:         "You said no, and that is fine. We have read nothing.",
 	company.WrongAnswer:    "This browser is not connected to a passport.",
 	grant.Revoked:          "You have taken your permission back. We can no longer see your purchases.",
@@ -71,6 +74,9 @@ func viewOf(p Page) view {
 		v.Message = "We cannot reach your vault or the registry just now. Please try again in a moment."
 	} else if p.Err != nil {
 		v.Message = cmp.Or(messages[grant.ReasonOf(p.Err)], "Your vault does not let us in any more.")
+	}
+	if p.Accepted != nil {
+		v.Message = "Thank you. Our offer is accepted, and brings " + p.Accepted.Consideration.String() + "."
 	}
 	sums := map[string]float64{}
 	for _, f := range p.Files {

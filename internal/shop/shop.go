@@ -67,6 +67,7 @@ func (s *Shop) Handler() http.Handler {
 			}
 		})
 	}
+	s.offer(mux)
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 

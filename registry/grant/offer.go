@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/names"
 )
 
@@ -40,6 +41,7 @@ type Offer struct {
 	Company         registry.ID
 	Issued, Expires time.Time
 	jwt             jwt
+	message         jws.Message
 }
 
 type offerClaims struct {
@@ -86,7 +88,7 @@ func ParseOffer(text string) (*Offer, error) {
 		return nil, err
 	}
 	o := &Offer{Listing: Listing{Ask{RedirectURI: c.RedirectURI}, c.ID, c.Title, c.Tags}, Company: c.Iss,
-		Issued: time.Unix(c.Iat, 0), Expires: time.Unix(c.Exp, 0)}
+		Issued: time.Unix(c.Iat, 0), Expires: time.Unix(c.Exp, 0), message: m}
 	if o.jwt, err = parseJWT(text, &struct{}{}); err != nil {
 		return nil, err
 	}
@@ -140,6 +142,17 @@ func (o *Offer) Check(company Party, now time.Time) error {
 		return invalid("the offer %s is dated %s, and the time here is %s", o.ID, date(o.Issued.Unix()), date(now.Unix()))
 	}
 	return o.Request().Check(company, now)
+}
+
+// VerifyAt checks only that the company has signed the offer, with a key that it had at that time. ring is that of its
+// proved history. A company does this before it relies on its own file. The error's kind is BadSignature.
+func (o *Offer) VerifyAt(ring registry.Keyring) error {
+	for _, k := range ring.At(o.Issued) {
+		if public, err := jws.ParseMultikey(string(k.Key)); err == nil && k.ID == o.jwt.keyID && o.message.Verify(public) == nil {
+			return nil
+		}
+	}
+	return registry.Errorf(registry.BadSignature, "the offer %s is not signed with a key that %s had then", o.ID, o.Company)
 }
 
 // Request returns the question that the offer puts to one person. It has a new random nonce, which names the offer,

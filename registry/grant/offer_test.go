@@ -21,7 +21,9 @@ func listing() grant.Listing {
 
 func offer() *grant.Offer { return must(listing().Sign(shop, now, grant.MaxOfferLife)) }
 
-func payloadOf(text string) string { return string(must(jws.DecodeBase64(strings.Split(text, ".")[1]))) }
+func payloadOf(text string) string {
+	return string(must(jws.DecodeBase64(strings.Split(text, ".")[1])))
+}
 
 // offerWith signs offer() again, with a change in its payload.
 func offerWith(by grant.Signer, typ, old, new string) string {

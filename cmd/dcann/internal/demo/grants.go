@@ -67,7 +67,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 		fmt.Fprint(s.out, "\nAll has ended. Without --once it keeps running for you. --full tells the registry's story.\n")
 		return nil
 	}
-	if err := s.startSites(ctx); err != nil {
+	if err := s.startSites(ctx, "wallet", "explorer"); err != nil {
 		return err
 	}
 	env := filepath.Join(d.data, envFile)
@@ -120,6 +120,7 @@ func (s *grantStory) play(ctx context.Context) error {
 		{"She changes her vault. The shop reads on, and need not ask again.", s.aliceMoves},
 		{"She takes her permission back. The next read is refused.", s.aliceRevokes},
 		{"She sees who read what. Her vaults have signed each line.", s.aliceReadsReceipts},
+		{"She wishes for coffee. Her own machine finds an offer, and the shop owes her money.", s.aliceAcceptsOffer},
 		{"She says yes once more. Then the shop is sold, and her permission does not pass to the buyer.", s.shopIsSold},
 		{"Her telephone company confirms her number, after a made-up login. The shop asks for it.", s.aliceShowsHerNumber},
 	} {

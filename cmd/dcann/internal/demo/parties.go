@@ -196,10 +196,14 @@ func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop.Shop,
 // walletURL has plain localhost, which every browser finds. So the passkeys of a trial stay apart from those of a real wallet.
 func (s *grantStory) walletURL() string { return "http://" + localhost(s.vars["wallet"]) + "/" }
 
-// startSites starts the wallet's host, and a resolver for its explorer.
-func (s *grantStory) startSites(ctx context.Context) error {
-	commands := map[string][]string{"wallet": {"wallet", "serve"}, "explorer": {"resolver"}}
-	for name, command := range commands {
+// startSites starts the wallet's host or a resolver for its explorer, unless they run.
+func (s *grantStory) startSites(ctx context.Context, names ...string) error {
+	commands := map[string][]string{"wallet": {"wallet", "serve", "--offers-refresh", "2s"}, "explorer": {"resolver"}}
+	for _, name := range names {
+		if slices.ContainsFunc(s.fleet.others, func(p *process) bool { return p.name == name }) {
+			continue
+		}
+		command := commands[name]
 		p := &process{name: name, log: s.path(name + ".log"), env: s.env, args: append(command, "--listen", s.vars[name],
 			"--data", s.path(name), "--refresh", "1s", "--min-free", minFree, "--zone", s.vars["zone"], "--zone-root", s.vars["root"])}
 		s.fleet.others = append(s.fleet.others, p)
@@ -207,7 +211,7 @@ func (s *grantStory) startSites(ctx context.Context) error {
 			return err
 		}
 	}
-	for name := range commands {
+	for _, name := range names {
 		if _, err := s.await(ctx, urlOf(s.vars[name])+wire.PathReady, http.StatusOK); err != nil {
 			return fmt.Errorf("the %s does not start: %w", name, err)
 		}

@@ -10,6 +10,7 @@
 //
 //	owner.json         the passport, its registry, and the names of this device's keys
 //	grants/NAME.json   a grant with its receipts and its company's name
+//	wishes.json        what she looks for among offers
 //	moves/ID.json      the old place of a strand and what was copied from it, while the strand moves
 //	passports/ID.json  the last operation that was sent for a passport, and where to
 //	decoys/ID.json     digests of other keys that she has said are no strands

@@ -1,0 +1,76 @@
+package shop
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// OfferID names the shop's offer, which anybody can accept in her wallet without having been to the shop.
+const OfferID = "beans"
+
+// survey serves that offer, and takes the grants that accept it.
+type survey struct {
+	shop   *Shop
+	offers *company.Offers
+
+	mu      sync.Mutex
+	members map[registry.ID]bool // a real shop stores the text of each grant under its passport
+}
+
+// offer adds the routes of the offer to the site.
+func (s *Shop) offer(mux *http.ServeMux) {
+	offers, err := s.Company.Publish(grant.Listing{
+		ID: OfferID, Title: "Pick our coffee", Tags: []string{"coffee", "kaffee", "groceries"},
+		Ask: grant.Ask{Life: 90, RedirectURI: s.URL + "/accepted", Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read}, Class: []string{dpv.PersonalDataPrefix + Class}, Purpose: dpv.PurposePrefix + Purpose,
+			Frequency: registry.Frequency{N: 4, Per: 30}, Retention: 30, Onward: grant.OnwardNone,
+			Consideration: &grant.Consideration{Kind: "money", Amount: "0.50", Currency: "EUR", Per: "access"},
+		}}})
+	if err != nil {
+		slog.Warn("the shop has no offer", "error", err)
+		return
+	}
+	v := &survey{shop: s, offers: offers, members: map[registry.ID]bool{}}
+	mux.Handle("GET "+grant.PathOffers, offers)
+	mux.HandleFunc("GET /accepted", v.accepted)
+}
+
+// accepted takes the wallet's answer. Anybody can send such a link to another person. So it neither reads nor sets the
+// cookie, and shows nothing from the vault.
+func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Cache-Control", "no-store")
+	access, offer, err := v.offers.Accept(r.Context(), r.URL.Query())
+	if err == nil {
+		err = v.readOnce(r.Context(), access)
+	}
+	if err != nil {
+		v.shop.Show(w, r, Page{Err: err})
+		return
+	}
+	v.shop.Show(w, r, Page{Accepted: offer})
+}
+
+// readOnce reads the purchases of a new member. Each read costs the shop money, and a link can come any number of times.
+func (v *survey) readOnce(ctx context.Context, access *company.Access) error {
+	passport := access.Grant().Iss
+	v.mu.Lock()
+	known := v.members[passport] || len(v.members) >= maxVisits
+	v.mu.Unlock()
+	if known {
+		return nil
+	}
+	if _, err := readFiles(ctx, access); err != nil {
+		return err
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.members[passport] = true
+	return nil
+}
