@@ -8,15 +8,21 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/resolver/company"
 )
 
 // An answer counts only in the browser that has asked, and only with the state of its request.
 func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
-	c := company.New(grant.Signer{}, nil, company.Options{})
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := company.New(grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf(nil))), KeyID: "sign-1", Key: key}, nil, company.Options{})
 	defer c.Close()
-	s := &Shop{Company: c, Show: ShowHTML}
+	s := &Shop{URL: "https://shop.example", Company: c, Show: ShowHTML}
 	site := s.Handler()
 	s.visits = map[string]visit{
 		"alice": {request: &grant.Request{Ask: grant.Ask{State: "hers"}}},

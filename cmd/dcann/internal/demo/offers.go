@@ -15,7 +15,8 @@ func (s *grantStory) aliceAcceptsOffer(ctx context.Context) (err error) {
 	if err := s.startSites(ctx, "wallet"); err != nil {
 		return err
 	}
-	if err := s.alice(ctx, "wish add coffee --until March"); err != nil {
+	s.print("$ dcann wish add coffee --until March")
+	if err := s.runAll(ctx, "wish add coffee --until March --wallet $dir/alice"); err != nil {
 		return err
 	}
 	const asVisitor = " --wallet-url $host" + asAlice
