@@ -1,0 +1,83 @@
+// Measures how long Chromium takes to match the offers of a full list. Run: node bench-offers.mjs [OFFERS].
+// Each round has a page of its own, so no code is warm. The exit code is 1 if the median is above 200 ms for 10,000 offers.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import { generateKey } from '../../registry/client/js/index.js';
+import { signText } from '../../registry/client/js/jws.js';
+import { phone, test } from './lib/index.mjs';
+
+const count = Number(process.argv[2] ?? 10_000);
+const rounds = 7;
+
+let seed = 1;
+const below = (n) => (seed = (seed * 48271) % 2147483647) % n;
+const word = () => `thing${below(2000)}`;
+
+/** What a host serves: companies of 20 signed offers. Every fifth title has letters beyond ASCII. */
+async function makeList() {
+  const key = await generateKey();
+  const companies = [];
+  for (let at = 0; at < count; at += 20) {
+    const id = `did:dcann:xz:bciq${Array.from({ length: 52 }, () => 'abcdefghijklmnop'[below(16)]).join('')}`;
+    const offers = await Promise.all(Array.from({ length: Math.min(20, count - at) }, async (_, i) => {
+      const iat = Math.floor(Date.now() / 1000);
+      const consideration = i % 4 === 0 ? { kind: 'discount', percent: 1 + below(50) }
+        : { kind: 'money', amount: `${below(20)}.50`, currency: i % 7 ? 'EUR' : 'CHF', per: ['once', 'access', 'P30D'][i % 3] };
+      return (await signText(key, 'dcann-offer+jwt', {
+        v: 1, iss: id, id: `offer-${i}`, iat, exp: iat + 86400, tags: [word(), word(), word(), word()],
+        title: `${i % 5 ? 'Save on a' : 'Günstig für'} ${word()} and get a ${word()} this spring`,
+        redirect_uri: `https://shop${at}.example/accepted`,
+        authorization_details: [{
+          type: 'urn:dcann:strand', actions: ['read'], class: ['https://w3id.org/dpv/pd#PurchasesAndSpendingHabit'],
+          purpose: 'https://w3id.org/dpv#ServicePersonalisation', frequency: '4/P30D', retention: 'P90D', onward: 'none',
+          consideration, life: 'P90D',
+        }],
+      }, `${id}#sign-1`)).jws;
+    }));
+    companies.push({ id, record: { name: `Shop ${at}` }, organisation: { status: 'active', epoch: 1 }, offers });
+  }
+  return JSON.stringify({ v: 1, companies });
+}
+
+async function measure(hers) {
+  const { readOffers, rankOffers } = await import('/registry/client/js/matching.js');
+  const text = await (await fetch('/v1/offers')).text();
+  const times = [performance.now()];
+  const list = JSON.parse(text);
+  times.push(performance.now());
+  const offers = readOffers(list);
+  times.push(performance.now());
+  const ranked = rankOffers(offers, hers);
+  times.push(performance.now());
+  const matched = ranked.filter(({ wishes, tags }) => wishes.length + tags.length > 0).length;
+  return { offers: ranked.length, matched, ms: [times[1] - times[0], times[2] - times[1], times[3] - times[2], times[3] - times[0]] };
+}
+
+test(`${count} offers, 100 wishes, 100 tags`, async () => {
+  const list = await makeList();
+  const hers = { tags: Array.from({ length: 100 }, word), wishes: Array.from({ length: 100 }, () => ({ text: `a red ${word()}` })) };
+  const results = [];
+  for (let i = 0; i < rounds; i++) {
+    const { page } = await phone();
+    await page.route('**', (route) => { // so nothing leaves the browser
+      const { pathname } = new URL(route.request().url());
+      if (!pathname.endsWith('.js')) return route.fulfill({ body: pathname === '/v1/offers' ? list : '' });
+      return route.fulfill({ contentType: 'text/javascript', body: readFileSync(new URL(`../..${pathname}`, import.meta.url)) });
+    });
+    await page.goto('http://localhost/');
+    results.push(await page.evaluate(measure, hers));
+    await page.close();
+  }
+  const [{ offers, matched }] = results;
+  assert.ok(offers === count && matched > 0 && matched < count, `${offers} offers were read, and ${matched} match`);
+  const megabytes = (bytes) => (bytes / 1e6).toFixed(1);
+  console.log(`the list has ${megabytes(list.length)} MB, ${megabytes(gzipSync(list).length)} compressed; ${matched} offers match`);
+  console.log(`ms: least, median and most of ${rounds} pages`);
+  const medians = ['JSON.parse of the list (the reference)', 'decoding the offers', 'matching and ranking', 'all'].map((name, i) => {
+    const ms = results.map((result) => Math.round(result.ms[i])).sort((a, b) => a - b);
+    console.log(name.padEnd(40), ms[0], ms[rounds >> 1], ms.at(-1));
+    return ms[rounds >> 1];
+  });
+  assert.ok(count !== 10_000 || medians[3] <= 200, 'expected at most 200 ms');
+}, { world: false });
