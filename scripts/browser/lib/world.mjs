@@ -109,7 +109,8 @@ const readyFile = (name) => join(dir, `${name}.ready`);
  * @param {string[]} args of a server of dcann
  */
 export const dcannServer = (name, args) => new Server(name,
-  ['dcann', ...args, ...zone, '--ready-file', readyFile(name), '--min-free', '32MiB'], () => existsSync(readyFile(name)));
+  ['dcann', ...args, ...zone, '--ready-file', readyFile(name),
+    ...(['serve', 'gate', 'wallet'].includes(args[0]) ? ['--min-free', '32MiB'] : [])], () => existsSync(readyFile(name)));
 
 /**
  * Runs dcann, and returns its output without the last newline. A failure has the members code and stderr.
@@ -239,7 +240,8 @@ async function startVault(member, name, country, port) {
 async function startShop(port, wallet) {
   const url = `http://localhost:${port}`;
   const shop = await register('Corner Shop',
-    `--role recipient --domain localhost:${port} --use ServicePersonalisation:PurchasesAndSpendingHabit`);
+    `--role recipient --domain localhost:${port} --use ServicePersonalisation:PurchasesAndSpendingHabit `
+    + '--use DeliveryOfGoods:TelephoneNumber');
   const server = new Server('shop', ['example-shop', '-id', shop.id, '-key', shop.key, '-url', url,
     '-listen', `127.0.0.1:${port}`, '-wallet', `${wallet}/`, '-data', join(dir, 'shop'), ...zone],
   async () => (await fetch(`http://127.0.0.1:${port}/`)).ok);
