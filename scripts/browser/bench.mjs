@@ -1,5 +1,5 @@
 // Measures how soon the wallet shows its screens to a holder with 64 strands, 1,000 grants and 100,000 receipts.
-// Run: node bench.mjs [GRANTS [RECEIPTS]]. Each grant names all strands, and gets RECEIPTS receipts from a real gate.
+// Run: node bench.mjs [GRANTS [RECEIPTS [ROUNDS]]]. Each grant names all strands, and gets RECEIPTS receipts from a real gate.
 import assert from 'node:assert/strict';
 import * as client from '../../registry/client/js/index.js';
 import { phone, test, until, world } from './lib/index.mjs';
@@ -7,7 +7,7 @@ import { personalisation, purchases, requestLink, says, signerOf } from './test/
 import { begin } from './test/steps-passport.mjs';
 
 const grants = Number(process.argv[2] ?? 1000);
-const [strands, receiptsOfGrant, rounds] = [64, Number(process.argv[3] ?? 100), 5];
+const [strands, receiptsOfGrant, rounds] = [64, Number(process.argv[3] ?? 100), Number(process.argv[4] ?? 5)];
 
 /** Fills her passport and her vault, as another device of hers and the shop would. It returns the name of a grant. */
 async function fill({ id, words }) {
