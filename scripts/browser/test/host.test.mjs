@@ -38,8 +38,10 @@ test('the page runs no text as markup, and no other page can frame it', async ()
 
 test('a journey notices a bad screen, an error, and a request that reaches the host', async () => {
   const p = await phone();
-  await p.page.setContent('<html lang="en"><title>x</title><main style="width: 500px"><button></button></main>');
-  await assert.rejects(check(p.page, 'bad'), /button-name[^]*scrolls sideways/);
+  await p.page.setContent('<html lang="en"><title>x</title><main style="width: 500px"><button></button>'
+    + '<h1 tabindex="-1">x</h1><button tabindex="-1">b</button><a href="#c" style="outline: none">c</a></main>');
+  await assert.rejects(check(p.page, 'bad'),
+    /button-name[^]*scrolls sideways[^]*nothing has the focus[^]*c does not show the focus[^]*does not reach <button> b/);
   await p.open();
   await p.page.evaluate(async () => {
     console.error('an error');
