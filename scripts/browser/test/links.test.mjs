@@ -60,7 +60,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await comeBack(p);
   await says(p, 'You have not had this confirmed yet');
   await check(p.page, 'request-link-missing');
-  await follow(p, 'Confirm it');
+  await follow(p, 'Get it confirmed');
   await shows(p, 'Confirm your mobile number');
   await check(p.page, 'identity-add');
   await logIn(p, 'Cancel');

@@ -23,13 +23,20 @@ export default async function identity({ session, params: [file], signal }) {
   const link = links.find((one) => one.file === file)
   if (!link) throw new Problem('error.link.missing')
   const { attestation, status } = link
-  const shownTo = h('div', { class: 'stack' })
-  whenShown(signal, async () => replace(shownTo, await readers(session, link, links)))
+  const [offer, shownTo] = [h('div', { class: 'stack', role: 'status', hidden: true }), h('div')]
+  whenShown(signal, async () => {
+    const { grants, unreached } = await grantsShowing(session, link)
+    replace(offer, offerUpdate(session, link, links, grants))
+    offer.hidden = !offer.firstChild
+    replace(shownTo, section(t('link.shownTo'), missing(unreached, 'permissions.unreached'),
+      grants.length > 0 ? await grantList(session, grants) : unreached.length === 0 && note(t('link.shownTo.none'))))
+  })
   const renew = async () => attestation &&
     location.assign(await beginLogin(session, { attestor: attestation.content.iss, kind: attestation.kind }))
   return page({ title: linkTitle(link), back: '#/identities' },
     h('div', { class: 'marks' }, linkBadge(link)),
     !isUsable(link) && notice('warning', t(`error.link.${status}`)),
+    offer,
     attestation && card(claimFacts(attestation, link.attestor)),
     actions(
       attestation && button(t('link.renew'), renew, { kind: status === 'good' ? 'secondary' : 'primary' }),
@@ -57,9 +64,8 @@ function isBehind(grant, links) {
     grant.shown?.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
 }
 
-/** @param {Session} session @param {Link} link @param {Link[]} links */
-async function readers(session, link, links) {
-  const { grants, unreached } = await grantsShowing(session, link)
+/** @param {Session} session @param {Link} link @param {Link[]} links @param {Permit[]} grants that show it */
+function offerUpdate(session, link, links, grants) {
   const behind = grants.filter((grant) => isBehind(grant, links))
   const update = async () => {
     const signer = await session.grantSigner()
@@ -71,11 +77,8 @@ async function readers(session, link, links) {
     toast(t('link.updated'))
     await redraw()
   }
-  return section(t('link.shownTo'),
-    missing(unreached, 'permissions.unreached'),
-    behind.length > 0 && [
-      notice('info', t('link.behind', { count: behind.length })),
-      actions(button(t('link.update'), update, { kind: 'primary' })),
-    ],
-    grants.length > 0 ? await grantList(session, grants) : unreached.length === 0 && note(t('link.shownTo.none')))
+  return behind.length > 0 && [
+    notice('info', t('link.behind', { count: behind.length })),
+    actions(button(t('link.update'), update, { kind: 'primary' })),
+  ]
 }

@@ -7,7 +7,7 @@ import { paged } from '../ui/lists.js'
 import { badge, empty, list, note, notice, page, row, section } from '../ui/parts.js'
 import { countryName, date, t } from '../ui/text.js'
 import { days, dotted, kindName, listOf, reward, terms } from '../ui/words.js'
-import { answerForm, isFault } from './request.js'
+import { answerForm, isFault, linksAsked } from './request.js'
 
 /** @import { Ranked } from '../../../../registry/client/js/matching.js' */
 /** @import { Offer } from '../../../../registry/client/js/offer.js' */
@@ -69,7 +69,7 @@ async function one(session, company, id) {
     return refused(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
   }
   const { name = company, domain } = listed.company.record ?? {}
-  return page({ title: t('offers.of', { company: name }), back: '#/offers' },
+  return page({ title: t('offers.of', { company: name }), lead: linksAsked(offer), back: '#/offers' },
     list(
       row({ icon: 'tag', title: offer.title, detail: t('offers.until', { date: date(offer.expires * 1000) }) }),
       row({

@@ -32,8 +32,7 @@ export default async function question({ session, host }) {
   const { name, domain } = company.record
   const earlier = await earlierYes(session, request)
   if (earlier) return answered(request, name, earlier)
-  const lead = request.links.length > 0 && t('request.links', { kinds: listOf(request.links.map(({ kind }) => linkName(kind))) })
-  return page({ title: t('request.title', { company: name }), lead },
+  return page({ title: t('request.title', { company: name }), lead: linksAsked(request) },
     list(row({
       icon: 'building',
       title: name,
@@ -46,6 +45,10 @@ export default async function question({ session, host }) {
     }),
     await answerForm(session, request, name))
 }
+
+/** A line that names the identity links that are asked for. @param {GrantRequest} request */
+export const linksAsked = ({ links }) =>
+  links.length > 0 && t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind))) })
 
 /** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
 export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
