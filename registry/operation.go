@@ -211,7 +211,15 @@ func (op *Operation) Bytes() []byte {
 
 // AppendOperation appends the SD-JWT of message and disclosures to dst.
 func AppendOperation(dst []byte, message jws.Message, disclosures []Disclosure) []byte {
-	dst = append(append(dst, message.Compact()...), '~')
+	input, signature := message.SigningInput(), message.Signature() // Compact would copy the text once more
+	size := len(input) + base64.RawURLEncoding.EncodedLen(len(signature)) + 2
+	for _, d := range disclosures {
+		size += len(d.Text) + 1
+	}
+	if dst = append(slices.Grow(dst, size), input...); len(input) > 0 {
+		dst = base64.RawURLEncoding.AppendEncode(append(dst, '.'), signature)
+	}
+	dst = append(dst, '~')
 	for _, d := range disclosures {
 		dst = append(append(dst, d.Text...), '~')
 	}

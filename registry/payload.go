@@ -161,9 +161,11 @@ var members = map[Act]struct{ country, id, undo, to, record bool }{
 }
 
 func (op *Operation) decodePayload() error {
-	var p payloadJSON
-	if err := jws.DecodeJSON(op.message.Payload(), &p); err != nil {
-		return invalid("payload: %v", err)
+	p, usual := usualPayload(op.message.Payload())
+	if !usual {
+		if err := jws.DecodeJSON(op.message.Payload(), &p); err != nil {
+			return invalid("payload: %v", err)
+		}
 	}
 	switch {
 	case p.V != 1:

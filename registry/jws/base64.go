@@ -1,6 +1,7 @@
 package jws
 
 import (
+	"bytes"
 	"encoding/base64"
 	"errors"
 )
@@ -25,10 +26,8 @@ func DecodeBase64[T ~string | ~[]byte](s T) ([]byte, error) {
 
 // appendBase64 decodes src and appends the result to dst.
 func appendBase64(dst, src []byte) ([]byte, error) {
-	for i, c := range src {
-		if c == '\n' || c == '\r' {
-			return nil, invalid("line end at byte %d, expected base64url without white space", i)
-		}
+	if bytes.IndexByte(src, '\n') >= 0 || bytes.IndexByte(src, '\r') >= 0 { // many times faster than IndexAny
+		return nil, invalid("line end at byte %d, expected base64url without white space", bytes.IndexAny(src, "\r\n"))
 	}
 	out, err := strictBase64.AppendDecode(dst, src)
 	if err == nil {

@@ -56,12 +56,7 @@ func scanJSON(data []byte) (at int, what string) {
 	for i := 0; i < len(data); i++ {
 		switch c := data[i]; c {
 		case '"':
-			// Skip to the closing quote.
-			for i++; i < len(data) && data[i] != '"'; i++ {
-				if data[i] == '\\' {
-					i++
-				}
-			}
+			i = closingQuote(data, i)
 		case '{', '[':
 			if depth++; depth > MaxDepth {
 				return i, fmt.Sprintf("nested deeper than %d", MaxDepth)
@@ -84,6 +79,24 @@ func scanJSON(data []byte) (at int, what string) {
 		}
 	}
 	return 0, ""
+}
+
+// closingQuote returns the offset of the quote that ends the string which begins at open, or len(data).
+func closingQuote(data []byte, open int) int {
+	for i := open + 1; ; i++ {
+		n := bytes.IndexByte(data[i:], '"')
+		if n < 0 {
+			return len(data)
+		}
+		i += n
+		escapes := 0
+		for data[i-1-escapes] == '\\' { // ends at the opening quote at the latest
+			escapes++
+		}
+		if escapes%2 == 0 {
+			return i
+		}
+	}
 }
 
 func numberByte(c byte) bool {

@@ -225,3 +225,30 @@ func FuzzDecodeJSON(f *testing.F) {
 		}
 	})
 }
+
+func TestClosingQuote(t *testing.T) {
+	for text, want := range map[string]int{
+		`""`: 1, `"a","b"`: 2, `"\""`: 3, `"\\",null"`: 3, `"\\\"" "`: 5, `"`: 1, `"\`: 2, `"\"`: 3, `"a\"\"b"`: 7,
+	} {
+		if got := closingQuote([]byte(text), 0); got != want {
+			t.Errorf("%s: the string ends at %d: expected %d", text, got, want)
+		}
+	}
+}
+
+func TestAUsualHeaderIsWhatDecodeJSONReads(t *testing.T) {
+	const usual = `{"alg":"Ed25519","kid":"k","typ":"t"}`
+	if _, ok := usualHeader([]byte(usual)); !ok {
+		t.Error("the usual form is not recognised")
+	}
+	for i := range len(usual) + 1 {
+		for _, put := range []string{"", "a", `"`, `\`, `\n`, "\n", " ", "\xff", `","typ":"`, `","x":"y`, `"}`} {
+			for _, text := range []string{usual[:i] + put + usual[i:], usual[:i] + put + usual[min(i+1, len(usual)):]} {
+				var want Header
+				if got, ok := usualHeader([]byte(text)); ok && (DecodeJSON([]byte(text), &want) != nil || got != want) {
+					t.Errorf("%s: read as %+v: expected %+v", text, got, want)
+				}
+			}
+		}
+	}
+}

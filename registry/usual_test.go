@@ -1,0 +1,71 @@
+package registry
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// usualTexts returns payloads and disclosures as this package writes them.
+func usualTexts(t testing.TB) (texts [][]byte) {
+	record := &Record{Kind: Passport, Rotation: []jws.Multikey{"r", "s"}, Strands: []Digest{"d", "e"},
+		Keys: []Key{{ID: "g", Key: "k", Use: []Use{UseGrant, UseAuth}}, {ID: "h", Key: "l", Use: []Use{UseAuth}}}}
+	bare := &Record{Kind: Passport, Rotation: []jws.Multikey{"r"}}
+	for _, v := range []any{
+		payloadJSON{V: 1, Act: Create, Country: new("xa"), Seq: new(uint64(0)), Iat: 17, Record: &signedRecord{recordJSON: record.form()}},
+		payloadJSON{V: 1, Act: Update, ID: new("i"), Prev: new("p"), Seq: new(uint64(10)), Iat: 999999999999999999,
+			Record: &signedRecord{recordJSON: bare.form()}},
+		[]any{"salt", Strand{ID: "a", Provider: "p", Path: "x/y", Visibility: Public, Class: []string{"c", "d"}, Tags: []string{"t"}}},
+		[]any{"salt", Strand{ID: "a", Provider: "p", Path: "x", Visibility: Granted}},
+	} {
+		text, err := encodeJSON(v)
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts = append(texts, text)
+	}
+	return texts
+}
+
+// readsAsUsual reports whether text has a usual form, and then checks that jws.DecodeJSON reads the same.
+func readsAsUsual(t *testing.T, text []byte) bool {
+	return sameAsDecoded(t, text, usualPayload) || sameAsDecoded(t, text, usualDisclosure)
+}
+
+func sameAsDecoded[T any](t *testing.T, text []byte, read func([]byte) (T, bool)) bool {
+	var want T
+	got, ok := read(text)
+	if ok {
+		if err := jws.DecodeJSON(text, &want); err != nil {
+			t.Errorf("%s is read, but is not valid: %v", text, err)
+		}
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("%s is read as %+v: expected %+v", text, got, want)
+	}
+	return ok
+}
+
+func TestTheUsualFormIsWhatDecodeJSONReads(t *testing.T) {
+	puts := []string{"", "0", "9", "-", ".5", "a", `"`, `\`, `\n`, "\n", " ", "\xff", "é", ",", "]", "}", "null", `"x",`, `,"tags":[]`}
+	for _, text := range usualTexts(t) {
+		if !readsAsUsual(t, text) {
+			t.Errorf("%s is not recognised", text)
+		}
+		for i := range len(text) + 1 {
+			readsAsUsual(t, text[:i])
+			for _, put := range puts {
+				readsAsUsual(t, []byte(string(text[:i])+put+string(text[i:])))
+				readsAsUsual(t, []byte(string(text[:i])+put+string(text[min(i+1, len(text)):])))
+			}
+		}
+	}
+}
+
+func FuzzUsualForm(f *testing.F) {
+	for _, text := range usualTexts(f) {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text []byte) { readsAsUsual(t, text) })
+}
