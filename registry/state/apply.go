@@ -2,6 +2,7 @@ package state
 
 import (
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -199,8 +200,14 @@ func (a *applier) append(row journalRow) (position uint64) {
 	return position
 }
 
-func commitment(salt [32]byte, m jws.Message) [32]byte {
-	return sha256.Sum256(append(salt[:], m.Compact()...))
+// commitment returns SHA-256(salt ‖ compact JWS), without copying the text.
+func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
+	h := sha256.New()
+	h.Write(salt[:])
+	h.Write(m.SigningInput())
+	h.Write(base64.RawURLEncoding.AppendEncode(append(make([]byte, 0, 128), '.'), m.Signature()))
+	h.Sum(sum[:0])
+	return sum
 }
 
 // touch marks a record as changed, so that the next commit invalidates cached answers about it.

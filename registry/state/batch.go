@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/dcann/dcann/registry"
@@ -96,11 +97,15 @@ func (b *Batch) Encode() ([]byte, error) {
 	if err := b.check(); err != nil {
 		return nil, fmt.Errorf("encode batch: %w", err)
 	}
-	body, err := modes.enc.Marshal(batchBody{Time: b.Time, Seed: b.Seed[:], Commands: b.Commands})
-	if err != nil {
+	size := 64
+	for i := range b.Commands {
+		size += b.Commands[i].Size() + 16
+	}
+	data := bytes.NewBuffer(append(make([]byte, 0, size), batchVersion))
+	if err := modes.enc.MarshalToBuffer(batchBody{Time: b.Time, Seed: b.Seed[:], Commands: b.Commands}, data); err != nil {
 		return nil, fmt.Errorf("encode batch: %w", err)
 	}
-	return append([]byte{batchVersion}, body...), nil
+	return data.Bytes(), nil
 }
 
 // UnknownVersionError stops a node at something that only a newer release understands. Skipping it would fork

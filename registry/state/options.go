@@ -104,7 +104,7 @@ func (o Options) pebble(d *disk) *pebble.Options {
 		ReadOnly:                    o.ReadOnly,
 		ErrorIfNotExists:            o.ReadOnly,
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
-		L0CompactionThreshold:       2,
+		L0CompactionThreshold:       4, // with 2, every flush would rewrite the level below
 		L0StopWritesThreshold:       64,
 		LBaseMaxBytes:               64 << 20,
 		MaxOpenFiles:                o.OpenFiles,

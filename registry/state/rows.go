@@ -217,12 +217,12 @@ type configurationRow struct {
 // cborModes encode and decode rows and batches. Each value has one encoding. Indefinite lengths and tags are
 // forbidden.
 type cborModes struct {
-	enc cbor.EncMode
+	enc cbor.UserBufferEncMode
 	dec cbor.DecMode
 }
 
 func newModes() (cborModes, error) {
-	enc, err := cbor.CoreDetEncOptions().EncMode()
+	enc, err := cbor.CoreDetEncOptions().UserBufferEncMode()
 	if err != nil {
 		return cborModes{}, err
 	}
@@ -255,7 +255,7 @@ func encodeRow(row any) ([]byte, error) {
 		version, row = movedVersion, &movedRow{Record: rec, Moves: rec.Lineage.Moves}
 	}
 	b.WriteByte(version)
-	if err := modes.enc.NewEncoder(&b).Encode(row); err != nil {
+	if err := modes.enc.MarshalToBuffer(row, &b); err != nil {
 		return nil, err
 	}
 	return b.Bytes(), nil

@@ -266,7 +266,11 @@ func (w *writer) commit(db *pebble.DB) error {
 	if err := w.setRow(keyApplied, &w.applied); err != nil {
 		return err
 	}
-	batch := db.NewBatchWithSize(w.size)
+	size := w.size
+	if w.trees != nil {
+		size += w.trees.Len()
+	}
+	batch := db.NewBatchWithSize(size)
 	defer batch.Close()
 	for _, space := range w.rows {
 		for _, key := range slices.Sorted(maps.Keys(space)) { // Pebble finds the place of neighbours faster
