@@ -55,7 +55,7 @@ type Config struct {
 	// by address, so that a node may move.
 	Name string
 
-	// Pipeline is how many batches may be under way at once. One more is being filled meanwhile.
+	// Pipeline is how many batches may be under way at once, under a heavy load. One more is being filled meanwhile.
 	Pipeline int
 
 	// BatchCommands and BatchBytes bound one batch, and so one Raft entry. They are at most state.MaxCommands

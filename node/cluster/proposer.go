@@ -22,9 +22,16 @@ const minBatchBytes = registry.MaxOperation + 4<<10
 // queueLength is how many commands can wait for a batch. Beyond that, submitters block.
 const queueLength = 4096
 
-// proposer collects the commands of many submitters in batches. A batch is sent as soon as fewer than
-// Config.Pipeline are under way, and fills until then. So batches are small under a light load and large
-// under a heavy one.
+// An entry costs every node two fsyncs and a message, as much processor time as several creates. So while a batch
+// is under way, the next one fills: for at most batchWait, and not if largeBatch commands are waiting already.
+const (
+	batchWait  = 25 * time.Millisecond
+	largeBatch = 256
+)
+
+// proposer collects the commands of many submitters in batches. A batch is sent at once if no other is under way,
+// and else fills for a while. At most Config.Pipeline are under way. So batches are small under a light load and
+// large under a heavy one.
 type proposer struct {
 	*core
 	office *office
@@ -32,6 +39,7 @@ type proposer struct {
 
 	queue    chan proposal
 	slots    chan struct{} // each batch under way takes one
+	finished chan struct{} // holds a value if a batch has ended since awaitCommands last looked
 	outcomes sync.WaitGroup
 
 	closing chan struct{} // closed when no more commands are accepted
@@ -56,7 +64,7 @@ type outcome struct {
 func newProposer(o *office) *proposer {
 	return &proposer{
 		core: o.core, office: o, clocks: o.clocks, queue: make(chan proposal, queueLength), slots: make(chan struct{}, o.cfg.Pipeline),
-		closing: make(chan struct{}), ended: make(chan struct{}),
+		finished: make(chan struct{}, 1), closing: make(chan struct{}), ended: make(chan struct{}),
 	}
 }
 
@@ -72,6 +80,7 @@ func (p *proposer) run() {
 				return
 			}
 		}
+		p.awaitCommands()
 		select {
 		case p.slots <- struct{}{}:
 		case <-p.closing:
@@ -79,6 +88,23 @@ func (p *proposer) run() {
 			return
 		}
 		next = p.send(next)
+	}
+}
+
+// awaitCommands lets the queue grow while other batches are under way.
+func (p *proposer) awaitCommands() {
+	var enough <-chan time.Time
+	for len(p.slots) > 0 && len(p.queue) < min(largeBatch, p.cfg.BatchCommands-1) {
+		if enough == nil {
+			enough = time.After(batchWait)
+		}
+		select {
+		case <-p.finished:
+		case <-enough:
+			return
+		case <-p.closing:
+			return
+		}
 	}
 }
 
@@ -148,7 +174,7 @@ func (p *proposer) fill(batch []proposal) (full, rest []proposal) {
 // finish waits for the outcome of one batch and tells it to the submitters.
 func (p *proposer) finish(sent []proposal, f raft.ApplyFuture) {
 	err := p.await(context.Background(), f)
-	<-p.slots
+	p.freeSlot()
 	if err != nil {
 		if errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 			p.office.transferring.Store(true)
@@ -163,6 +189,15 @@ func (p *proposer) finish(sent []proposal, f raft.ApplyFuture) {
 	}
 	for i, pr := range sent {
 		pr.outcome <- outcome{result: results[i], err: results[i].Err}
+	}
+}
+
+// freeSlot notes that a batch has ended.
+func (p *proposer) freeSlot() {
+	<-p.slots
+	select {
+	case p.finished <- struct{}{}:
+	default:
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -150,6 +151,31 @@ func TestABatchKeepsItsCaps(t *testing.T) {
 	if s := n.Status(); s.Batches-before.Batches < 10 {
 		t.Errorf("30 commands went out in %d batches of at most 3", s.Batches-before.Batches)
 	}
+}
+
+func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), nil)
+	synctest.Test(t, func(t *testing.T) {
+		p := newProposer(n.office) // it does not run
+		waits := func(when string, want time.Duration) {
+			t.Helper()
+			began := time.Now()
+			if p.awaitCommands(); time.Since(began) != want {
+				t.Errorf("%s: waited %v: expected %v", when, time.Since(began), want)
+			}
+		}
+		waits("nothing under way", 0)
+		p.slots <- struct{}{}
+		waits("a batch that takes long", batchWait)
+		time.AfterFunc(time.Millisecond, p.freeSlot)
+		waits("a batch that ends", time.Millisecond)
+		p.slots <- struct{}{}
+		for range largeBatch {
+			p.queue <- proposal{}
+		}
+		waits("many commands", 0)
+	})
 }
 
 func TestABatchKeepsItsBytes(t *testing.T) {
