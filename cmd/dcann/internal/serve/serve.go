@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -115,6 +116,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 			return err
 		}
 		slog.SetDefault(log) // some libraries use it, and would block on stderr
+		defer runtime.KeepAlive(heapBallast())
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c
