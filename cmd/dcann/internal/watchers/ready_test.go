@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -26,9 +27,14 @@ func TestAnAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 		{os.ErrPermission, http.StatusServiceUnavailable, "cannot use its files"},
 	} {
 		p := &post{service: service.Config{Data: t.TempDir()}}
-		p.readiness.setAudit("country xa", fmt.Errorf("leaf 7: %w", c.failure))
+		p.readiness.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
 		answer := httptest.NewRecorder()
-		p.withReady(http.NotFoundHandler(), nil).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, wire.PathReady, nil))
+		mux := http.NewServeMux()
+		process.Probes(mux, func() (string, error) {
+			warnings, err := p.ready()
+			return strings.Join(warnings, "; "), err
+		})
+		mux.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, wire.PathReady, nil))
 		if answer.Code != c.status || !strings.Contains(answer.Body.String(), c.says) {
 			t.Errorf("%v: %d %s: expected %d and %q", c.failure, answer.Code, answer.Body, c.status, c.says)
 		}
