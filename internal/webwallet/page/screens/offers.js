@@ -6,7 +6,7 @@ import { explain } from '../ui/errors.js'
 import { paged } from '../ui/lists.js'
 import { badge, empty, list, note, notice, page, row, section } from '../ui/parts.js'
 import { countryName, date, t } from '../ui/text.js'
-import { days, dotted, kindName, listOf, reward, terms } from '../ui/words.js'
+import { days, dotted, kindName, linkName, listOf, reward, terms } from '../ui/words.js'
 import { answerForm, isFault, linksAsked } from './request.js'
 
 /** @import { Ranked } from '../../../../registry/client/js/matching.js' */
@@ -35,6 +35,9 @@ async function all(session) {
 /** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
 const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsWith('/.well-known/dcann-questions'))
 
+/** The identity links that an offer asks for. @param {Offer} offer */
+const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
+
 /** Nothing of an offer is shown unless it has passed every check.
  * @param {Session} session @param {Ranked} ranked @param {string} [grant] */
 async function offerRow(session, { offer: listed, wishes, tags }, grant) {
@@ -44,7 +47,8 @@ async function offerRow(session, { offer: listed, wishes, tags }, grant) {
     href: hasQuestions(offer) ? `#/compare/${offer.company}` : `#/offers/${offer.company}/${offer.id}`,
     title: offer.title,
     detail: [
-      h('div', { class: 'clamp' }, dotted(listed.company.record?.name, listOf(offer.permission.class.map(kindName)))),
+      h('div', { class: 'clamp' },
+        dotted(listed.company.record?.name, listOf([...offer.permission.class.map(kindName), ...linksIn(offer)]))),
       h('span', { class: 'marks' },
         offer.permission.consideration && badge(reward(offer.permission), 'good'),
         grant && badge(t('offers.accepted'), 'info'),
