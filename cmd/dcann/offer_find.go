@@ -76,8 +76,8 @@ type foundOffer struct {
 func offerName(o offers.Listed) string { return o.ID + "@" + o.Party.Record.Domain }
 
 func foundOfferOf(r offers.Ranked) foundOffer {
-	return foundOffer{offerName(r.Listed), r.Party.Record.Name, r.Company, r.Title, gives(r.Offer), r.Expires.UTC(), r.Wishes, r.Tags,
-		r.Words(), r.Text()}
+	return foundOffer{offerName(r.Listed), r.Party.Record.Name, r.Company, r.Title, gives(r.Offer), r.Expires.UTC(),
+		r.Wishes, r.Tags, r.Words(), r.Text()}
 }
 
 func newOfferFindCommand(a *app) *cobra.Command {

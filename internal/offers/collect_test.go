@@ -44,8 +44,9 @@ func idOf(name string) registry.ID {
 
 // line returns an offer of the company with this domain.
 func line(domain, id string, valid time.Duration) string {
-	l := grant.Listing{ID: id, Title: "Coffee", Tags: []string{"coffee"}, Ask: grant.Ask{Life: 30, RedirectURI: "https://" + domain + "/",
-		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose}}}
+	l := grant.Listing{ID: id, Title: "Coffee", Tags: []string{"coffee"}, Ask: grant.Ask{Life: 30,
+		RedirectURI: "https://" + domain + "/",
+		Permission:  grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose}}}
 	return must(l.Sign(grant.Signer{ID: idOf(domain), KeyID: "sign-1", Key: key}, time.Now(), valid)).Text() + "\n"
 }
 
@@ -114,9 +115,10 @@ func (w *world) Prove(_ context.Context, id registry.ID) (*resolver.Result, erro
 	if domain == w.suspended {
 		standing = registry.OrgSuspended
 	}
-	record := fmt.Sprintf(`{"kind":"organisation","name":"Shop","jurisdiction":"xz","domain":%q,"roles":["recipient"],"rotation":[%q],`+
-		`"keys":[{"id":"sign-1","key":%[2]q,"use":["sign"]}]}`, domain, key.Public().Multikey())
-	return &resolver.Result{ID: id, Status: registry.Active, Record: []byte(record), Organisation: &wire.Standing{Status: standing, Epoch: 1},
+	record := fmt.Sprintf(`{"kind":"organisation","name":"Shop","jurisdiction":"xz","domain":%q,"roles":["recipient"],`+
+		`"rotation":[%q],"keys":[{"id":"sign-1","key":%[2]q,"use":["sign"]}]}`, domain, key.Public().Multikey())
+	return &resolver.Result{ID: id, Status: registry.Active, Record: []byte(record),
+		Organisation:   &wire.Standing{Status: standing, Epoch: 1},
 		AccreditedUses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}}}}, nil
 }
 

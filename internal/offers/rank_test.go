@@ -29,7 +29,8 @@ func TestMatchingVectors(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal(must(os.ReadFile("testdata/vectors.json")), &vectors, json.MatchCaseInsensitiveNames(true)); err != nil {
+	text := must(os.ReadFile("testdata/vectors.json"))
+	if err := json.Unmarshal(text, &vectors, json.MatchCaseInsensitiveNames(true)); err != nil {
 		t.Fatal(err)
 	}
 	for text, want := range vectors.Words {

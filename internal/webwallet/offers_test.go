@@ -20,12 +20,14 @@ func TestTheListOfOffersIsTheSameForAll(t *testing.T) {
 	if empty.Body.String() != `{"v":1,"companies":[]}` || get(h, LocalName+offers.Path+"?tag=bicycle").Code != 400 {
 		t.Errorf("got %s, or a query is answered", empty.Body)
 	}
-	h.publishOffers(offers.List{V: 1, Companies: []offers.Company{{Record: []byte("{}"), Offers: []string{strings.Repeat("x", 5000)}}}})
+	company := offers.Company{Record: []byte("{}"), Offers: []string{strings.Repeat("x", 5000)}}
+	h.publishOffers(offers.List{V: 1, Companies: []offers.Company{company}})
 	packed := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", empty.Header().Get("Etag"))
 	if packed.Code != 200 || packed.Header().Get("Content-Encoding") != "gzip" || packed.Body.Len() > 1000 {
 		t.Errorf("a new list: got %d with %d bytes", packed.Code, packed.Body.Len())
 	}
-	if again := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", packed.Header().Get("Etag")); again.Code != 304 {
+	again := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", packed.Header().Get("Etag"))
+	if again.Code != 304 {
 		t.Errorf("the same list: got %d", again.Code)
 	}
 }

@@ -1,14 +1,16 @@
 // Measures how long Chromium takes to match the offers of a full list. Run: node bench-offers.mjs [OFFERS].
 // Each round has a page of its own, so no code is warm. The exit code is 1 if the median is above 200 ms for 10,000 offers.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { generateKey } from '../../registry/client/js/index.js';
 import { signText } from '../../registry/client/js/jws.js';
 import { phone, test } from './lib/index.mjs';
 
 const count = Number(process.argv[2] ?? 10_000);
-const rounds = 7;
+const rounds = 5;
 
 let seed = 1;
 const below = (n) => (seed = (seed * 48271) % 2147483647) % n;
@@ -51,30 +53,34 @@ async function measure(hers) {
   const ranked = rankOffers(offers, hers);
   times.push(performance.now());
   const matched = ranked.filter(({ wishes, tags }) => wishes.length + tags.length > 0).length;
-  return { offers: ranked.length, matched, ms: [times[1] - times[0], times[2] - times[1], times[3] - times[2], times[3] - times[0]] };
+  const ms = [times[1] - times[0], times[2] - times[1], times[3] - times[2], times[3] - times[0]];
+  return { offers: ranked.length, matched, ms };
 }
 
-test(`${count} offers, 100 wishes, 100 tags`, async () => {
+test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
   const list = await makeList();
-  const hers = { tags: Array.from({ length: 100 }, word), wishes: Array.from({ length: 100 }, () => ({ text: `a red ${word()}` })) };
+  const server = createServer(({ url }, answer) => {
+    if (!/^\/registry\/client\/js\/\w+\.js$/.test(url)) return answer.end(url === '/v1/offers' ? list : '');
+    return answer.setHeader('content-type', 'text/javascript').end(readFileSync(new URL(`../..${url}`, import.meta.url)));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  const hers = { tags: Array.from({ length: 100 }, word),
+    wishes: Array.from({ length: 100 }, () => ({ text: `a red ${word()}` })) };
   const results = [];
   for (let i = 0; i < rounds; i++) {
     const { page } = await phone();
-    await page.route('**', (route) => { // so nothing leaves the browser
-      const { pathname } = new URL(route.request().url());
-      if (!pathname.endsWith('.js')) return route.fulfill({ body: pathname === '/v1/offers' ? list : '' });
-      return route.fulfill({ contentType: 'text/javascript', body: readFileSync(new URL(`../..${pathname}`, import.meta.url)) });
-    });
-    await page.goto('http://localhost/');
+    await page.goto(`http://localhost:${server.address().port}/`);
     results.push(await page.evaluate(measure, hers));
     await page.close();
   }
   const [{ offers, matched }] = results;
   assert.ok(offers === count && matched > 0 && matched < count, `${offers} offers were read, and ${matched} match`);
   const megabytes = (bytes) => (bytes / 1e6).toFixed(1);
-  console.log(`the list has ${megabytes(list.length)} MB, ${megabytes(gzipSync(list).length)} compressed; ${matched} offers match`);
+  console.log(`the list has ${megabytes(list.length)} MB, ${megabytes(gzipSync(list).length)} compressed; ${matched} match`);
   console.log(`ms: least, median and most of ${rounds} pages`);
-  const medians = ['JSON.parse of the list (the reference)', 'decoding the offers', 'matching and ranking', 'all'].map((name, i) => {
+  const steps = ['JSON.parse of the list (the reference)', 'decoding the offers', 'matching and ranking', 'all'];
+  const medians = steps.map((name, i) => {
     const ms = results.map((result) => Math.round(result.ms[i])).sort((a, b) => a - b);
     console.log(name.padEnd(40), ms[0], ms[rounds >> 1], ms.at(-1));
     return ms[rounds >> 1];

@@ -6,7 +6,8 @@ import { signText } from '../../../registry/client/js/jws.js'
 import { csvOf, linesOf, totalOf } from '../page/model/statement.js'
 import { seal, unseal } from '../page/model/wishes.js'
 
-const { words, rank, statement } = JSON.parse(readFileSync(new URL('../../offers/testdata/vectors.json', import.meta.url), 'utf8'))
+const { words, rank, statement } =
+  JSON.parse(readFileSync(new URL('../../offers/testdata/vectors.json', import.meta.url), 'utf8'))
 const [day, now] = [86400, 1795000000]
 const [id, key] = [`did:dcann:xz:bciq${'a'.repeat(52)}`, await client.generateKey()]
 const use = { purpose: ['https://w3id.org/dpv#ServicePersonalisation'], class: ['https://w3id.org/dpv/pd#Interest'] }
@@ -49,7 +50,8 @@ ok(offer.nonce !== new client.Offer(offer.text).nonce)
 same(client.offerIdOf(offer.approve({ provider: id, paths: ['s/1'], epoch: 1, now })), 'bike')
 same(offer.approved({ name: 'g', content: { aud: 'p' } }), 'https://shop.example/back?provider=p&grant=g')
 
-const lines = linesOf(statement.grants.map(({ name, company, id, nonce, replaces, days, gives, end, accesses = 0, incomplete }) => ({
+const lines = linesOf(statement.grants.map((
+  { name, company, id, nonce, replaces, days, gives, end, accesses = 0, incomplete }) => ({
   name, company, accesses, end: end && end * day, complete: !incomplete,
   content: { grantee: { id }, nonce, replaces, iat: days[0] * day, exp: days[1] * day, consideration: gives },
 })), statement.now)

@@ -29,10 +29,12 @@ async function parts(lines) {
   for (const line of lines) companies.set(line.content.grantee.id, [...(companies.get(line.content.grantee.id) ?? []), line])
   return [
     total.partial && notice('warning', t('statement.partial'), ' ', h('a', { href: '#/looked' }, t('tab.looked'))),
-    total.sums.size > 0 && card(h('div', null, note(t('owed')), h('p', { class: 'figure' }, amounts(total))), note(t('owed.note'))),
+    total.sums.size > 0 && card(
+      h('div', null, note(t('owed')), h('p', { class: 'figure' }, amounts(total))), note(t('owed.note'))),
     await Promise.all([...companies.values()].map(async (own) => {
       const sum = totalOf(own)
-      return section(dotted(granteeName(own[0]), sum.sums.size > 0 && amounts(sum)), await paged(own, (some) => some.map(lineRow)))
+      const name = granteeName(/** @type {any} */ (own[0]))
+      return section(dotted(name, sum.sums.size > 0 && amounts(sum)), await paged(own, (some) => some.map(lineRow)))
     })),
     actions(button(t('looked.table'), () => download(`${t('statement.file')}.csv`, csvOf(lines)), { icon: 'download' })),
     note(t('statement.rules')),

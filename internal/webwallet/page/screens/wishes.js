@@ -34,7 +34,8 @@ function wishRow(session, { text, until }, today) {
   }
   return row({
     title: text,
-    detail: until ? t(until < today ? 'wishes.over' : 'grant.until', { date: date(new Date(`${until}T12:00`)) }) : t('wishes.open'),
+    detail: !until ? t('wishes.open')
+      : t(until < today ? 'wishes.over' : 'grant.until', { date: date(new Date(`${until}T12:00`)) }),
     end: button(t('wishes.remove'), remove, { label: `${t('wishes.remove')}: ${text}` }),
   })
 }
