@@ -42,11 +42,15 @@ async function makeList() {
   return JSON.stringify({ v: 1, companies });
 }
 
-async function measure(hers) {
-  const { readOffers, rankOffers } = await import('/registry/client/js/matching.js');
-  const text = await (await fetch('/v1/offers')).text();
+async function load() {
+  window.matching = await import('/registry/client/js/matching.js');
+  window.text = await (await fetch('/v1/offers')).text();
+}
+
+function measure(hers) {
+  const { readOffers, rankOffers } = window.matching;
   const times = [performance.now()];
-  const list = JSON.parse(text);
+  const list = JSON.parse(window.text);
   times.push(performance.now());
   const offers = readOffers(list);
   times.push(performance.now());
@@ -69,9 +73,14 @@ test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
     wishes: Array.from({ length: 100 }, () => ({ text: `a red ${word()}` })) };
   const results = [];
   for (let i = 0; i < rounds; i++) {
-    const { page } = await phone();
+    const { page, cdp } = await phone();
     await page.goto(`http://localhost:${server.address().port}/`);
+    await page.evaluate(load);
+    await cdp.send('Performance.enable', { timeDomain: 'threadTicks' });
+    const used = async () => (await cdp.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'ThreadTime').value;
+    const before = await used();
     results.push(await page.evaluate(measure, hers));
+    results[i].ms.push(1000 * (await used() - before));
     await page.close();
   }
   const [{ offers, matched }] = results;
@@ -79,7 +88,8 @@ test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
   const megabytes = (bytes) => (bytes / 1e6).toFixed(1);
   console.log(`the list has ${megabytes(list.length)} MB, ${megabytes(gzipSync(list).length)} compressed; ${matched} match`);
   console.log(`ms: least, median and most of ${rounds} pages`);
-  const steps = ['JSON.parse of the list (the reference)', 'decoding the offers', 'matching and ranking', 'all'];
+  const steps = ['JSON.parse of the list (the reference)', 'decoding the offers', 'matching and ranking', 'all',
+    'all, as processor time of the page'];
   const medians = steps.map((name, i) => {
     const ms = results.map((result) => Math.round(result.ms[i])).sort((a, b) => a - b);
     console.log(name.padEnd(40), ms[0], ms[rounds >> 1], ms.at(-1));

@@ -21,13 +21,33 @@ import { daysOf } from './permission.js'
  */
 
 const isASCII = (/** @type {string} */ text) => !/[^ -~]/.test(text)
+const isText = (/** @type {unknown} */ value) => typeof value === 'string'
 const decoder = new TextDecoder()
 
-/** fromBase64 is strict, and too slow for thousands of offers. @param {string} text */
-function payloadOf(text) {
-  const part = text.slice(text.indexOf('.') + 1, text.lastIndexOf('.'))
-  const bytes = atob(part.replaceAll('-', '+').replaceAll('_', '/'))
-  return JSON.parse(isASCII(bytes) ? bytes : decoder.decode(Uint8Array.from(bytes, (c) => c.charCodeAt(0))))
+const bytes = new Uint8Array(20 * 8192) // the offers of a company are no longer
+
+/**
+ * The payloads of a company's offers; undefined for one that cannot be read. They are decoded as one JSON array, which is much
+ * faster. So is setFromBase64, which older browsers lack.
+ * @param {any[]} texts @returns {any[]}
+ */
+function payloadsOf(texts) {
+  try {
+    let end = 0
+    for (const text of texts) {
+      const part = text.slice(text.indexOf('.') + 1, text.lastIndexOf('.'))
+      const written = /** @type {any} */ (bytes.subarray(end)).setFromBase64?.(part, { alphabet: 'base64url' }).written
+      const binary = written === undefined ? atob(part.replaceAll('-', '+').replaceAll('_', '/')) : ''
+      for (let i = 0; i < binary.length; i++) bytes[end + i] = binary.charCodeAt(i)
+      end += written ?? binary.length
+      bytes[end++] = 0x2c // a comma
+    }
+    const payloads = JSON.parse(`[${decoder.decode(bytes.subarray(0, end))}0]`)
+    if (payloads.length === texts.length + 1) return payloads
+  } catch {
+    // One of them is no offer.
+  }
+  return texts.length > 1 ? texts.map((text) => payloadsOf([text])[0]) : []
 }
 
 /**
@@ -40,20 +60,20 @@ export function readOffers(list, now = Date.now() / 1000) {
   demand(list?.v === 1 && Array.isArray(list.companies), 'expected a list of offers')
   /** @type {Listed[]} */
   const all = []
-  for (const { offers, ...company } of list.companies)
-    for (const text of Array.isArray(offers) ? offers.slice(0, 20) : []) {
-      try {
-        const { iss, id, exp, title, tags, authorization_details: [{ life, consideration }] } = payloadOf(text)
-        const days = daysOf(life)
-        const worth = worthOf(consideration, days)
-        const currency = (worth > 0 && consideration.currency) || ''
-        const good = [id, title, currency, ...tags].every((value) => typeof value === 'string') && Array.isArray(tags)
-        if (good && iss === company.id && now < exp && worth >= 0)
-          all.push({ text, company, id, title, tags, days, worth, currency })
-      } catch {
-        // It is no offer.
-      }
+  for (const { offers, ...company } of list.companies) {
+    const texts = Array.isArray(offers) ? offers.slice(0, 20) : []
+    const payloads = payloadsOf(texts)
+    for (let i = 0; i < texts.length; i++) {
+      const { iss, id, exp, title, tags, authorization_details: details } = payloads[i] ?? {}
+      const { life, consideration } = details?.[0] ?? {}
+      const days = daysOf(life)
+      const worth = worthOf(consideration, days)
+      const currency = (worth > 0 && consideration.currency) || ''
+      const good = isText(id) && isText(title) && isText(currency) && Array.isArray(tags) && tags.every(isText)
+      if (good && iss === company.id && now < exp && worth >= 0)
+        all.push({ text: texts[i], company, id, title, tags, days, worth, currency })
     }
+  }
   return all
 }
 
@@ -102,25 +122,32 @@ export function rankOffers(offers, { tags = [], wishes = [], today = new Date().
   const wished = wishes.filter(({ until }) => !until || until >= today).map(({ text }) => ({ text, words: wordsOf(text) }))
   const byWord = index(wished.flatMap(({ words }, at) => words.map((word) => /** @type {[string, number]} */ ([word, at]))))
   const byTag = index([...new Set(tags)].map((tag) => [stem(tag), tag]))
+  /** @type {(candidates: number[], tags: string[], words: string[]) => string[]} */
+  const fitting = (candidates, tags, words) => candidates.sort((a, b) => a - b).map((at) => wished[at])
+    .filter((wish) => wish.words.some((w) => tags.includes(w)) || wish.words.every((w) => words.includes(w))).map((w) => w.text)
   /** @type {Map<string, number>} how many offers pay in each currency */
   const uses = new Map()
   const ranked = offers.map((offer) => {
     if (offer.currency) uses.set(offer.currency, (uses.get(offer.currency) ?? 0) + 1)
     const own = offer.tags.map(stem)
     const words = wished.length > 0 ? wordsOf(`${offer.title} ${offer.tags.join(' ')}`) : []
-    const fits = (/** @type {string[]} */ wish) => wish.some((w) => own.includes(w)) || wish.every((w) => words.includes(w))
-    const candidates = lookUp(byWord, words).filter((at) => fits(wished[at].words)).sort((a, b) => a - b)
-    return { offer, wishes: candidates.map((at) => wished[at].text), tags: lookUp(byTag, own).sort() }
+    const candidates = lookUp(byWord, words)
+    const tags = lookUp(byTag, own)
+    return { offer, wishes: candidates.length > 0 ? fitting(candidates, own, words) : [], tags: tags[1] ? tags.sort() : tags }
   })
   return ranked.sort(({ offer: a }, { offer: b }) =>
     (a.currency !== b.currency && ((uses.get(b.currency) ?? 0) - (uses.get(a.currency) ?? 0) || compare(a.currency, b.currency)))
-    || b.worth - a.worth || a.days - b.days || compare(a.company.id, b.company.id) || compare(a.id, b.id))
+    || b.worth - a.worth || a.days - b.days || (a.company !== b.company && compare(a.company.id, b.company.id))
+    || compare(a.id, b.id))
 }
 
 /** The values of some keys, each once. @template T @param {Map<string, T[]>} map @param {string[]} keys */
 function lookUp(map, keys) {
   /** @type {T[]} */
   const found = []
-  for (const key of keys) for (const value of map.get(key) ?? []) if (!found.includes(value)) found.push(value)
+  for (let i = 0; i < keys.length; i++) {
+    const values = map.get(keys[i])
+    if (values) found.push(...values.filter((value) => !found.includes(value)))
+  }
   return found
 }
