@@ -1,49 +1,62 @@
 #!/usr/bin/env bash
-# Measures a registry of one node, or of three, and prints a table. The table compares each figure with the
-# one that the design wants the registry to reach (DESIGN 15).
+# Measures a registry, and prints a table that compares each figure with its target (DESIGN 15).
 #
-#   scripts/bench.sh [--cluster | --log] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-k DIR | -u DIR]
+#   scripts/bench.sh [MODE] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-b BINARY] [-k DIR | -u DIR] [ROW…]
 #
-#   --cluster  measure three nodes on this machine, instead of one
+#   no mode    measure one node
+#   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
-#   -n  passports in the large registry (default 1000000; the design's figures are for 10000000). With
+#   --table    measure the first table of docs/performance.md, by turns with an earlier release. ROW is hot,
+#              random, creates, batch or restart; the default is all of them
+#   --size     measure costs at each power of ten from -s to -n passports, and draw DIR/size.svg
+#   --profile  write scripts/release/cpu.pprof, the profile that guides the compiler in a release
+#   -n  passports in the large registry (default 1000000; with --table and --size 10000000). With
 #       --cluster, a single node is filled with them, and two others then join it; 0 leaves this part out
-#   -s  passports in the small registry. Without --cluster, the large registry is compared with it (default
-#       100000); with --cluster, it is the registry of the three nodes (default 20000); 0 leaves this part out
-#   -d  seconds that each measurement takes (default 10)
-#   -r  rounds (default 5); each figure is the median of them
+#   -s  passports in the small registry (default 100000). With --cluster, it is the registry of the three nodes
+#       (default 20000; 0 leaves this part out), as with --profile (default 100000); with --table, the one that is
+#       read (default 400000); with --size, the smallest (default 10000)
+#   -d  seconds that each measurement takes (default 10; with --table and --size 3)
+#   -r  rounds (default 5; with --size 3); each figure is the median of them
 #   -l  with --cluster: how often the leader is killed (default 5)
+#   -b  measure this dcann, instead of building one
 #   -k  keep everything in DIR, to be used again
-#   -u  use DIR, which an earlier run with or without --cluster kept: the large registry is not filled again
+#   -u  use DIR, which an earlier run kept: its registries are not filled again
 #
 # If a figure has a reference, both are measured in the same run by turns: node, reference, node, … The table
 # then shows the median of the rounds' ratios, and beside it the medians of both. Only answers with a 2xx
 # status count. With one node, a single error fails the run. With three, the table shows the refused requests
 # beside the figure. The nodes run as shipped, on loopback, and share the machine with the programs that make
-# the load. Passports are made over HTTP, by their own signed operations. The script ends every process that it
-# starts. It removes all files that it wrote, except with -k and -u.
+# the load. Passports are made over HTTP, by their own signed operations; only with --size and in the row
+# restart, scripts/bench/grow makes most of them. The script ends every process that it starts. It removes all files
+# that it wrote, except with -k and -u.
 set -euo pipefail
 
 usage() { sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 2; }
 
-kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse=''
-[ "${1:-}" != --cluster ] || { kind=three; shift; }
-[ "${1:-}" != --log ] || { kind=log; shift; }
-while getopts 'n:s:d:r:l:k:u:h' option; do
+kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse='' given=''
+case ${1:-} in
+  --cluster) kind=three; shift ;;
+  --log) kind=log; shift ;;
+  --table) kind=table n=10000000 duration=3; shift ;;
+  --size) kind=size n=10000000 duration=3 rounds=3; shift ;;
+  --profile) kind=profile; shift ;;
+esac
+while getopts 'n:s:d:r:l:b:k:u:h' option; do
   case $option in
     n) n=$OPTARG ;;
     s) small=$OPTARG ;;
     d) duration=${OPTARG%s} ;;
     r) rounds=$OPTARG ;;
     l) kills=$OPTARG ;;
+    b) given=$(realpath -e "$OPTARG") ;;
     k) keep=$OPTARG ;;
     u) reuse=$OPTARG ;;
     *) usage ;;
   esac
 done
 shift $((OPTIND - 1))
-[ $# = 0 ] || usage
-if [ $kind = one ] && { [ "$n" = 0 ] || [ "$small" = 0 ]; }; then
+[ $# = 0 ] || [ $kind = table ] || usage
+if [ $kind != three ] && [ $kind != log ] && { [ "$n" = 0 ] || [ "$small" = 0 ]; }; then
   echo "bench.sh: -n and -s can be 0 only with --cluster" >&2
   exit 2
 fi
@@ -80,6 +93,9 @@ trap finish EXIT
 trap 'exit 130' INT TERM
 
 # --- small things ---
+
+# build PACKAGE …: puts these programs of the repository into bin
+build() { (cd "$repository" && go build -o "$bin" "$@"); }
 
 median() { sort -g | awk '{v[NR]=$1} END {print NR%2 ? v[(NR+1)/2] : (v[NR/2]+v[NR/2+1])/2}'; }
 most() { sort -g | tail -n 1; }
@@ -118,14 +134,8 @@ create_cost() {
 }
 
 # per_request TICKS REPORT: µs for each answered request
-per_request() { awk -v t="$1" -v hz="$(getconf CLK_TCK)" -v n="$(field requests <"$2")" 'BEGIN {print n ? t / hz * 1e6 / n : 0}'; }
-
-# cost_row WHAT REACH LINE …: a row from the lines of create_cost
-cost_row() {
-  local cost unit
-  cost=$(column 1 "${@:3}") unit=$(column 2 "${@:3}")
-  row "$1" "$2 Ed25519 verifications" "$(ratio "$cost" "$unit")" "$(whole "$cost") µs of $unit µs, at $(whole "$(column 3 "${@:3}")")/s"
-}
+per_request() { micros "$1" "$(field requests <"$2")"; }
+micros() { awk -v t="$1" -v hz="$(getconf CLK_TCK)" -v n="$2" 'BEGIN {print n ? t / hz * 1e6 / n : 0}'; }
 
 # paired NODES REFERENCES: the median of the rounds' ratios. Both are names of arrays. What slows a round down,
 # slows both of its measurements down.
@@ -146,8 +156,34 @@ ticks() { awk '{sum += $14 + $15} END {print sum}' $(printf '/proc/%s/stat ' "$@
 # the number of requests that failed
 wrk_report() {
   local answered seconds bad p50 p99
-  read -r _ answered seconds bad p50 p99 < <(wrk -t1 -c"$4" -d"$5s" -s "$repository/scripts/bench/resolve.lua" "http://$1" -- "$2" "$3" ${6:+"$6"} | grep ^RESULT)
+  read -r _ answered seconds bad p50 p99 < <(wrk_result "$@")
   awk -v a="$answered" -v s="$seconds" -v x="$p50" -v y="$p99" -v b="$bad" 'BEGIN {print a/s, x, y, b}'
+}
+
+wrk_result() { wrk -t1 -c"$4" -d"$5s" -s "$repository/scripts/bench/resolve.lua" "http://$1" -- "$2" "$3" ${6:+"$6"} | grep ^RESULT; }
+
+# resolve_cost ADDRESS IDS PID: prints the processor time that this process uses for a random resolve, in µs
+resolve_cost() {
+  local before answered bad
+  before=$(ticks "$3")
+  read -r _ answered _ bad _ < <(wrk_result "$1" "$2" uniform 32 "$duration")
+  [ "$bad" = 0 ] || die "$bad requests to $1 were not answered with a success"
+  micros $(($(ticks "$3") - before)) "$answered"
+}
+
+# write_cost ADDRESS COUNT PID …: sends up to COUNT creates over 256 connections. Prints the processor time that these
+# processes use for one, in µs, with the flushes and compactions that follow, and creates a second.
+write_cost() {
+  local before last=0
+  before=$(ticks "${@:3}")
+  bench_at "$1" write --provider "$provider" --country xz --conns 256 --duration "${duration}s" --presign "$2" >"$base/report" 2>/dev/null
+  errorless "$base/report"
+  for _ in $(seq 40); do
+    [ $(($(ticks "${@:3}") - last)) -gt 5 ] || break
+    last=$(ticks "${@:3}")
+    sleep 0.5
+  done
+  echo "$(per_request $(($(ticks "${@:3}") - before)) "$base/report") $(field perSecond <"$base/report")"
 }
 
 # wrk_run ADDRESS IDS DIST CONNECTIONS SECONDS: prints requests a second; ends the run if any request failed
@@ -176,9 +212,9 @@ table() {
 
 # --- a single node ---
 
-start_node() {
+start_node() { # DATA [DCANN]
   rm -f "$base/ready.json"
-  "$bin/dcann" serve --dev --country xz --data "$1" --http "${http:-127.0.0.1:0}" --ready-file "$base/ready.json" >"$base/node.log" 2>&1 &
+  "${2:-$bin/dcann}" serve --dev --country xz --data "$1" --http "${http:-127.0.0.1:0}" --ready-file "$base/ready.json" >"$base/node.log" 2>&1 &
   node_pid=$!
 }
 
@@ -216,12 +252,47 @@ fill() {
   say "filled to $4 passports at $(whole "$fill_rate") a second"
 }
 
+# start_echo IDS [FLAG …]: starts the reference, which answers as the node does for the first of IDS; sets echo_http
+start_echo() {
+  : >"$base/echo.log"
+  "$bin/echo" -node "http://$http" -id "$(head -n 1 "$1")" "${@:2}" >"$base/echo.log" 2>&1 &
+  pids[echo]=$!
+  for _ in $(seq 100); do
+    echo_http=$(sed -n 's/^http:\/\///p' "$base/echo.log")
+    if [ -n "$echo_http" ]; then return; fi
+    sleep 0.1
+  done
+  die "the reference does not start: $(cat "$base/echo.log")"
+}
+
+# restarts DATA IDS SIGNAL: sets first_read, milliseconds from start to the first bounded read; leaves the
+# node running
+restarts() {
+  local began all=()
+  for _ in 1 2 3; do
+    # Something that is not yet flushed, as a node in use always has.
+    bench write --provider "$provider" --country xz --duration "${probe}s" --conns 64 --presign 5000 >/dev/null 2>&1
+    stop_node "$3"
+    began=$(date +%s%N)
+    start_node "$1"
+    all+=("$(bench first --id "$(head -n 1 "$2")" --since "$began" --patience 300s)")
+  done
+  say "  after $3: ${all[*]} ms"
+  first_read=$(printf '%s\n' "${all[@]}" | median)
+}
+
+resident() { awk '/^VmHWM/ {print int($2 / 1024)}' "/proc/$node_pid/status"; }
+
 # --- the run ---
 
 command -v wrk >/dev/null || { apt-get update -qq && apt-get install -qq -y --no-install-recommends wrk >/dev/null; }
 mkdir -p "$bin"
 say "building"
-(cd "$repository" && go build -o "$bin" ./cmd/dcann ./scripts/bench/disk ./scripts/bench/echo ./scripts/bench/etcd ./scripts/bench/raft ./scripts/bench/verify)
+rm -f "$bin/dcann"
+if [ -n "$given" ]; then ln -s "$given" "$bin/dcann"; else build ./cmd/dcann; fi
+case $kind in
+  one | three | log) build ./scripts/bench/{disk,echo,raft,verify} ;;
+esac
 say "$(nproc) processors, $(awk '/MemTotal/ {printf "%.0f GB", $2/1e6}' /proc/meminfo), $(go version | cut -d' ' -f3), $("$bin/dcann" version)"
 
 . "$repository/scripts/bench/$kind.sh"

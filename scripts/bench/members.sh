@@ -1,4 +1,5 @@
-# How to run several nodes on this machine. Read by three.sh and log.sh.
+# How to run several nodes on this machine. Read by the scripts beside it. They run the program in the variable
+# dcann, if that is set.
 
 declare -A address=() web=() socket=() taken=()
 
@@ -25,7 +26,7 @@ urls() { local name list=(); for name in "$@"; do list+=("http://${web[$name]}")
 # start_member DIR NAME [flag …]
 start_member() {
   rm -f "$base/$2.ready"
-  "$bin/dcann" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" "${@:3}" >>"$base/$2.log" 2>&1 &
+  "${dcann:-$bin/dcann}" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" "${@:3}" >>"$base/$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -63,3 +64,56 @@ whole_cluster() {
 }
 
 member_pids() { local name; for name in "$@"; do echo "${pids[$name]}"; done; }
+
+# found DIR PASSPORTS NAME …: these nodes found a registry, and get passports. Sets lead, followers, ids and provider
+found() {
+  local name nodes=()
+  rm -rf "$1"
+  for name in "${@:3}"; do
+    rm -f "$base/$name.log"
+    plan "$name" "$1/$name/data"
+    nodes+=(--node "$(planned "$name")")
+  done
+  "${dcann:-$bin/dcann}" cluster init --dir "$1" --country xz "${nodes[@]}" >/dev/null
+  for name in "${@:3}"; do start_member "$1" "$name"; done
+  for name in "${@:3}"; do await_member "$name"; done
+  whole_cluster "${@:3}"
+  ids=$1/ids
+  bench_at "${web[$lead]}" fill -n "$2" --ids "$ids" --accreditation-key "$1/accreditation.pem" --accept "$((100 < $2 ? 100 : $2))" >"$base/report"
+  provider=$(field provider <"$base/report")
+}
+
+# end_all NAME …: a node that is stopped first hands leadership over, so all are signalled before any is waited for
+end_all() {
+  local name
+  for name in "$@"; do kill "${pids[$name]}"; done
+  for name in "$@"; do end "$name"; done
+}
+
+# start_etcd: three members of etcd, with nothing in them. Sets etcd_urls, and pids of e1, e2 and e3
+start_etcd() {
+  local name cluster=() clients=()
+  for name in e1 e2 e3; do
+    next_port; address[$name]=http://127.0.0.1:$port
+    next_port; web[$name]=http://127.0.0.1:$port
+    cluster+=("$name=${address[$name]}") clients+=("${web[$name]}")
+  done
+  rm -rf "$base/etcd"
+  for name in e1 e2 e3; do
+    etcd --name "$name" --data-dir "$base/etcd/$name" --logger zap --initial-cluster "$(IFS=,; echo "${cluster[*]}")" \
+      --listen-peer-urls "${address[$name]}" --initial-advertise-peer-urls "${address[$name]}" \
+      --listen-client-urls "${web[$name]}" --advertise-client-urls "${web[$name]}" >"$base/$name.log" 2>&1 &
+    pids[$name]=$!
+  done
+  etcd_urls=$(IFS=,; echo "${clients[*]}")
+}
+
+# etcd_puts: prints the processor time of all members for a put of 600 bytes, in µs, and puts a second
+etcd_puts() {
+  local before after
+  before=$(ticks $(member_pids e1 e2 e3))
+  "$bin/etcd" -node "$etcd_urls" -duration "${duration}s" >"$base/report" || die "etcd does not answer: $(tail -n 3 "$base/e1.log")"
+  after=$(ticks $(member_pids e1 e2 e3))
+  errorless "$base/report"
+  echo "$(per_request $((after - before)) "$base/report") $(field perSecond <"$base/report")"
+}

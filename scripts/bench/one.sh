@@ -3,18 +3,6 @@
 small=${small:-100000}
 echo_http='' # host:port of the reference
 
-start_echo() {
-  : >"$base/echo.log"
-  "$bin/echo" -node "http://$http" -id "$(head -n 1 "$1")" -created "$base/created.http" >"$base/echo.log" 2>&1 &
-  pids[echo]=$!
-  for _ in $(seq 100); do
-    echo_http=$(sed -n 's/^http:\/\///p' "$base/echo.log")
-    if [ -n "$echo_http" ]; then return; fi
-    sleep 0.1
-  done
-  die "the reference does not start: $(cat "$base/echo.log")"
-}
-
 stop_echo() { end echo; }
 
 # --- measurements; each prints or stores medians ---
@@ -110,7 +98,9 @@ creates() {
     errorless "$base/report"
     say "  create round $i (µs, µs of a verification, a second): ${all[-1]}"
   done
-  cost_row 'processor time of a create' '≤ 2.5' "${all[@]}"
+  local cost unit
+  cost=$(column 1 "${all[@]}") unit=$(column 2 "${all[@]}")
+  row 'processor time of a create, in Ed25519 verifications' '' "$(ratio "$cost" "$unit")" "$(whole "$cost") µs of $unit µs, at $(whole "$(column 3 "${all[@]}")")/s"
 }
 
 # steady IDS: sets p50 and p99, in µs, of reads at a fixed 5,000 a second
@@ -126,24 +116,6 @@ steady() {
   p99=$(printf '%s\n' "${p99s[@]}" | median)
   say "  5,000 reads a second: median $p50 µs, p99 $p99 µs"
 }
-
-# restarts DATA IDS SIGNAL: sets first_read, milliseconds from start to the first bounded read; leaves the
-# node running
-restarts() {
-  local began all=()
-  for _ in 1 2 3; do
-    # Something that is not yet flushed, as a node in use always has.
-    bench write --provider "$provider" --country xz --duration "${probe}s" --conns 64 --presign 5000 >/dev/null 2>&1
-    stop_node "$3"
-    began=$(date +%s%N)
-    start_node "$1"
-    all+=("$(bench first --id "$(head -n 1 "$2")" --since "$began" --patience 300s)")
-  done
-  say "  after $3: ${all[*]} ms"
-  first_read=$(printf '%s\n' "${all[@]}" | median)
-}
-
-resident() { awk '/^VmHWM/ {print int($2 / 1024)}' "/proc/$node_pid/status"; }
 
 # --- the run ---
 
@@ -165,7 +137,7 @@ data=$base/large ids=$base/large.ids
 fill "$data" "$ids" "$base/filled" "$n"
 settle "$node_pid"
 bench write --provider "$provider" --country xz --presign 1 --sample "$base/created.http" 2>/dev/null
-start_echo "$ids"
+start_echo "$ids" -created "$base/created.http"
 
 steady "$ids"
 row "$n against $small passports: reads at 5,000/s" 'median ≤ 1.5 ×, p99 ≤ 3 ×' \
@@ -173,12 +145,12 @@ row "$n against $small passports: reads at 5,000/s" 'median ≤ 1.5 ×, p99 ≤ 
   "median $(whole "$p50") µs against $(whole "$small_p50") µs, p99 $(whole "$p99") µs against $(whole "$small_p99") µs"
 
 against zipf "$ids"
-row 'hot resolve' '≥ 0.90 of the echo handler' "$of_echo" "$(whole "$node_rate")/s of $(whole "$echo_rate")/s"
+row "frequent resolves, by Zipf's law, against the echo handler" '' "$of_echo" "$(whole "$node_rate")/s of $(whole "$echo_rate")/s"
 
 echo 5 >"/proc/$node_pid/clear_refs"
 against_disk "$data" "$ids"
 memory=$(resident)
-row "random resolve, uniform over $n on disk" '≥ 0.5 of the disk' "$of_disk" "$(whole "$node_rate")/s of $(whole "$disk_rate")/s"
+row "random resolve, uniform over $n on disk, against the disk" '' "$of_disk" "$(whole "$node_rate")/s of $(whole "$disk_rate")/s"
 row 'resident memory meanwhile' '≤ 1024 MiB' "$memory MiB" 'peak'
 
 batches zipf "$ids"
@@ -192,11 +164,6 @@ row "$n against $small passports: write rate" 'slower by ≤ 1.5 ×' "$(ratio "$
 stop_echo
 creates
 
-restarts "$data" "$ids" KILL
-killed=$first_read
-restarts "$data" "$ids" TERM
-stopped=$first_read
-row "restart with $n passports" '≤ 2000 ms' "$(whole "$killed") ms after kill -9" "$(whole "$stopped") ms after a graceful stop"
 stop_node
 
 bench store --data "$data" --compact >"$base/report"

@@ -72,54 +72,6 @@ spread_writes() {
   row "the same spread over all 3 nodes" '' "$(whole "$(column 1 "${all[@]}")")/s" "$1 connections, two thirds of them to nodes that forward$(refusals "$refused")"
 }
 
-# start_etcd: three members of etcd, with nothing in them. Sets etcd_urls, and pids of e1, e2 and e3
-start_etcd() {
-  local name cluster=() clients=()
-  for name in e1 e2 e3; do
-    next_port; address[$name]=http://127.0.0.1:$port
-    next_port; web[$name]=http://127.0.0.1:$port
-    cluster+=("$name=${address[$name]}") clients+=("${web[$name]}")
-  done
-  rm -rf "$base/etcd"
-  for name in e1 e2 e3; do
-    etcd --name "$name" --data-dir "$base/etcd/$name" --logger zap --initial-cluster "$(IFS=,; echo "${cluster[*]}")" \
-      --listen-peer-urls "${address[$name]}" --initial-advertise-peer-urls "${address[$name]}" \
-      --listen-client-urls "${web[$name]}" --advertise-client-urls "${web[$name]}" >"$base/$name.log" 2>&1 &
-    pids[$name]=$!
-  done
-  etcd_urls=$(IFS=,; echo "${clients[*]}")
-}
-
-# etcd_puts: as create_cost, of puts of 600 bytes
-etcd_puts() {
-  local before after
-  before=$(ticks $(member_pids e1 e2 e3))
-  "$bin/etcd" -node "$etcd_urls" -duration "${duration}s" >"$base/report" || die "etcd does not answer: $(tail -n 3 "$base/e1.log")"
-  after=$(ticks $(member_pids e1 e2 e3))
-  errorless "$base/report"
-  echo "$(per_request $((after - before)) "$base/report") - $(field perSecond <"$base/report")"
-}
-
-# creates_against_etcd: what a create costs, and how many a second there are, by turns with the puts of an etcd
-# whose three members have the same machine. Debian's package etcd-server has etcd; without it, its part is left out
-creates_against_etcd() {
-  local i nodes=() puts=() a b name
-  if command -v etcd >/dev/null; then start_etcd; etcd_puts >/dev/null; else say 'ETCD IS NOT INSTALLED (apt install etcd-server): the registry is measured without it'; fi
-  for i in $(seq "$rounds"); do
-    whole_cluster n1 n2 n3
-    nodes+=("$(create_cost "${web[$lead]}" $(member_pids n1 n2 n3))")
-    [ -z "${etcd_urls:-}" ] || puts+=("$(etcd_puts)")
-    say "  create round $i (µs, µs of a verification, a second): ${nodes[-1]}${puts[0]:+; etcd ${puts[-1]}}"
-  done
-  cost_row 'processor time of a create, all 3 nodes' '≤ 4.5' "${nodes[@]}"
-  [ -n "${etcd_urls:-}" ] || { row 'creates against the puts of etcd' '≥ 1' '' 'etcd is not installed'; return 0; }
-  a=$(column 3 "${nodes[@]}") b=$(column 3 "${puts[@]}")
-  row 'creates on 3 nodes, 256 connections' '≥ 1.0 of the puts of etcd' "$(ratio "$a" "$b")" \
-    "$(whole "$a")/s of $(whole "$b")/s; a put of 600 bytes takes $(whole "$(column 1 "${puts[@]}")") µs of all 3 members"
-  for name in e1 e2 e3; do end "$name"; done
-  rm -rf "$base/etcd"
-}
-
 # reads_of NAME WHAT: linearizable against bounded reads of one node, by turns
 reads_of() {
   local sure=() near=() i refused
@@ -181,21 +133,12 @@ leader_kills() {
 }
 
 small_registry() {
-  local name
   say 'three nodes that found a registry'
-  rm -rf "$founded" "$base"/n[123].log "$base/three.ids" "$base/raft"
-  for name in n1 n2 n3; do plan "$name" "$founded/$name/data"; done
-  "$bin/dcann" cluster init --dir "$founded" --country xz --node "$(planned n1)" --node "$(planned n2)" --node "$(planned n3)" >/dev/null
-  for name in n1 n2 n3; do start_member "$founded" "$name"; done
-  for name in n1 n2 n3; do await_member "$name"; done
-  whole_cluster n1 n2 n3
-  ids=$base/three.ids
-  bench_at "${web[$lead]}" fill -n "$small" --ids "$ids" --accreditation-key "$founded/accreditation.pem" --accept "$((100 < small ? 100 : small))" >"$base/report"
-  provider=$(field provider <"$base/report")
+  rm -rf "$base/raft"
+  found "$founded" "$small" n1 n2 n3
   say "filled to $small passports at $(whole "$(field perSecond <"$base/report")") a second, on 3 nodes"
   settle $(member_pids n1 n2 n3)
 
-  creates_against_etcd
   against_raft 256 4
   against_raft 64 1
   spread_writes 256
@@ -204,8 +147,7 @@ small_registry() {
   reads_of "${followers[0]}" follower
   revocations
   leader_kills
-  for name in n1 n2 n3; do kill "${pids[$name]}"; done
-  for name in n1 n2 n3; do end "$name"; done
+  end_all n1 n2 n3
 }
 
 # --- the large registry ---
