@@ -176,7 +176,8 @@ func (r *readAhead) fill(q *queue, g *group, home Registry, fresh bool) {
 }
 
 func (r *readAhead) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
-	node, err := client.New(g.node, client.Options{Transport: cmp.Or(home.Transport, r.options.Transport), Timeout: r.options.Timeout})
+	node, err := client.New(g.node,
+		client.Options{Transport: cmp.Or(home.Transport, r.options.Transport), Timeout: r.options.Timeout})
 	if err != nil {
 		return err
 	}

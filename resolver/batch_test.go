@@ -27,7 +27,8 @@ func (w *world) list() (dids []string) {
 	w.options.Now = func() time.Time { return now.Add(time.Duration(w.ahead.Load())) }
 	w.restart()
 	for i := range 10 {
-		key := registry.Key{ID: fmt.Sprint("grant-", i), Key: rogue.NewKey().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}
+		key := registry.Key{ID: fmt.Sprint("grant-", i), Key: rogue.NewKey().Public().Multikey(),
+			Use: []registry.Use{registry.UseGrant}}
 		dids = append(dids, string(w.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
 	}
 	w.publish()
@@ -178,14 +179,15 @@ func TestAWrongLineSpoilsOnlyItsOwnAnswer(t *testing.T) {
 // What the resolver learns after a bundle was fetched ahead counts as it does for a single resolve.
 func TestABundleFetchedAheadUndoesNothing(t *testing.T) {
 	t.Parallel()
+	withdraw := func(w *world) { w.Accept(false); w.publish() }
 	for name, c := range map[string]struct {
 		meanwhile func(w *world, fork *rogue.Registry)
 		want      string
 	}{
-		"a withdrawal was proved": {func(w *world, _ *rogue.Registry) { w.Accept(false); w.publish(); w.resolves(w.Alice) }, `"withheld"`},
-		"it was forgotten":        {func(w *world, _ *rogue.Registry) { w.Accept(false); w.publish(); _ = w.resolver.Forget(w.Alice) }, `"withheld"`},
-		"it has aged":             {func(w *world, _ *rogue.Registry) { w.Accept(false); w.publish(); w.pass(groupLife) }, `"withheld"`},
-		"the log has forked": {func(w *world, fork *rogue.Registry) {
+		"proved more": {func(w *world, _ *rogue.Registry) { withdraw(w); w.resolves(w.Alice) }, `"withheld"`},
+		"forgotten":   {func(w *world, _ *rogue.Registry) { withdraw(w); _ = w.resolver.Forget(w.Alice) }, `"withheld"`},
+		"aged":        {func(w *world, _ *rogue.Registry) { withdraw(w); w.pass(groupLife) }, `"withheld"`},
+		"a fork": {func(w *world, fork *rogue.Registry) {
 			v := w.publish()
 			fork.Grow(9)
 			w.node.Show(fork.Seal())

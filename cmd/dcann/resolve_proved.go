@@ -109,7 +109,8 @@ func (p *proving) resolve(ctx context.Context, id registry.ID, retry time.Durati
 }
 
 // resolveIn is resolve for an identifier of a batch, which can be nil.
-func (p *proving) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID, retry time.Duration) (*resolver.Result, error) {
+func (p *proving) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID,
+	retry time.Duration) (*resolver.Result, error) {
 	var current bool
 	q := resolver.Query{Hint: p.hint, Batch: batch, Miss: func(country registry.Country) error {
 		current = p.awaitSeal(ctx, country)
@@ -216,7 +217,8 @@ func (p *proving) each(keepGoing bool) listResolver {
 		}
 		batch := p.resolver.NewBatch(dids)
 		defer batch.Close()
-		return inOrder(ctx, items, provingAtOnce, func(ctx context.Context, it item) (answer, error) { return one(ctx, batch, it) }, report)
+		return inOrder(ctx, items, provingAtOnce,
+			func(ctx context.Context, it item) (answer, error) { return one(ctx, batch, it) }, report)
 	}
 }
 

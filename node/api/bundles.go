@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// usualPart is about how many bytes the line of a passport with one strand has.
+const usualPart = 5 << 10
+
 var errPageFull = errors.New("the page is full")
 
 // bundles answers POST /v1/bundles. The answer is a page: it waits for its turn, and rests on a busy machine.
@@ -67,7 +70,7 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page.
 func (s *Server) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
-	p.contentType = valueNDJSON
+	p.contentType, p.body = valueNDJSON, make([]byte, 0, len(ids)*usualPart)
 	lines, read := 0, 0
 	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {

@@ -1,0 +1,84 @@
+package state
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+)
+
+// draw sets v to a value that a row may have. Lists and pointers can be nil or empty, and numbers have all lengths.
+func draw(r *rand.Rand, v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if f := v.Type().Field(i); f.IsExported() && f.Tag.Get("cbor") != "-" {
+				draw(r, v.Field(i))
+			}
+		}
+	case reflect.Pointer:
+		if r.IntN(4) > 0 {
+			v.Set(reflect.New(v.Type().Elem()))
+			draw(r, v.Elem())
+		}
+	case reflect.Slice, reflect.Array:
+		if n := r.IntN(4) - 1; n >= 0 && v.Kind() == reflect.Slice {
+			v.Set(reflect.MakeSlice(v.Type(), n, n))
+		}
+		for i := range v.Len() {
+			draw(r, v.Index(i))
+		}
+	case reflect.String:
+		v.SetString(string(bytes.Repeat([]byte("é"), r.IntN(15))))
+	case reflect.Bool:
+		v.SetBool(r.IntN(2) == 0)
+	case reflect.Int64:
+		v.SetInt(r.Int64() >> r.IntN(64))
+	default:
+		v.SetUint(r.Uint64() >> r.IntN(64))
+	}
+}
+
+func drawnRow(t testing.TB, r *rand.Rand) []byte {
+	var row recordRow
+	draw(r, reflect.ValueOf(&row).Elem())
+	value, err := encodeRow(&row)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return value[1:]
+}
+
+// readsAsTheLibrary reports whether readRecordRow takes the value.
+func readsAsTheLibrary(t *testing.T, value []byte) bool {
+	var got, want recordRow
+	took := readRecordRow(value, &got)
+	if err := modes.dec.Unmarshal(value, &want); took && (err != nil || !reflect.DeepEqual(got, want)) {
+		t.Fatalf("%x is read as %+v: expected %+v, error %v", value, got, want, err)
+	}
+	return took
+}
+
+func TestARecordRowIsReadAsTheLibraryDoes(t *testing.T) {
+	t.Parallel()
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 200 {
+		value := drawnRow(t, r)
+		if !readsAsTheLibrary(t, value) {
+			t.Fatalf("%x is left to the library: does recordrow.go know all fields?", value)
+		}
+		for range 20 {
+			damaged := bytes.Clone(value)
+			damaged[r.IntN(len(value))] = byte(r.Uint32())
+			readsAsTheLibrary(t, damaged)
+		}
+		if readsAsTheLibrary(t, value[:r.IntN(len(value))]) || readsAsTheLibrary(t, append(value, 0)) {
+			t.Fatalf("%x is read with another length", value)
+		}
+	}
+}
+
+func FuzzRecordRow(f *testing.F) {
+	f.Add(drawnRow(f, rand.New(rand.NewPCG(1, 2))))
+	f.Fuzz(func(t *testing.T, value []byte) { readsAsTheLibrary(t, value) })
+}
