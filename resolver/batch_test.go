@@ -202,6 +202,7 @@ func TestABundleFetchedAheadUndoesNothing(t *testing.T) {
 		w.publish()
 		w.options.Refresh = -1
 		w.restart()
+		w.resolves(w.Vault) // or its own bundle would show what has happened
 		got := w.verdicts(w.resolver, dids, true, func(did string) {
 			if did == string(w.Alice) {
 				c.meanwhile(w, fork)
