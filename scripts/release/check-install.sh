@@ -101,8 +101,8 @@ check_deb() {
   check_installed
   story
   block 'Run a server'
-  diff <(dcann systemd-unit --config /etc/dcann/node.yaml | grep -vE '^#|RequiresMounts|Capabilit') \
-    <(grep -vE '^#|RequiresMounts|Capabilit' /usr/lib/systemd/system/dcann.service)
+  diff <(dcann systemd-unit --config /etc/dcann/node.yaml | grep -vE '^#|Description|RequiresMounts|Capabilit') \
+    <(grep -vE '^#|Description|RequiresMounts|Capabilit' /usr/lib/systemd/system/dcann.service)
   dcann key new --out "$HOME/alice.pem" >/dev/null 2>&1
   alice=$(dcann --retry 2m passport create --rotation "$HOME/alice.pem" 2>>/run/server.log)
 

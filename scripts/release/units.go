@@ -27,6 +27,7 @@ var (
 	firstLines  = regexp.MustCompile(`\A(#.*\n)+`)
 	description = regexp.MustCompile(`(?m)^Description=.*$`)
 	execStart   = regexp.MustCompile(`(?m)^ExecStart=.*$`)
+	nodeName    = regexp.MustCompile(`(?m)^(Description=.*, node) .*$`)
 	writable    = regexp.MustCompile(`(?m)^ReadWritePaths=(.+)$`)
 	ownTemp     = regexp.MustCompile(`(?m)^Environment="TMPDIR=.*\n`)
 )
@@ -51,6 +52,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		if err != nil {
 			return nil, fmt.Errorf("the unit %s needs a valid scripts/release/examples/%s: %w", name, config, err)
 		}
+		printed = nodeName.ReplaceAllString(printed, "$1")
 		units = append(units, packaged(name, config, installed.Replace(printed)))
 	}
 	for _, s := range byFlags {
