@@ -116,9 +116,11 @@ func newKeyListCommand(a *app) *cobra.Command {
 				views[name] = viewOf(key)
 			}
 			return a.Show(views, func(w io.Writer) {
+				var rows [][]string
 				for _, name := range names {
-					_ = cli.PrintLine(w, "%-12s %s", name, cmp.Or(views[name].Key, "sealed: dcann key show opens it"))
+					rows = append(rows, []string{name, cmp.Or(string(views[name].Key), "sealed: dcann key show opens it")})
 				}
+				cli.PrintNamed(w, 12, rows)
 			})
 		},
 	}

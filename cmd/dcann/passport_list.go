@@ -242,9 +242,11 @@ func (a *app) showPassport(ctx context.Context, c *client.Client, r wire.Record,
 		if len(v.Granted) > 0 {
 			_ = cli.PrintLine(w, "  %-10s %s that no look-up shows", "granted", counted(len(v.Granted), "strand", "strands"))
 		}
+		var rows [][]string
 		for _, s := range v.Granted {
-			_ = cli.PrintLine(w, "    %-12s at %s, %s", s.ID, s.Vault, s.state())
-			_ = cli.PrintLine(w, "    %-12s %s", "", strings.Join(slices.Concat(s.Class, s.Tags), " "))
+			rows = append(rows, []string{"    " + s.ID, "at " + string(s.Vault) + ", " + s.state()},
+				[]string{"", strings.Join(slices.Concat(s.Class, s.Tags), " ")})
 		}
+		cli.PrintNamed(w, 16, rows)
 	})
 }

@@ -102,10 +102,11 @@ func writeRecord(w io.Writer, r wire.Record) {
 	if r.Kind == registry.Passport && r.Record != nil {
 		line("strands", "%d shown, among %d digests", len(r.Strands), len(s.Strands))
 	}
+	var rows [][]string
 	for _, strand := range r.Strands {
-		_ = cli.PrintLine(w, "    %-12s %s", strand.ID, leadsTo(strand))
-		_ = cli.PrintLine(w, "    %-12s %s", "", strings.Join(append(strand.Class, strand.Tags...), " "))
+		rows = append(rows, []string{"    " + strand.ID, leadsTo(strand)}, []string{"", strings.Join(append(strand.Class, strand.Tags...), " ")})
 	}
+	cli.PrintNamed(w, 16, rows)
 }
 
 // leadsTo returns the endpoints of a strand, or the reason why they are withheld.

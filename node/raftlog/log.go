@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/files"
@@ -48,7 +49,7 @@ type Log struct {
 	syncDir func(dir string) error // files.SyncDir, or in tests one that fails
 
 	size            estimate
-	times           histogram             // durations of StoreLogs
+	times           prometheus.Histogram  // durations of StoreLogs
 	writing         atomic.Int64          // when Raft's present write began, in ns since epoch; 0: none
 	rewriteBlocks   atomic.Int64          // when the rewrite that now blocks Raft's writes began; 0: none
 	lowestOverruled atomic.Uint64         // lowest index that a new leader overwrote during a rewrite
@@ -70,7 +71,7 @@ func Open(path string, open func(path string) (File, error), fail func(error)) (
 		return nil, err
 	}
 	l := &Log{
-		path: path, open: open, fail: fail, file: file, epoch: time.Now(),
+		path: path, open: open, fail: fail, file: file, epoch: time.Now(), times: newHistogram(),
 		syncDir: func(dir string) error { return files.SyncDir(vfs.Default, dir) },
 	}
 	if err := l.measure(); err != nil {
@@ -149,7 +150,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return l.write(func() error {
 		began := time.Now()
 		err := l.file.StoreLogs(entries)
-		l.times.observe(time.Since(began))
+		l.times.Observe(time.Since(began).Seconds())
 		if err != nil {
 			return err
 		}
@@ -287,7 +288,7 @@ func (l *Log) FreeBytes() int64 {
 func (l *Log) Trailing(limit int64) uint64 { return l.size.trailing(limit) }
 
 // Writes is how long the writes of entries took, fsync included.
-func (l *Log) Writes() Histogram { return l.times.read() }
+func (l *Log) Writes() Histogram { return readHistogram(l.times) }
 
 // isFull reports whether a write did not happen for want of space. Bolt has then rolled the transaction back.
 // Want of space that only fsync reports does not count, because nobody knows what it lost.

@@ -61,29 +61,21 @@ func TestBenchKeysFollowFromTheSeed(t *testing.T) {
 	}
 }
 
-func TestLatencyHistogram(t *testing.T) {
+func TestLatencyQuantiles(t *testing.T) {
 	t.Parallel()
-	var h, other latencyHistogram
-	for i := 1; i <= 1000; i++ {
-		part := &h
-		if i%2 == 0 {
-			part = &other
-		}
-		part.add(time.Duration(i) * time.Microsecond)
+	parts := []*result{newResult(), newResult()}
+	for i := 1; i < 2000; i++ {
+		parts[i%2].took(time.Duration(i) * time.Microsecond)
 	}
-	h.merge(&other)
-	for q, want := range map[float64]float64{0: 1e3, 0.5: 501e3, 0.99: 991e3, 1: 1000e3} {
-		if got := float64(h.quantile(q)); math.Abs(got-want)/want > 0.017 {
-			t.Errorf("quantile %v is %.0f ns: expected %.0f within 1.6 %%", q, got, want)
+	parts[0].took(2 * longestLatency)
+	r := sumReports(parts)
+	for want, got := range map[float64]float64{1000: r.P50Micros, 1800: r.P90Micros, 1980: r.P99Micros, 3600e6: r.MaxMicros} {
+		if math.Abs(got-want)/want > 0.01 {
+			t.Errorf("a quantile is %.0f µs: expected %.0f within 1 %%", got, want)
 		}
 	}
-	for _, v := range []uint64{0, 1, 63, 64, 127, 128, 1 << 20, 1<<30 + 12345} {
-		if top := bucketTop(bucketOf(v)); top < v || float64(top-v) > float64(v)/64+1 {
-			t.Errorf("%d is in a bucket that ends at %d", v, top)
-		}
-	}
-	if new(latencyHistogram).quantile(0.5) != 0 {
-		t.Error("an empty histogram has a quantile")
+	if sumReports([]*result{newResult()}).P50Micros != 0 {
+		t.Error("a load without answers has a median")
 	}
 }
 
@@ -163,8 +155,8 @@ func TestLoadCountsOnlySuccesses(t *testing.T) {
 		return &loadWorker{target: target, paths: paths, asked: &asked, most: 50}
 	}}
 	r := load.run(context.Background())
-	if r.Requests != 30 || r.Items != 10*(5+21) || r.Bytes != 10*(5+21) || r.latency.n != 30 {
-		t.Errorf("%d answered with %d items and %d bytes, %d latencies: expected 30, 260, 260, 30", r.Requests, r.Items, r.Bytes, r.latency.n)
+	if r.Requests != 30 || r.Items != 10*(5+21) || r.Bytes != 10*(5+21) || r.latency.TotalCount() != 30 {
+		t.Errorf("%d answered with %d items and %d bytes, %d latencies: expected 30, 260, 260, 30", r.Requests, r.Items, r.Bytes, r.latency.TotalCount())
 	}
 	if r.Errors["409 conflict"] != 10 || r.Errors["refused in a batch"] != 30 || len(r.Errors) != 3 {
 		t.Errorf("errors %v: expected 10 conflicts, 30 refused items, 10 broken connections", r.Errors)

@@ -92,13 +92,13 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 
 func TestReportsAddUp(t *testing.T) {
 	t.Parallel()
-	one := &result{Seconds: 2, Requests: 3, Items: 3, Errors: map[string]int{"429 quota": 1}}
-	two := &result{Seconds: 4, Requests: 5, Items: 5, Errors: map[string]int{"429 quota": 2, "503": 1}}
+	one := &result{Seconds: 2, Requests: 3, Items: 3, Errors: map[string]int{"429 quota": 1}, latency: newResult().latency}
+	two := &result{Seconds: 4, Requests: 5, Items: 5, Errors: map[string]int{"429 quota": 2, "503": 1}, latency: newResult().latency}
 	for i := range 3 {
-		one.latency.add(time.Duration(i+1) * time.Millisecond)
+		one.took(time.Duration(i+1) * time.Millisecond)
 	}
 	for range 5 {
-		two.latency.add(10 * time.Millisecond)
+		two.took(10 * time.Millisecond)
 	}
 	sum := sumReports([]*result{one, two})
 	if sum.Requests != 8 || sum.Seconds != 4 || sum.PerSecond != 2 || sum.Errors["429 quota"] != 3 || sum.Errors["503"] != 1 {

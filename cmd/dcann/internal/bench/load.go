@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry/wire"
@@ -40,19 +40,31 @@ type loadRun struct {
 // result is the result of a run. Requests, Items, Bytes and the latencies count only answers with a
 // status of 2xx. Errors counts everything else, by kind of problem.
 type result struct {
-	Seconds    float64          `json:"seconds"`
-	Requests   int              `json:"requests"`
-	PerSecond  float64          `json:"perSecond"`
-	Items      int              `json:"items"` // delivered items: as many as Requests, except in batches
-	ItemsPerS  float64          `json:"itemsPerSecond"`
-	Bytes      int              `json:"bytes"` // of bodies
-	P50Micros  float64          `json:"p50Micros"`
-	P90Micros  float64          `json:"p90Micros"`
-	P99Micros  float64          `json:"p99Micros"`
-	P999Micros float64          `json:"p999Micros"`
-	MaxMicros  float64          `json:"maxMicros"`
-	Errors     map[string]int   `json:"errors"`
-	latency    latencyHistogram // in nanoseconds
+	Seconds    float64        `json:"seconds"`
+	Requests   int            `json:"requests"`
+	PerSecond  float64        `json:"perSecond"`
+	Items      int            `json:"items"` // delivered items: as many as Requests, except in batches
+	ItemsPerS  float64        `json:"itemsPerSecond"`
+	Bytes      int            `json:"bytes"` // of bodies
+	P50Micros  float64        `json:"p50Micros"`
+	P90Micros  float64        `json:"p90Micros"`
+	P99Micros  float64        `json:"p99Micros"`
+	P999Micros float64        `json:"p999Micros"`
+	MaxMicros  float64        `json:"maxMicros"`
+	Errors     map[string]int `json:"errors"`
+
+	latency *hdrhistogram.Histogram // in nanoseconds, exact to 1 %
+}
+
+// longestLatency is what longer ones count as.
+const longestLatency = time.Hour
+
+func newResult() *result {
+	return &result{Errors: map[string]int{}, latency: hdrhistogram.New(1, int64(longestLatency), 2)}
+}
+
+func (r *result) took(d time.Duration) {
+	_ = r.latency.RecordValue(int64(min(max(d, 0), longestLatency))) // it refuses only what is outside these bounds
 }
 
 func (r *result) text(w io.Writer) {
@@ -71,7 +83,7 @@ func (r *result) text(w io.Writer) {
 func (l loadRun) run(ctx context.Context) *result {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	parts := make([]result, l.conns)
+	parts := make([]*result, l.conns)
 	start := time.Now()
 	var deadline time.Time
 	if l.duration > 0 {
@@ -83,24 +95,15 @@ func (l loadRun) run(ctx context.Context) *result {
 		all.Go(func() { parts[i] = l.drive(ctx, worker, i, start, deadline) })
 	}
 	all.Wait()
-	total := &result{Seconds: time.Since(start).Seconds(), Errors: map[string]int{}}
-	for i := range parts {
-		p := &parts[i]
-		total.Requests, total.Items, total.Bytes = total.Requests+p.Requests, total.Items+p.Items, total.Bytes+p.Bytes
-		total.latency.merge(&p.latency)
-		for kind, n := range p.Errors {
-			total.Errors[kind] += n
-		}
+	seconds := time.Since(start).Seconds()
+	for _, p := range parts {
+		p.Seconds = seconds
 	}
-	total.PerSecond, total.ItemsPerS = float64(total.Requests)/total.Seconds, float64(total.Items)/total.Seconds
-	for q, to := range map[float64]*float64{0.5: &total.P50Micros, 0.9: &total.P90Micros, 0.99: &total.P99Micros, 0.999: &total.P999Micros, 1: &total.MaxMicros} {
-		*to = float64(total.latency.quantile(q)) / 1e3
-	}
-	return total
+	return sumReports(parts)
 }
 
-func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadline time.Time) result {
-	report := result{Errors: map[string]int{}}
+func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadline time.Time) *result {
+	report := newResult()
 	conn := newConnection(l.target)
 	defer conn.close()
 	for k := 0; ctx.Err() == nil; k++ {
@@ -127,7 +130,7 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 			report.Requests++
 			report.Items += delivered
 			report.Bytes += len(conn.body)
-			report.latency.add(time.Since(begin))
+			report.took(time.Since(begin))
 			if refused > 0 {
 				report.Errors["refused in a batch"] += refused
 			}
@@ -158,57 +161,4 @@ func problemOf(status int, body []byte) string {
 		return strconv.Itoa(status)
 	}
 	return fmt.Sprintf("%d %s", status, strings.TrimPrefix(problem.Type, wire.ProblemBase))
-}
-
-// latencyHistogram counts durations in nanoseconds. Each bucket is 1/64 of its power of two wide, so results
-// are exact to 1.6 %. Its size is 11 KB, however many values it counts.
-type latencyHistogram struct {
-	buckets [64 * 42]uint32
-	n       uint64
-}
-
-func (h *latencyHistogram) add(d time.Duration) {
-	v := uint64(max(d, 0))
-	h.n++
-	h.buckets[min(bucketOf(v), len(h.buckets)-1)]++
-}
-
-func bucketOf(v uint64) int {
-	if v < 64 {
-		return int(v)
-	}
-	shift := bits.Len64(v) - 7
-	return 64*shift + int(v>>shift)
-}
-
-func bucketTop(i int) uint64 {
-	if i < 128 {
-		return uint64(i)
-	}
-	shift := i/64 - 1
-	return (uint64(i-64*shift)+1)<<shift - 1
-}
-
-func (h *latencyHistogram) merge(o *latencyHistogram) {
-	h.n += o.n
-	for i, n := range o.buckets {
-		h.buckets[i] += n
-	}
-}
-
-// quantile returns the upper end of the bucket that holds the q-quantile, or 0 without any values.
-func (h *latencyHistogram) quantile(q float64) uint64 {
-	rank := uint64(q * float64(h.n))
-	var seen uint64
-	top := 0
-	for i, n := range h.buckets {
-		if n == 0 {
-			continue
-		}
-		seen, top = seen+uint64(n), i
-		if seen > rank {
-			break
-		}
-	}
-	return bucketTop(top)
 }

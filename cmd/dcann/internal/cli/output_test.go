@@ -27,6 +27,16 @@ func TestVisible(t *testing.T) {
 	}
 }
 
+func TestPrintNamed(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {
+		var b strings.Builder
+		if PrintNamed(&b, 4, [][]string{{name, "x"}, {"b", "\t"}}); b.String() != want {
+			t.Errorf("%q: expected %q", b.String(), want)
+		}
+	}
+}
+
 func TestByteCount(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int64]string{0: "0 bytes", 1023: "1023 bytes", 1536: "1.5 KiB", 5 << 30: "5 GiB", 2 << 40: "2 TiB"} {

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/docker/go-units"
 )
 
 // Progress shows on a terminal how far a long copy or list is. It overwrites the same line each time. If stderr is
@@ -66,14 +67,8 @@ func (p *Progress) End() {
 
 // ByteCount returns n as text, with a unit and at most one decimal place.
 func ByteCount(n int64) string {
-	value, unit := float64(n), "bytes"
-	for _, next := range []string{"KiB", "MiB", "GiB", "TiB"} {
-		if value < 1024 {
-			break
-		}
-		value, unit = value/1024, next
-	}
-	return strings.TrimSuffix(strconv.FormatFloat(value, 'f', 1, 64), ".0") + " " + unit
+	text := units.CustomSize("%.1f %s", float64(n), 1024, []string{"bytes", "KiB", "MiB", "GiB", "TiB"})
+	return strings.Replace(text, ".0 ", " ", 1)
 }
 
 // Reader returns a reader that reports how much of r is read. total is as for At.

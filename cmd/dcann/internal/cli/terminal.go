@@ -66,7 +66,15 @@ func First(i int, name string) string {
 
 // PrintTable writes rows in columns. Each cell is escaped by Visible.
 func PrintTable(w io.Writer, rows [][]string) {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	printRows(tabwriter.NewWriter(w, 0, 0, 2, ' ', 0), rows)
+}
+
+// PrintNamed is PrintTable for rows of a name and a text. The column of names is at least width wide.
+func PrintNamed(w io.Writer, width int, rows [][]string) {
+	printRows(tabwriter.NewWriter(w, width+1, 0, 1, ' ', 0), rows)
+}
+
+func printRows(table *tabwriter.Writer, rows [][]string) {
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {

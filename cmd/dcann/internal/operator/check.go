@@ -68,6 +68,7 @@ type checked struct {
 }
 
 func writeCheck(w io.Writer, r wire.CheckReport) {
+	var rows [][]string
 	for _, n := range r.Nodes {
 		text := n.Hash
 		if n.Hash == "" {
@@ -76,8 +77,9 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 		if n.Problem != "" {
 			text += "  " + n.Problem
 		}
-		_ = cli.PrintLine(w, "%-12s %s", n.Name, text)
+		rows = append(rows, []string{n.Name, text})
 	}
+	cli.PrintNamed(w, 12, rows)
 	what := "hashes"
 	if r.Full {
 		what = "hashes and all rows"

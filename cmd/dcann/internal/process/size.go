@@ -9,11 +9,6 @@ import (
 // Size is the value of a flag that takes a number of bytes, such as 512MiB.
 type Size[T int64 | uint64] struct{ Bytes *T }
 
-var sizeUnits = []struct {
-	suffix string
-	shift  int
-}{{"KiB", 10}, {"MiB", 20}, {"GiB", 30}, {"TiB", 40}}
-
 // Set implements pflag.Value.
 func (s Size[T]) Set(text string) error {
 	n, err := input.Size(text)
@@ -29,15 +24,11 @@ func (s Size[T]) String() string {
 		return "0" // pflag shows no default for 0
 	}
 	n, unit := *s.Bytes, ""
-	for _, u := range sizeUnits {
-		if n%(1<<u.shift) == 0 {
-			unit = u.suffix
+	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} { // nothing is rounded: the text may be read again
+		if n%1024 != 0 {
+			break
 		}
-	}
-	for _, u := range sizeUnits {
-		if u.suffix == unit {
-			n >>= u.shift
-		}
+		n, unit = n/1024, larger
 	}
 	return strconv.FormatUint(uint64(n), 10) + unit
 }
