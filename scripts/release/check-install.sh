@@ -76,11 +76,13 @@ rpm() {
 
 # check_installed looks at what the deb and the rpm both give.
 check_installed() {
-  local unit dir found
+  local unit dir example found
   is_version "$version"
   for unit in /usr/lib/systemd/system/dcann*.service; do
     grep -qF "| \`$(basename "$unit" .service)\`" "$page"
     for dir in $(sed -n 's/^ReadWritePaths=//p' "$unit" | tr -d '"'); do [ "$(stat -c '%U %a' "$dir")" = 'dcann 700' ]; done
+    example=$(sed -n 's,^EnvironmentFile=/etc/dcann/,/usr/share/dcann/examples/,p' "$unit")
+    bash -c ". ${example:-/dev/null} && $(sed -n 's/^ExecStart=//p' "$unit") --help" >/dev/null # all its flags exist
   done
   found=$(systemd-analyze verify /usr/lib/systemd/system/dcann*.service 2>&1)
   [ -z "$found" ] || { echo "$found" && false; }
