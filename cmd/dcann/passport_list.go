@@ -244,7 +244,7 @@ func (a *app) showPassport(ctx context.Context, c *client.Client, r wire.Record,
 		}
 		var rows [][]string
 		for _, s := range v.Granted {
-			rows = append(rows, []string{"    " + s.ID, "at " + string(s.Vault) + ", " + s.state()},
+			rows = append(rows, []string{"    " + s.ID, "at " + s.Vault + ", " + s.state()},
 				[]string{"", strings.Join(slices.Concat(s.Class, s.Tags), " ")})
 		}
 		cli.PrintNamed(w, 16, rows)

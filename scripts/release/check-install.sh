@@ -86,6 +86,7 @@ check_installed() {
   done
   found=$(systemd-analyze verify /usr/lib/systemd/system/dcann*.service 2>&1)
   [ -z "$found" ] || { echo "$found" && false; }
+  diff -r -x examples "$clone/docs/deploy" /usr/share/dcann
   check_manual /usr
 }
 

@@ -17,12 +17,12 @@ var completions = [][2]string{
 	{"powershell", docDir + "completion.ps1"},
 }
 
-// copied names the files of the repository that a release carries, and where.
+// copied names the files of the repository that a release carries, and where. Directories that * stands for are kept.
 var copied = [][2]string{
 	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
 	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"}, {"docs/*.svg", docDir + "docs/"},
 	{"registry/*.md", docDir + "registry/"}, {"registry/*.svg", docDir + "registry/"},
-	{"docs/deploy/*.*", "share/dcann/"},
+	{"docs/deploy/*.*", "share/dcann/"}, {"docs/deploy/*/*.*", "share/dcann/"},
 	{"scripts/release/examples/*", "share/dcann/examples/"},
 }
 
@@ -40,12 +40,13 @@ func (r *release) sharedFiles(program string, commands []command) (files []file,
 	}
 	for _, c := range copied {
 		paths, _ := fs.Glob(os.DirFS(r.source()), c[0]) // the patterns are valid
+		fixed, _, _ := strings.Cut(c[0], "*")
 		for _, path := range paths {
 			content, err := os.ReadFile(r.source(path))
 			if err != nil {
 				return nil, err
 			}
-			files = append(files, text(c[1]+path[strings.LastIndex(path, "/")+1:], content))
+			files = append(files, text(c[1]+path[strings.LastIndex(fixed, "/")+1:], content))
 		}
 	}
 	return files, nil

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"archive/zip"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -39,6 +41,22 @@ func TestVersions(t *testing.T) {
 		if r := (release{version: version}); r.identify(dir) == nil {
 			t.Errorf("--version %q is taken", version)
 		}
+	}
+}
+
+func TestZipHasProgramAndDocuments(t *testing.T) {
+	r := release{out: t.TempDir(), version: "v1.2.3"}
+	files := []file{text("bin/dcann", []byte("MZ")), text("share/man/man1/dcann.1.gz", nil), text(docDir+"docs/cli.md", nil)}
+	if err := r.writeZip(target{"windows", "arm64"}, files); err != nil {
+		t.Fatal(err)
+	}
+	z, err := zip.OpenReader(filepath.Join(r.out, "dcann_1.2.3_windows_arm64.zip"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer z.Close()
+	if program, err := fs.ReadFile(z, "dcann.exe"); string(program) != "MZ" || len(z.File) != 2 || z.File[1].Name != "docs/cli.md" {
+		t.Errorf("%d files, and dcann.exe is %q, %v: expected the program and one page", len(z.File), program, err)
 	}
 }
 

@@ -1,0 +1,15 @@
+# An attestor of identity links (docs/links.md). Paths are from this file's directory.
+data: /var/lib/dcann-attestor
+http: :443
+tls-cert: attestor.crt
+tls-key: attestor.key
+# Your organisation, and a sign key of its record.
+attestor: did:dcann:xz:bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy
+sign-key: attestor-sign.pem
+kind: mobile
+oidc-issuer: https://login.example
+oidc-client-id: dcann
+wallet-url: https://wallet.example/
+# For all countries, set zone and zone-root in place of these two.
+trust: trust.txt
+registry: https://registry.example
