@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// TestInteropGate lets oauth4webapi, jose and curl be a company at a real gate, with a real node and a real wallet.
+// TestInteropGate lets oauth4webapi, jose and curl be a company at a real gate, with a real node and a real wallet. Then
+// oidc-provider is the login of an attestor, and @sd-jwt/sd-jwt-vc verifies its links.
 func TestInteropGate(t *testing.T) {
 	if os.Getenv("CI") != "true" {
 		t.Skip("SKIPPED: other people's OAuth clients were NOT tried. CI=true go test ./scripts -run InteropGate tries them")
@@ -40,8 +41,10 @@ func TestInteropGate(t *testing.T) {
 	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint",
 		"http://"+address+"/v1/")
 	shop := dcann("org create --rotation owner.pem --sign-key ed=ed.pem,es=es.pem --name Shop --role recipient " +
-		"--domain shop.example --use Marketing:Interest")
-	for _, id := range []string{vault, shop} {
+		"--domain shop.example --use Marketing:Interest --use Verification:Name+AgeRange+PhysicalAddress+BankAccount")
+	domain := strings.Replace(quietAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	bank := dcann("org create --rotation owner.pem --sign-key ed.pem --name Bank --role attestor --domain", domain)
+	for _, id := range []string{vault, shop, bank} {
 		dcann("org status --status active --accreditation-key", filepath.Join(data, "accreditation.pem"), id)
 	}
 	save("trust.txt", dcann("trust")+"\n")
@@ -63,6 +66,9 @@ func TestInteropGate(t *testing.T) {
 	if got != "sailing" {
 		t.Errorf("curl reads %q", got)
 	}
+
+	key := filepath.Join(dir, "ed.pem")
+	t.Log(script(t, modules, env, "node", "links.mjs", binary(t), node, bank, domain, key, shop, key))
 }
 
 // startGate runs dcann gate in dir until the test ends.

@@ -23,6 +23,7 @@ import (
 	"github.com/dcann/dcann/internal/attest"
 	"github.com/dcann/dcann/internal/attestor"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -194,9 +195,7 @@ func (r *role) Open(_ context.Context, env *orgserver.Env) (*orgserver.Parts, er
 		if err == nil && links == nil {
 			err = fmt.Errorf("%.80q is no account or passport with a link here", call.FormValue("who"))
 		}
-		if err == nil {
-			env.Log.Info("the operator has released accounts", "count", len(links))
-		}
+		service.NoteCall(call, "released", len(links))
 		return links, err
 	}))
 	return &orgserver.Parts{Public: server, Admin: admin, Run: server.Run, Close: c.Accounts.Close,
