@@ -42,7 +42,8 @@ which passport a customer has: she should have one at a time.
 	f.StringVar(&attestor, "attestor", "", "identifier of your organisation")
 	f.StringVar(&keyFile, "sign-key", "", "key file of a sign key in its record")
 	f.StringVar((*string)(&content.Kind), "kind", "", "passport, mobile, broadband or bank")
-	f.StringVar((*string)(&content.Assurance), "assurance", assuranceLevels[0], "how well you have checked her: low, substantial or high")
+	f.StringVar((*string)(&content.Assurance), "assurance", assuranceLevels[0],
+		"how well you have checked her: low, substantial or high")
 	f.StringArrayVar(&claims, "claim", nil, "`NAME=VALUE` that you have checked; once for each claim")
 	days := f.Int("days", int(grant.MaxAttestationLife), "life of the link, at most 90")
 	a.zone.Add(f)
@@ -89,7 +90,8 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 		case !slices.Contains(kind.Claims(), name):
 			return nil, kind.CheckClaim(name, nil)
 		case inParts && (name != "address" || !slices.Contains(attest.AddressParts, part)):
-			return nil, cli.Usagef("--claim %s.%.40s: only an address has parts: %s", name, part, strings.Join(attest.AddressParts, ", "))
+			return nil, cli.Usagef("--claim %s.%.40s: only an address has parts: %s", name, part,
+				strings.Join(attest.AddressParts, ", "))
 		case into[key] != nil || strings.TrimSpace(value) == "":
 			return nil, cli.Usagef("--claim %s: expected NAME=VALUE, once for each name", name)
 		}

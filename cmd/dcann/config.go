@@ -59,10 +59,10 @@ func (a *app) checkConfigs(servers []server.Kind, files []string) error {
 	err := a.Show(map[string]any{"files": all}, func(w io.Writer) {
 		for _, c := range all {
 			if len(c.Problems) == 0 {
-				_ = cli.PrintLine(w, "%s: good for a %s", c.File, c.Server)
+				_ = cli.PrintLine(w, "%s: good for %s", c.File, oneOfKind(c.Server))
 				continue
 			}
-			_ = cli.PrintLine(w, "%s: WRONG%s", c.File, after(" for a ", c.Server))
+			_ = cli.PrintLine(w, "%s: WRONG%s", c.File, after(" for ", oneOfKind(c.Server)))
 			for _, problem := range c.Problems {
 				fmt.Fprintln(w, " ", cli.Visible(problem))
 			}
@@ -72,4 +72,12 @@ func (a *app) checkConfigs(servers []server.Kind, files []string) error {
 		return cli.Usagef("%s", counted(wrong, "file is wrong", "files are wrong"))
 	}
 	return err
+}
+
+// oneOfKind returns a server's name with its article, or "" for no name.
+func oneOfKind(name string) string {
+	if name == attestorcmd.Kind.Name {
+		return "an " + name
+	}
+	return after("a ", name)
 }

@@ -77,9 +77,10 @@ var attestationText = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w~-]+`)
 func newLinkAddCommand(a *app) *cobra.Command {
 	var at holder.LinkPlace
 	c := a.holding(&cobra.Command{
-		Use:     "add FILE",
-		Short:   "keep a link that an attestor has given you as a file",
-		Long:    `Verifies what dcann attest has printed for your passport, and keeps it in your vault. FILE may be - for standard input.`,
+		Use:   "add FILE",
+		Short: "keep a link that an attestor has given you as a file",
+		Long: "Verifies what dcann attest has printed for your passport, and keeps it in your vault. " +
+			"FILE may be - for standard input.",
 		Example: `  dcann link add passport.sd-jwt`,
 		Args:    cli.Exactly("FILE"),
 	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
@@ -125,7 +126,8 @@ link-expired or attestor-inactive.`,
 			h.WarnOfEnd(l)
 		}
 		return showTable(a, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.Link) []string {
-			return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance), attest.InWords(l.Attested)}
+			return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
+				attest.InWords(l.Attested)}
 		})
 	})
 }

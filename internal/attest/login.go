@@ -75,7 +75,8 @@ func (a *Attestor) call(ctx context.Context, path string, form url.Values, into 
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode >= 500 || answer.StatusCode == http.StatusTooManyRequests {
-		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s cannot work now: status %d", a.origin, answer.StatusCode)
+		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s cannot work now: status %d",
+			a.origin, answer.StatusCode)
 	}
 	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // the caller misses what it needs
 	return answer, nil
@@ -138,7 +139,8 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 
 // LogIn leads a login whose browser runs on this machine (RFC 8252). It gives open the URL for the browser, and waits
 // until that has come back or ctx is done. The errors are those of Finish, and the cause of ctx.
-func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind, open func(url string)) (*grant.Attestation, error) {
+func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
+	open func(url string)) (*grant.Attestation, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err

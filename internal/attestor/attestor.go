@@ -150,7 +150,8 @@ func (a *Attestor) party(ctx context.Context, id registry.ID) grant.Party {
 
 func (a *Attestor) metadata(w http.ResponseWriter, _ *http.Request) {
 	origin := a.state.Load().origin
-	m := attest.Metadata{Issuer: origin + attest.PathIssuer, Authorize: origin + attest.PathAuthorize, Token: origin + attest.PathToken,
+	m := attest.Metadata{Issuer: origin + attest.PathIssuer, Authorize: origin + attest.PathAuthorize,
+		Token:         origin + attest.PathToken,
 		ResponseTypes: []string{"code"}, ResponseModes: []string{"query", "fragment"}, GrantTypes: []string{"authorization_code"},
 		Challenges: []string{"S256"}, AuthMethods: []string{"private_key_jwt"}, AuthAlgorithms: []string{"Ed25519", "EdDSA", "ES256"},
 		NamesIssuer: true, Attestor: a.Signer.ID, Assurance: a.Assurance, Wallets: a.Wallets}

@@ -84,7 +84,8 @@ func TestWrongRequestsOfAWallet(t *testing.T) {
 	} {
 		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
 		maps.Copy(q, rogue.Must(url.ParseQuery(change)))
-		if got := s.open(s.origin + attest.PathAuthorize + "?" + q.Encode()); !strings.HasPrefix(got, want) || want == "" && got != "" {
+		got := s.open(s.origin + attest.PathAuthorize + "?" + q.Encode())
+		if !strings.HasPrefix(got, want) || want == "" && got != "" {
 			t.Errorf("%s: she is sent to %q, expected %q", change, got, want)
 		}
 	}

@@ -49,7 +49,8 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "This attestor does not know your wallet, so it does not log you in. Use a wallet that it lists, "+
 			"or dcann link get.", http.StatusBadRequest)
 		return
-	case p.State == "" || len(p.State) > grant.MaxNonce || strings.ContainsFunc(p.State, func(c rune) bool { return c < ' ' || c > '~' }):
+	case p.State == "" || len(p.State) > grant.MaxNonce ||
+		strings.ContainsFunc(p.State, func(c rune) bool { return c < ' ' || c > '~' }):
 		a.OnLogin("invalid_request")
 		http.Error(w, "Your wallet has sent a wrong state: expected 1 to 256 printable ASCII characters.", http.StatusBadRequest)
 		return

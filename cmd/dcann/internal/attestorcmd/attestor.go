@@ -72,7 +72,8 @@ expires, so until then the customer has two.`,
 		}
 		return a.Show(links, func(w io.Writer) {
 			for _, l := range links {
-				fmt.Fprintf(w, "released from %s, whose link counts until %s\n", l.Passport, time.Unix(l.Until, 0).UTC().Format(time.RFC3339))
+				fmt.Fprintf(w, "released from %s, whose link counts until %s\n", l.Passport,
+					time.Unix(l.Until, 0).UTC().Format(time.RFC3339))
 			}
 		})
 	})
@@ -96,7 +97,8 @@ func (r *role) Add(f *pflag.FlagSet) {
 	f.StringVar(&p.Issuer, "oidc-issuer", "", "`URL` of your OpenID Connect provider")
 	f.StringVar(&p.ClientID, "oidc-client-id", "", "the attestor's client id there")
 	f.StringVar(&r.secretFile, "oidc-client-secret-file", "", "file with its client secret (default: none, for a public client)")
-	f.StringSliceVar(&p.Scopes, "oidc-scope", nil, "scopes to ask for beside openid (default: profile, phone or address, by the kind)")
+	f.StringSliceVar(&p.Scopes, "oidc-scope", nil,
+		"scopes to ask for beside openid (default: profile, phone or address, by the kind)")
 	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "values of acr, one of which a login must have (default: any login)")
 	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: the provider's name of a claim, such as iban=account_iban")
 	process.Mark(f, process.IsPath, "oidc-client-secret-file")
@@ -163,7 +165,8 @@ func webURL(setting, typed string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.User != nil || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL ||
 		u.Scheme != "https" && !attest.OnLoopback(text) {
-		return nil, cli.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment", setting)
+		return nil, cli.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
+			setting)
 	}
 	return u, nil
 }

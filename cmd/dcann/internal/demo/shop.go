@@ -31,7 +31,8 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 	case p.Err != nil:
 		fmt.Fprintf(w, "%s has read nothing: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), cli.Visible(p.Err.Error()))
 	case p.Number != "":
-		fmt.Fprintln(w, cli.Visible(fmt.Sprintf("%s knows her number and nothing else, confirmed by %s: %s", shop.Name, p.Attestor, p.Number)))
+		fmt.Fprintln(w, cli.Visible(fmt.Sprintf("%s knows her number and nothing else, confirmed by %s: %s",
+			shop.Name, p.Attestor, p.Number)))
 	case p.Accepted != nil:
 		fmt.Fprintf(w, "%s has taken the grant, and pays %s\n", shop.Name, p.Accepted.Consideration)
 	case p.Vault == "":

@@ -163,7 +163,8 @@ func (h *Holder) GetLink(ctx context.Context, id registry.ID, kind grant.LinkKin
 	case p.Unproved != nil:
 		return nil, p.Unproved
 	case !p.ActiveAttestor():
-		return nil, grant.Errorf(grant.AttestorInactive, "%s is not an active, accredited attestor: see dcann org list --role attestor", id)
+		return nil, grant.Errorf(grant.AttestorInactive,
+			"%s is not an active, accredited attestor: see dcann org list --role attestor", id)
 	}
 	transport, unreachable := h.Transport(id)
 	by, keyless := h.signer(h.keys.auth, registry.UseAuth)
@@ -183,14 +184,16 @@ func (h *Holder) GetLink(ctx context.Context, id registry.ID, kind grant.LinkKin
 	if err := h.linksStrand(ctx, at); err != nil { // before she logs in for nothing
 		return nil, err
 	}
-	waiting, cancel := context.WithTimeoutCause(ctx, wait, registry.Errorf(registry.Unavailable, "nobody has logged in within %s", wait))
+	waiting, cancel := context.WithTimeoutCause(ctx, wait,
+		registry.Errorf(registry.Unavailable, "nobody has logged in within %s", wait))
 	defer cancel()
 	a, err := attestor.LogIn(waiting, by, kind, func(url string) { open(p.Record.Name, url) })
 	if err != nil {
 		return nil, err
 	}
 	if a.Iss != id || a.Kind != kind {
-		return nil, registry.Errorf(registry.Forbidden, "%s gave a %s link of %s, which was not asked for", p.Record.Name, a.Kind, a.Iss)
+		return nil, registry.Errorf(registry.Forbidden, "%s gave a %s link of %s, which was not asked for",
+			p.Record.Name, a.Kind, a.Iss)
 	}
 	return h.AddLink(ctx, a, at)
 }

@@ -85,7 +85,8 @@ func (h *Holder) agreedClaims(l *Link, want grant.LinkAsk) (claims []string, err
 		maps.DeleteFunc(one.Claims, func(name string, _ any) bool { return name != claim })
 		yes := slices.Contains(h.Showing.Claims, claim)
 		if !yes && h.Showing.Ask && len(one.Claims) > 0 {
-			if yes, err = h.Confirm(nil, "They would like to see "+attest.InWords(one)+", and do not need it. Do you show it?"); err != nil {
+			lines := []string{"They would like to see " + attest.InWords(one) + ", and do not need it."}
+			if yes, err = h.Confirm(lines, "Do you show it?"); err != nil {
 				return nil, err
 			}
 		}
@@ -121,7 +122,8 @@ func (h *Holder) shownLines(c *grant.Content) (lines []string) {
 		if record := h.parties[a.Iss].Record; record != nil {
 			by = record.Name
 		}
-		lines = append(lines, fmt.Sprintf("You show your %s link of %s: %s", a.Kind, by, cmp.Or(attest.InWords(a.Attested), "no claim")))
+		claims := cmp.Or(attest.InWords(a.Attested), "no claim")
+		lines = append(lines, fmt.Sprintf("You show your %s link of %s: %s", a.Kind, by, claims))
 	}
 	return lines
 }
