@@ -155,7 +155,7 @@ func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error
 		return nil, cli.Usagef("--assurance is that of links: expected --link too")
 	}
 	for _, value := range values {
-		name, claims, _ := strings.Cut(strings.ToLower(input.Token(value)), ":")
+		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a last ?
 		kind, err := grant.ParseLinkKind(name)
 		if err != nil {
 			return nil, cli.Usagef("--link: %v", err)

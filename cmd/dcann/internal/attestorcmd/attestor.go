@@ -171,7 +171,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	return u, nil
 }
 
-func (r *role) Open(_ context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
+func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
 	transport, err := env.Session.Transport()
 	if err != nil {
 		return nil, err
@@ -192,6 +192,7 @@ func (r *role) Open(_ context.Context, env *orgserver.Env) (*orgserver.Parts, er
 	if err != nil {
 		return nil, cmp.Or(c.Accounts.Close(), err)
 	}
+	server.Refresh(ctx) // so a good start logs no warning
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathRelease, orgserver.Answer(func(call *http.Request) ([]attestor.Link, error) {
 		links, err := c.Accounts.Release(call.FormValue("who"))
