@@ -49,6 +49,13 @@ func TestJavaScriptClientReadsHistories(t *testing.T) {
 	script(t, "../registry/client/js/test", nil, "node", "histories.mjs", "../../..")
 }
 
+// TestJavaScriptClientCompares holds the package against the vectors of internal/compare.
+func TestJavaScriptClientCompares(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	script(t, "../registry/client/js/test", nil, "node", "compare.mjs", "../../../../internal/compare/testdata/vectors.json")
+}
+
 // TestJavaScriptClientWaits checks the time-outs of the JavaScript client. If the registry is silent, a call
 // fails. A caller may take minutes to handle an event, and a long batch may take minutes to be answered. The
 // minutes pass on a simulated clock.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/attestorcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	server "github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
@@ -33,13 +34,13 @@ bucket. DCANN_* variables do not count. The names of the settings tell whose fil
 		Args: func(c *cobra.Command, files []string) error { return cli.AtLeast("FILE")(c, append(files, flagged...)) },
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
-	c.Flags().StringVar(&name, "server", "", "node, resolver, gate or attestor (default: the one that has the file's settings)")
-	cli.Choices(c, "server", "node", "resolver", "gate", "attestor")
+	c.Flags().StringVar(&name, "server", "", "node, resolver, gate, attestor or coalition (default: the one that has the file's settings)")
+	cli.Choices(c, "server", "node", "resolver", "gate", "attestor", "coalition")
 	c.RunE = func(_ *cobra.Command, files []string) error {
-		servers := []server.Kind{serve.Resolver(), serve.Node(), gatecmd.Gate(), attestorcmd.Kind.Config()}
+		servers := []server.Kind{serve.Resolver(), serve.Node(), gatecmd.Gate(), attestorcmd.Kind.Config(), coalitioncmd.Kind.Config()}
 		if name != "" {
 			if servers = slices.DeleteFunc(servers, func(k server.Kind) bool { return k.Name != name }); len(servers) == 0 {
-				return cli.Usagef("--server %q: expected node, resolver, gate or attestor", name)
+				return cli.Usagef("--server %q: expected node, resolver, gate, attestor or coalition", name)
 			}
 		}
 		return a.checkConfigs(servers, append(files, flagged...))

@@ -54,6 +54,7 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		newOwedCommand(a),
 		newOfferCommand(a),
 		newWishCommand(a),
+		newCompareCommand(a),
 		newKeyCommand(a),
 		newVocabularyCommand(a),
 		newPassportCommand(a),

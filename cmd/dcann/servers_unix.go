@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/attestorcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/bench"
+	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
@@ -26,6 +27,7 @@ func serverCommands(a *app) []*cobra.Command {
 		serve.NewResolverCommand(a.Session),
 		gatecmd.NewCommand(a.Session),
 		attestorcmd.NewCommand(a.Session),
+		coalitioncmd.NewCommand(a.Session),
 		watchers.NewWitnessCommand(a.Session, a.trustText),
 		watchers.NewAuditCommand(a.Session, a.trustText),
 		watchers.NewEvidenceCommand(a.Session, a.trustText),

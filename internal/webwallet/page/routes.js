@@ -42,6 +42,11 @@ export const routes = [
   },
   { hash: /^#(?:\/identity-login$|(?:\w+=[^&]*&)*state=)/, tab: 'benefits', load: () => import('./screens/identity-login.js') },
 
+  // Her comparisons with peers.
+  { hash: /^#\/compare$/, tab: 'benefits', load: () => import('./screens/coalitions.js') },
+  { hash: /^#\/compare\/(did:dcann:\w+:\w+)$/, tab: 'benefits', load: () => import('./screens/compare.js') },
+  { hash: /^#\/compare\/(did:dcann:\w+:\w+)\/answer$/, tab: 'benefits', load: () => import('./screens/compare-answer.js') },
+
   // Her passport.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },
   { hash: /^#\/begin$/, access: 'public', load: () => import('./screens/begin.js') },

@@ -76,10 +76,10 @@ function readObject(part) {
   return value
 }
 
-/** Takes a compact JWS apart. @param {unknown} text */
-export function split(text) {
+/** Takes a compact JWS apart. @param {unknown} text @param {number} [most] bytes */
+export function split(text, most = maxText) {
   demand(typeof text === 'string', 'expected a signed text')
-  if (text.length > maxText) throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${maxText}`)
+  if (text.length > most) throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${most}`)
   const parts = text.split('.')
   demand(parts.length === 3, `the text has ${parts.length} parts: expected header.payload.signature`)
   try {
@@ -99,17 +99,17 @@ export function keyIdIn(kid, iss) {
 }
 
 /** Reads a grant or a receipt by the strict rules. Its signature may still be wrong.
- * @param {string} text @param {string} typ @returns {Promise<SignedText & {content: any}>} */
-export async function readStrictly(text, typ) {
-  const signed = await readSigned(text, typ)
+ * @param {string} text @param {string} typ @param {number} [most] bytes @returns {Promise<SignedText & {content: any}>} */
+export async function readStrictly(text, typ, most) {
+  const signed = await readSigned(text, typ, most)
   demand(signed.content.v === 1, `v is ${quote(signed.content.v)}: expected 1; a later release may know it`)
   return signed
 }
 
 /** As readStrictly, for a text without the member v.
- * @param {string} text @param {string} typ @returns {Promise<SignedText & {content: any}>} */
-export async function readSigned(text, typ) {
-  const { header, payload, signature, input } = split(text)
+ * @param {string} text @param {string} typ @param {number} [most] bytes @returns {Promise<SignedText & {content: any}>} */
+export async function readSigned(text, typ, most) {
+  const { header, payload, signature, input } = split(text, most)
   demandOnly(header, 'the header', ['alg', 'kid', 'typ'])
   demand(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
   demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)

@@ -1,4 +1,6 @@
 // These modules have their types in JSDoc.
+export * from './coalition.js'
+export * from './compare.js'
 export * from './device.js'
 export * from './draft.js'
 export * from './matching.js'

@@ -1,3 +1,5 @@
+export * from './coalition.js'
+export * from './compare.js'
 export * from './device.js'
 export * from './draft.js'
 export * from './matching.js'

@@ -15,6 +15,7 @@ import { daysOf } from './permission.js'
  * @property {number} days the life of the grant
  * @property {number} worth money over that life in ten-thousandths, or a discount in percent
  * @property {string} currency empty unless she gets money
+ * @property {unknown} [terms] the address of its terms
  *
  * @typedef {{text: string, until?: string}} Wish until is its last day, such as 2027-03-31
  * @typedef {{offer: Listed, wishes: string[], tags: string[]}} Ranked With those of her wishes and tags that it matches.
@@ -65,13 +66,13 @@ export function readOffers(list, now = Date.now() / 1000) {
     const payloads = payloadsOf(texts)
     for (let i = 0; i < texts.length; i++) {
       const { iss, id, exp, title, tags, authorization_details: details } = payloads[i] ?? {}
-      const { life, consideration } = details?.[0] ?? {}
+      const { life, consideration, terms } = details?.[0] ?? {}
       const days = daysOf(life)
       const worth = worthOf(consideration, days)
       const currency = (worth > 0 && consideration.currency) || ''
       const good = isText(id) && isText(title) && isText(currency) && Array.isArray(tags) && tags.every(isText)
       if (good && iss === company.id && now < exp && worth >= 0)
-        all.push({ text: texts[i], company, id, title, tags, days, worth, currency })
+        all.push({ text: texts[i], company, id, title, tags, days, worth, currency, terms: terms?.uri })
     }
   }
   return all

@@ -30,6 +30,7 @@ type grantStory struct {
 	env     []string          // of these processes
 	vars    map[string]string // the values of $name in commands
 	browser http.Client
+	joined  func() error // waits for the made-up members of the coalition
 }
 
 const (
@@ -60,6 +61,11 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 		return err
 	}
 	defer stopShop()
+	stopJoining, err := s.startCoalition(ctx)
+	if err != nil {
+		return err
+	}
+	defer stopJoining()
 	if err := s.play(ctx); err != nil {
 		return err
 	}
@@ -123,6 +129,7 @@ func (s *grantStory) play(ctx context.Context) error {
 		{"She wishes for coffee. Her own machine finds an offer, and the shop owes her money.", s.aliceAcceptsOffer},
 		{"She says yes once more. Then the shop is sold, and her permission does not pass to the buyer.", s.shopIsSold},
 		{"Her telephone company confirms her number, after a made-up login. The shop asks for it.", s.aliceShowsHerNumber},
+		{"She compares her savings with those of " + madeUpPeople + " made-up people. The table has noise.", s.aliceCompares},
 	} {
 		fmt.Fprintf(s.out, "%d. %s\n", i+1, scene.title)
 		if err := scene.play(ctx); err != nil {

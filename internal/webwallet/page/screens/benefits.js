@@ -10,8 +10,7 @@ export default function benefits() {
       row({ icon: 'sheet', href: '#/owed', title: t('statement.title'), detail: t('statement.hint') }),
     ),
     list(
-      // Compare
-
+      row({ icon: 'chart', href: '#/compare', title: t('compare.title'), detail: t('compare.hint') }),
       row({ icon: 'passport', href: '#/identities', title: t('links.title'), detail: t('links.hint') }),
     ))
 }

@@ -639,6 +639,62 @@ export default {
     '{vault} ist derzeit nicht zugelassen; dort kann kein Unternehmen lesen. Unter Meine Daten können Sie den Tresor ' +
     'wechseln.',
 
+  // Comparison with peers
+  'compare.title': 'Vergleichen',
+  'compare.hint': 'Wo Sie unter Menschen wie Ihnen stehen',
+  'compare.lead': 'Beantworten Sie ein paar Fragen und sehen Sie, wo Sie unter Menschen wie Ihnen stehen.',
+  'compare.none': 'Zurzeit bietet niemand einen Vergleich an.',
+  'compare.answered': 'Beantwortet',
+  'compare.yours': 'Ihre Antwort',
+  'compare.unanswered': 'Beantworten Sie die Fragen, um Ihren eigenen Platz zu sehen.',
+  'compare.again': 'Ihre Antwort zählt zurzeit nicht. Antworten Sie erneut, um in den nächsten Ergebnissen mitzuzählen.',
+  'compare.counts': 'Ihre Antwort zählt in den nächsten Ergebnissen mit.',
+  'compare.answer': 'Fragen beantworten',
+  'compare.change': 'Meine Antwort ändern',
+  'compare.answer.lead': '{company} fragt nur nach Bereichen, nicht nach genauen Zahlen.',
+  'compare.choose': 'Auswählen …',
+  'compare.range': '{from} bis unter {to}',
+  'compare.range.last': '{from} oder mehr',
+  'compare.privacy': 'Wer was sieht',
+  'compare.privacy.coalition': '{company} sieht Ihre Bereiche und Ihre Passnummer. Ihr Tresor sieht sie auch.',
+  'compare.privacy.others':
+    'Andere sehen nur Summen, die durch Zufall unscharf sind. Das verbirgt Ihre Antwort, mit jedem neuen Ergebnis etwas weniger.',
+  'compare.privacy.withdraw': 'Sie können Ihre Antwort jederzeit zurückziehen.',
+  'compare.vault': 'Tresor für Ihre Antwort',
+  'compare.allow': 'Antworten und erlauben',
+  'compare.save': 'Speichern',
+  'compare.saved': 'Ihre Antwort ist gespeichert.',
+  'compare.withdraw': 'Meine Antwort zurückziehen',
+  'compare.withdraw.ask': 'Antwort zurückziehen?',
+  'compare.withdraw.body':
+    'Ihre Antwort wird gelöscht, und {company} kann sie nicht mehr lesen. Veröffentlichte Ergebnisse bleiben, wie sie sind.',
+  'compare.withdraw.yes': 'Zurückziehen',
+  'compare.withdrawn': 'Ihre Antwort ist zurückgezogen.',
+  'compare.waiting.month': 'Es gibt noch keine Ergebnisse. Sie kommen nach dem Ende jedes Monats.',
+  'compare.waiting.quarter': 'Es gibt noch keine Ergebnisse. Sie kommen nach dem Ende jedes Quartals.',
+  'compare.waiting.year': 'Es gibt noch keine Ergebnisse. Sie kommen nach dem Ende jedes Jahres.',
+  'compare.group': 'Vergleichen mit',
+  'compare.group.note': 'Niemand erfährt, welche Gruppe Sie wählen.',
+  'compare.from': 'Von',
+  'compare.to': 'Bis unter',
+  'compare.noLimit': 'ohne Grenze',
+  'compare.quarter': '{quarter}. Quartal {year}',
+  'compare.size': 'Diese Gruppe hat {size} Personen, plus oder minus {sizeError} ({period}).',
+  'compare.small':
+    'Diese Gruppe hat weniger als {least} Personen, zu wenige für einen Vergleich. Wählen Sie wenn möglich eine größere.',
+  'compare.rank': 'Etwa {percent} % haben weniger als Sie',
+  'compare.rank.error':
+    'Sehr wahrscheinlich zwischen {low} % und {high} %: Nur Ihr Bereich ist bekannt, und die Summen sind unscharf.',
+  'compare.least': 'Am wenigsten',
+  'compare.most': 'Am meisten',
+  'compare.people': 'Personen',
+  'compare.you': 'Sie',
+  'compare.noise':
+    'Jede Summe ist absichtlich unscharf; die dünne Linie zeigt, wie sehr. Gezählt sind Menschen, die freiwillig mitmachen.',
+  'error.compare.away': 'Dieser Vergleich ist gerade nicht erreichbar. Versuchen Sie es später noch einmal.',
+  'error.compare.false': 'Was dieses Unternehmen gesendet hat, besteht die Prüfungen nicht und wird darum nicht gezeigt.',
+  'error.compare.incomplete': 'Wählen Sie für jede Frage einen Bereich.',
+
   // Who looked
   'looked.lead':
     'Ihr Tresor signiert einen Beleg, bevor ein Unternehmen liest. Alles Lesen eines Ordners binnen einer Stunde zählt ' +

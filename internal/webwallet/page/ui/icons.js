@@ -6,6 +6,7 @@ const ring = 'M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0'
 const paths = {
   back: 'M15 5l-7 7 7 7',
   building: 'M5 21V4h10v17M15 10h4v11M3 21h18M9 8h2M9 12h2M9 16h2',
+  chart: 'M4 20h17M7 20v-6M12 20V5M17 20v-10',
   check: 'M5 13l4.5 4.5L19 7',
   clock: ring + 'M12 7v5l3 2',
   close: 'M6 6l12 12M18 6L6 18',

@@ -1,0 +1,101 @@
+package coalitioncmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
+	"github.com/dcann/dcann/internal/coalition"
+)
+
+// The calls at the operator's socket.
+const (
+	pathStatus  = "/status"
+	pathPublish = "/publish"
+)
+
+// NewCommand returns dcann coalition, with the operator's commands below it.
+func NewCommand(a *cli.Session) *cobra.Command {
+	c := Kind.Command(a, &cobra.Command{
+		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
+		Short: "let people compare themselves with their peers",
+		Long: `Runs a coalition until it is interrupted. On its accredited domain it serves an offer and its
+questions. People who accept keep their answers in their own vaults. After each period the
+coalition reads them, and publishes a table of counts with noise. It stores no answer.
+
+It needs --trust, or --zone and --zone-root, as a gate does.`,
+		Example: `  dcann coalition --coalition did:dcann:fr:b… --sign-key sign.pem --questions savings.json \
+    --class AgeRange,FinancialStatus --data ./coalition --trust trust.txt
+  dcann coalition --config /etc/dcann/coalition.yaml`,
+	})
+	c.AddCommand(newStatusCommand(a), newPublishCommand(a))
+	return c
+}
+
+func newStatusCommand(a *cli.Session) *cobra.Command {
+	return Kind.Operating(a, &cobra.Command{
+		Use:   "status",
+		Short: "show the members at each vault, and when the next table is due",
+		Long: `Shows what the running coalition found when it last asked the vaults. These numbers have no
+noise: whoever gets them can tell when one person joins. Keep them to yourself.`,
+		Example: "  dcann coalition status --config coalition.yaml",
+		Args:    cli.Exactly(),
+	}, func(ctx context.Context, o *orgserver.Operator, _ []string) error {
+		var s coalition.Status
+		if err := o.Call(ctx, pathStatus, &s); err != nil {
+			return err
+		}
+		return a.Show(s, func(w io.Writer) {
+			rows := [][]string{{"benchmark", s.Benchmark}, {"state", cmp.Or(s.Problem, s.Failure, "ready")},
+				{"published", cmp.Or(s.Published, "nothing yet")}, {"next", s.Next + ", due " + s.Due.Format(time.DateOnly)}}
+			if s.Count != nil {
+				rows = append(rows, []string{"last count", inWords(s.Count)})
+			}
+			for _, provider := range slices.Sorted(maps.Keys(s.Gates)) {
+				gate := s.Gates[provider]
+				rows = append(rows, []string{"members", fmt.Sprintf("%d at %s: %s", gate.Members, provider, cmp.Or(gate.Problem, "ok"))})
+			}
+			cli.PrintTable(w, rows)
+		})
+	})
+}
+
+func newPublishCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "publish",
+		Short: "read all answers now, and publish the table of this period",
+		Long: `Publishes the next table now, and does not wait for the end of its period. A period has only
+one table, so people who answer later count in the next one.
+
+If a vault is away, nothing is published and the exit code is 3.`,
+		Example: "  dcann coalition publish --config coalition.yaml",
+		Args:    cli.Exactly(),
+	}
+	partial := c.Flags().Bool("partial", false, "publish without the answers that cannot be read now")
+	return Kind.Operating(a, c, func(ctx context.Context, o *orgserver.Operator, _ []string) error {
+		var count coalition.Count
+		if err := o.Call(ctx, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), &count); err != nil {
+			return err
+		}
+		return a.Show(count, func(w io.Writer) { _ = cli.PrintLine(w, "published %s", inWords(&count)) })
+	})
+}
+
+func inWords(c *coalition.Count) string {
+	var parts []string
+	for _, o := range coalition.Outcomes {
+		if n := c.Outcomes[o]; n > 0 || o == coalition.Counted {
+			parts = append(parts, fmt.Sprintf("%d %s", n, o))
+		}
+	}
+	return c.Period + ": " + strings.Join(parts, ", ")
+}

@@ -1,0 +1,189 @@
+// Package coalitioncmd is dcann coalition: the settings and metrics of the server in role.go, and the operator's
+// commands in commands.go.
+package coalitioncmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/coalition"
+	"github.com/dcann/dcann/internal/compare"
+	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+// Kind is the server.
+var Kind = orgserver.Kind{Name: "coalition", HTTP: "127.0.0.1:7460", New: func() orgserver.Role { return new(role) }}
+
+const (
+	rowsFile  = "coalition.db"
+	listTakes = 30 * time.Second // for the providers of one country, at one node
+)
+
+type role struct {
+	config                   coalition.Config
+	questions, purpose, link string
+	classes, tags            []string
+	days                     int
+	private                  bool
+}
+
+func (r *role) Add(f *pflag.FlagSet) {
+	f.StringVar(&r.questions, "questions", "", "JSON file with the questions and their ranges")
+	f.StringVar(&r.purpose, "purpose", "NonCommercialResearch", "purpose in the offer; the record needs it as an accredited use")
+	f.StringSliceVar(&r.classes, "class", nil, "classes of the data that the questions ask for")
+	f.StringSliceVar(&r.tags, "tag", []string{"compare"}, "tags of the offer")
+	f.StringVar(&r.link, "link", "", "identity link that members must show: passport, mobile, broadband or bank (default: none)")
+	f.IntVar(&r.days, "days", 365, "life of a member's grant")
+	f.DurationVar(&r.config.Poll, "poll", 15*time.Minute, "how often vaults are asked who has joined and left: 1s to 24h")
+	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for a vault that is away: 0 to 168h")
+	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "members at one vault")
+	f.BoolVar(&r.private, "allow-private", false, "reach vaults at private addresses too")
+	process.Mark(f, process.IsPath, "questions")
+}
+
+func (r *role) Check(a *cli.Session) (err error) {
+	switch {
+	case r.questions == "" || len(r.classes) == 0:
+		return errors.New("expected --questions and --class: see dcann coalition --help")
+	case r.days < 1 || r.days > int(grant.MaxLife):
+		return fmt.Errorf("days is %d: expected 1 to %d", r.days, int(grant.MaxLife))
+	case r.config.MaxMembers < 1:
+		return fmt.Errorf("max-members is %d: expected at least 1", r.config.MaxMembers)
+	}
+	l := grant.Listing{Tags: r.tags, Ask: grant.Ask{Life: registry.Days(r.days),
+		Permission: grant.Permission{Retention: 1, Onward: grant.OnwardNone}}}
+	if l.Purpose, err = term(input.Purposes, dpv.PurposePrefix, r.purpose); err != nil {
+		return fmt.Errorf("--purpose: %w", err)
+	}
+	for _, typed := range r.classes {
+		class, err := term(input.Classes, dpv.PersonalDataPrefix, typed)
+		if err != nil {
+			return fmt.Errorf("--class: %w", err)
+		}
+		l.Class = append(l.Class, class)
+	}
+	if r.link != "" {
+		kind, err := grant.ParseLinkKind(r.link)
+		if err != nil {
+			return fmt.Errorf("--link: %w", err)
+		}
+		l.Links = []grant.LinkAsk{{Kind: kind}}
+	}
+	text, err := cli.ReadJSON(r.questions, 4*compare.MaxQuestions)
+	if err == nil {
+		r.config.Questions, err = compare.ParseQuestions(text)
+	}
+	if err != nil {
+		return fmt.Errorf("--questions %s: %w", r.questions, err)
+	}
+	r.config.Listing = l
+	return cmp.Or(coalition.CheckOffer(l, r.config.Questions), process.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
+		process.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
+}
+
+// term returns the IRI of a term of the vocabulary.
+func term(v input.Vocabulary, prefix, typed string) (string, error) {
+	name, err := v.Term(typed)
+	return prefix + strings.TrimPrefix(name, prefix), err
+}
+
+func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
+	transport, err := env.Session.Transport()
+	if !r.private { // package company adds localhost, where both parties are of test countries
+		transport, err = env.Session.GuardedTransport()
+	}
+	if err != nil {
+		return nil, err
+	}
+	rows, err := boltdb.Open(filepath.Join(env.Data, rowsFile))
+	if err != nil {
+		return nil, err
+	}
+	config := r.config
+	config.Signer, config.Resolver, config.Rows, config.Log, config.Now = env.Signer, env.Resolver, rows, env.Log, time.Now
+	config.Company = company.New(env.Signer, env.Resolver, company.Options{Transport: transport})
+	config.Providers = func(ctx context.Context) ([]registry.ID, error) { return providers(ctx, env.Registries) }
+	c, err := coalition.New(ctx, config)
+	if err != nil {
+		return nil, errors.Join(err, rows.Close())
+	}
+	env.Metrics.MustRegister(metrics{c})
+	admin := http.NewServeMux()
+	admin.Handle("POST "+pathStatus, orgserver.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
+	admin.Handle("POST "+pathPublish, orgserver.Answer(func(r *http.Request) (*coalition.Count, error) {
+		service.NoteCall(r, "partial", r.FormValue("partial"))
+		return c.Publish(r.Context(), r.FormValue("partial") == "true")
+	}))
+	return &orgserver.Parts{Public: c.Handler(), Admin: admin, Run: c.Run,
+		Ready: func() ([]string, error) { return health(c.Status()) },
+		Close: func() error { config.Company.Close(); return rows.Close() }}, nil
+}
+
+func health(s coalition.Status) (warnings []string, notReady error) {
+	if s.Problem != "" {
+		notReady = errors.New(s.Problem)
+	}
+	if s.Failure != "" {
+		warnings = append(warnings, s.Failure)
+	}
+	for provider, gate := range s.Gates {
+		if gate.Problem != "" {
+			warnings = append(warnings, cli.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
+		}
+	}
+	return warnings, notReady
+}
+
+// providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.
+func providers(ctx context.Context, r *process.Registries) (all []registry.ID, failed error) {
+	for _, country := range r.Countries() {
+		home, err := r.Trust.Registry(ctx, country)
+		for _, node := range home.Nodes {
+			var some []registry.ID
+			if some, err = providersAt(ctx, node, cmp.Or(home.Transport, r.Options.Transport)); err == nil {
+				all = append(all, some...)
+				break
+			}
+		}
+		failed = errors.Join(failed, err)
+	}
+	return all, failed
+}
+
+func providersAt(ctx context.Context, node string, transport http.RoundTripper) (all []registry.ID, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, listTakes)
+	defer cancel()
+	c, err := client.New(node, client.Options{Transport: transport})
+	if err != nil {
+		return nil, err
+	}
+	const most = 2000 // a node can list without end
+	for query := (wire.OrganisationQuery{Role: registry.RoleProvider, Status: registry.OrgActive}); ; {
+		page, err := c.Organisations(ctx, query)
+		for _, o := range page.Organisations {
+			all = append(all, o.ID)
+		}
+		if query.After = page.Next; err != nil || page.Next == "" || len(all) >= most {
+			return all, err
+		}
+	}
+}

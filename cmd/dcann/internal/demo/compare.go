@@ -1,0 +1,81 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+)
+
+const (
+	madeUpPeople = "300" // so that a group of 200 is left if one range of age is taken out
+	questions    = `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30,40,50,65]},"edges":[0,1000,5000,20000,50000,100000],
+"texts":{"en":{"title":"Savings of made-up people","age":"Age in years","value":"Savings in EUR"},
+"de":{"title":"Erspartes erfundener Personen","age":"Alter in Jahren","value":"Erspartes in EUR"}}}`
+)
+
+// startCoalition registers a coalition and starts its server. It sets $club. Made-up people then join it while the story
+// goes on, until s.joined returns. Call stop before the servers end.
+func (s *grantStory) startCoalition(ctx context.Context) (stop func(), _ error) {
+	free, err := freeAddresses(1)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.register(ctx, "club", "Savers Club", home,
+		"--role recipient --domain "+localhost(free[0])+" --use NonCommercialResearch:AgeRange+FinancialStatus"); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(s.path("savings.json"), []byte(questions), 0o600); err != nil {
+		return nil, err
+	}
+	short, err := os.MkdirTemp("", "dcann-") // the path of the data may be too long for a socket
+	if err != nil {
+		return nil, err
+	}
+	s.vars["club_admin"] = "unix:" + filepath.Join(short, "admin")
+	p := s.newProcess("club", "coalition", "--coalition", s.vars["club"], "--http", free[0], "--sign-key", s.path("club-sign.pem"),
+		"--questions", s.path("savings.json"), "--class", "AgeRange,FinancialStatus", "--data", s.path("club"),
+		"--ready-file", s.path("club.ready"))
+	p.args = append(p.args, "--admin", s.vars["club_admin"])
+	s.fleet.others = append(s.fleet.others, p)
+	if err := start(ctx, p); err != nil {
+		os.RemoveAll(short)
+		return nil, err
+	}
+	args := strings.Fields(s.expand("bench members $club --provider $vault,$vault2 -n " + madeUpPeople + " --registry $xz" + patiently))
+	ctx, cancel := context.WithCancel(ctx)
+	joined := make(chan error, 1)
+	go func() { joined <- s.fleet.dcann(ctx, io.Discard, args...) }()
+	s.joined = sync.OnceValue(func() error { return <-joined })
+	return func() {
+		cancel()
+		_ = s.joined()
+		os.RemoveAll(short)
+	}, nil
+}
+
+func (s *grantStory) aliceCompares(ctx context.Context) error {
+	if err := s.joined(); err != nil {
+		return fmt.Errorf("dcann bench members: %w", err)
+	}
+	s.print("# dcann bench members has given each a real passport and grant, and a random answer.")
+	if err := s.alice(ctx, "compare answer $club age=34 value=12000 --provider $vault --yes"); err != nil {
+		return err
+	}
+	s.print("$ dcann coalition publish\n$ dcann compare show $club | tail -1")
+	if _, err := s.run(ctx, "coalition publish --admin $club_admin"+patiently); err != nil {
+		return err
+	}
+	chart, err := s.run(ctx, "compare show $club"+asAlice)
+	if err != nil {
+		return err
+	}
+	rank := chart[strings.LastIndex(chart, "\n")+1:]
+	if s.print(rank); !strings.Contains(rank, "have less than you") {
+		return fmt.Errorf("expected her rank, got %s", chart)
+	}
+	return nil
+}

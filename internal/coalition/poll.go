@@ -1,0 +1,131 @@
+package coalition
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+const (
+	gatesAtOnce   = 8
+	receiptsBatch = 2000            // in one commit
+	pollTakes     = 2 * time.Minute // at most, for one gate; the next poll goes on there
+	batchTakes    = 20 * time.Second
+)
+
+// news are the result of a poll.
+type news struct {
+	revoked map[member]bool
+	away    map[registry.ID]bool // gates with members whose receipts could not be read to the end
+}
+
+// poll reads the new receipts of all gates, and so learns who has joined, left, renewed or moved, whether or not a
+// browser has come back to say so.
+func (c *Coalition) poll(ctx context.Context) (news, error) {
+	n := news{map[member]bool{}, map[registry.ID]bool{}}
+	rows, err := c.store.gates(ctx)
+	if err != nil {
+		return n, err
+	}
+	listed, err := c.Providers(ctx)
+	if err != nil && ctx.Err() == nil {
+		c.Log.Warn("not all vaults could be listed, so new members may be missed for now", "why", err)
+	}
+	providers := slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(listed, maps.Keys(rows)))))
+	var mu sync.Mutex
+	problems := map[registry.ID]error{}
+	var work errgroup.Group
+	work.SetLimit(gatesAtOnce)
+	for _, provider := range providers {
+		work.Go(func() error {
+			revoked, err := c.pollGate(ctx, provider, rows[provider].Cursor)
+			mu.Lock()
+			defer mu.Unlock()
+			for _, m := range revoked {
+				n.revoked[m] = true
+			}
+			if problems[provider] = err; errors.Is(err, errStore) {
+				return err
+			}
+			return nil
+		})
+	}
+	if err := work.Wait(); err != nil {
+		return n, err
+	}
+	if rows, err = c.store.gates(ctx); err != nil {
+		return n, err
+	}
+	gates := map[registry.ID]Gate{}
+	for provider, row := range rows {
+		if row.Members > 0 {
+			gates[provider] = Gate{row.Members, textOf(problems[provider])}
+			if mayPass(problems[provider]) {
+				n.away[provider] = true
+			}
+		}
+	}
+	c.note(func(s *Status) { s.Gates = gates })
+	return n, nil
+}
+
+var errStore = errors.New("the coalition's store has failed")
+
+// pollGate applies the receipts of one gate after a cursor, and returns the grants that they revoke.
+func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor string) (revoked []member, crowded error) {
+	for end := time.Now().Add(pollTakes); time.Now().Before(end); {
+		b, failure := c.readReceipts(ctx, provider, cursor)
+		if b.lines > 0 {
+			if err := c.store.apply(ctx, provider, b.changes, b.cursor, c.MaxMembers, c.Now()); errors.Is(err, errCrowded) {
+				crowded = err
+			} else if err != nil {
+				return revoked, errors.Join(errStore, err)
+			}
+		}
+		revoked, cursor = append(revoked, b.revoked[:min(len(b.revoked), max(0, c.MaxMembers-len(revoked)))]...), b.cursor
+		if failure != nil {
+			return revoked, failure
+		}
+		if b.lines < receiptsBatch {
+			return revoked, crowded
+		}
+	}
+	return revoked, context.DeadlineExceeded
+}
+
+type batch struct {
+	changes []change
+	revoked []member
+	cursor  string
+	lines   int
+}
+
+// readReceipts returns what it has read, also with an error. A replaced grant stays a member until a count has followed
+// it to its successor, which may be at a gate that no list names.
+func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, batchTakes)
+	defer cancel()
+	for r, err := range c.Company.Receipts(ctx, provider, after) {
+		if err != nil {
+			return b, err
+		}
+		switch m := (member{provider, r.Grant}); r.Event {
+		case grant.EventGranted:
+			b.changes = append(b.changes, change{m, true})
+		case grant.EventRevoked:
+			b.changes, b.revoked = append(b.changes, change{m, false}), append(b.revoked, m)
+		}
+		if b.cursor, b.lines = r.Cursor, b.lines+1; b.lines == receiptsBatch {
+			break
+		}
+	}
+	return b, nil
+}

@@ -1,0 +1,69 @@
+package compare
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// AnswerFile is the name of an answer in its strand. It has at most MaxAnswer bytes.
+const (
+	AnswerFile = "answer.json"
+	MaxAnswer  = 1024
+)
+
+// Answer has, for the name of each question, the index of a range.
+type Answer map[string]int
+
+// StrandID returns the id that wallets give the strand of an answer.
+func (q *Questions) StrandID(coalition registry.ID) string {
+	return q.ID + "-" + string(coalition[len(coalition)-6:])
+}
+
+// ParseAnswer reads an answer to these questions. The error's kind is Invalid, and its text has no part of the answer.
+func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
+	var members map[string]jsontext.Value
+	var id string
+	if len(text) > MaxAnswer || jws.DecodeJSON(bytes.TrimPrefix(text, []byte("\ufeff")), &members) != nil {
+		return nil, invalid("the answer is no JSON object of at most %d bytes", MaxAnswer)
+	}
+	if json.Unmarshal(members["benchmark"], &id) != nil || id != q.ID || len(members) != len(q.By)+2 {
+		return nil, invalid("the answer is not one to the questions of %s", q.ID)
+	}
+	a := Answer{}
+	for _, name := range q.Names() {
+		i, err := strconv.Atoi(string(members[name]))
+		if a[name] = i; err != nil || i < 0 || i >= len(q.EdgesOf(name)) {
+			return nil, invalid("%s: expected the index of a range, 0 to %d", name, len(q.EdgesOf(name))-1)
+		}
+	}
+	return a, nil
+}
+
+// File returns the content of AnswerFile.
+func (q *Questions) File(a Answer) []byte {
+	text := []byte(`{"benchmark":"` + q.ID + `"`) // a label needs no escapes
+	for _, name := range q.Names() {
+		text = append(text, `,"`+name+`":`+strconv.Itoa(a[name])...)
+	}
+	return append(text, '}')
+}
+
+// Cell returns the index of an answer's cell in Table.Counts.
+func (q *Questions) Cell(a Answer) (cell int) {
+	for _, name := range q.Names() {
+		cell = cell*len(q.EdgesOf(name)) + a[name]
+	}
+	return cell
+}
+
+// IsStrandID reports whether id is the result of StrandID for any questions of a coalition.
+func IsStrandID(id string, coalition registry.ID) bool {
+	return strings.HasSuffix(id, new(Questions).StrandID(coalition))
+}

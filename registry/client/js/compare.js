@@ -1,0 +1,141 @@
+// A comparison with peers (FORMAT.md, "Comparison"): a coalition's questions, her answer, the table, and her rank. Nothing here
+// makes a request.
+import { sha256, toBase64 } from './bytes.js'
+import { demand, demandOnly, isLabel, isTime, matches, quote, readStrictly, Refusal } from './form.js'
+
+/**
+ * @typedef {object} Questions
+ * @property {string} id
+ * @property {'month' | 'quarter' | 'year'} every
+ * @property {string[]} names of the questions, in the order of a table. The last is value
+ * @property {Record<string, number[]>} edges by name: where each range begins
+ * @property {Record<string, Record<string, string>>} texts by language: title, and each name. They are the coalition's own
+ * @property {string} digest as in terms.s256 of the offer
+ *
+ * @typedef {Record<string, number>} Answer by name: the index of a range
+ * @typedef {{questions: Questions, period: string, iat: number, counts: any[]}} Table
+ * @typedef {Record<string, [number, number]>} Group for some names, the first and the last range
+ * @typedef {{size: number, sizeError: number, counts: number[], countError: number, rows: number}} Distribution
+ */
+
+/** The size of the smallest group in which a rank is given. */
+export const minGroup = 200
+
+/** The name of an answer in its strand. */
+export const answerFile = 'answer.json'
+
+const isObject = (/** @type {unknown} */ value) => Boolean(value) && typeof value === 'object' && !Array.isArray(value)
+const isWords = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
+const isPeriod = matches(/^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$/)
+const isEdges = (/** @type {any} */ list) => Array.isArray(list) && list.length >= 2 && list.length <= 32 &&
+  list.every((n, i) => Number.isInteger(n) && Math.abs(n) <= 1e15 && (i === 0 || n > list[i - 1]))
+
+/** @param {string} text */
+function parse(text) {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+/** Checks the form of questions. The reason of an error is invalid. @param {Uint8Array} bytes @returns {Promise<Questions>} */
+export async function readQuestions(bytes) {
+  const q = parse(new TextDecoder().decode(bytes))
+  demand(q?.v === 1, `the questions have the version ${quote(q?.v)}: expected 1; a later release may know it`)
+  demandOnly(q, 'the questions', ['v', 'id', 'every', 'by', 'edges', 'texts'])
+  demand(isLabel(q.id) && q.id.length <= 24, `id ${quote(q.id)}: expected a label of at most 24 characters`)
+  demand(['month', 'quarter', 'year'].includes(q.every), `every ${quote(q.every)}: expected month, quarter or year`)
+  const by = isObject(q.by) ? Object.keys(q.by).sort() : []
+  demand(by.length >= 1 && by.length <= 4 && by.every((name) => isLabel(name) && !['value', 'benchmark', 'title'].includes(name)),
+    'by: expected 1 to 4 questions, each with a label as its name')
+  const [names, edges] = [[...by, 'value'], { ...q.by, value: q.edges }]
+  demand(names.every((name) => isEdges(edges[name])), 'expected 2 to 32 ascending whole numbers for each question')
+  demand(names.reduce((cells, name) => cells * edges[name].length, 1) <= 2048, 'expected at most 2048 cells')
+  demand(isObject(q.texts) && q.texts.en, 'texts: expected those for en')
+  for (const [language, texts] of Object.entries(q.texts)) {
+    demandOnly(texts, `texts ${quote(language)}`, [...names, 'title'])
+    demand(/^[a-z]{2,3}$/.test(language) && [...names, 'title'].every((name) => isWords(texts[name])),
+      `texts ${quote(language)}: expected a title and a text for each question, of 1 to 100 characters that can be seen`)
+  }
+  return { id: q.id, every: q.every, names, edges, texts: q.texts, digest: toBase64(await sha256(bytes)) }
+}
+
+/** The id of the strand for an answer. @param {{id: string}} questions @param {string} coalition its identifier */
+export const answerStrandId = ({ id }, coalition) => `${id}-${coalition.slice(-6)}`
+
+/** The content of answerFile. @param {Questions} questions @param {Answer} answer */
+export function writeAnswer(questions, answer) {
+  const text = JSON.stringify({ benchmark: questions.id, ...Object.fromEntries(questions.names.map((n) => [n, answer[n]])) })
+  demand(readAnswer(questions, text), 'expected the index of a range for each question')
+  return text
+}
+
+/** The answer in a file, if it is one to these questions. @param {Questions} questions @param {string} text
+ * @returns {Answer | undefined} */
+export function readAnswer({ id, names, edges }, text) {
+  const { benchmark, ...answer } = parse(text) ?? {}
+  const fits = (/** @type {string} */ name) => Number.isInteger(answer[name]) && answer[name] in edges[name]
+  return benchmark === id && Object.keys(answer).length === names.length && names.every(fits) ? answer : undefined
+}
+
+/**
+ * The table in a text, if it is one for these questions, and the coalition has signed it. The reason of an error is invalid,
+ * too-large or bad-signature.
+ * @param {string} text @param {Questions} questions @param {import('./permission.js').Party} coalition its proved record
+ * @returns {Promise<Table>}
+ */
+export async function verifyTable(text, questions, coalition) {
+  const { content, keyId, signedBy } = await readStrictly(text.trim(), 'dcann-benchmark+jwt', 64 << 10)
+  demandOnly(content, 'the table', ['v', 'iss', 'id', 'period', 'iat', 'questions', 'by', 'edges', 'epsilon', 'counts'])
+  const { iss, id, period, iat, by, epsilon, counts } = content
+  const { names, edges, digest } = questions
+  demand(epsilon === 'ln2' && isTime(iat) && isPeriod(period), 'expected a table with epsilon ln2, iat and a period')
+  demandOnly(by, 'by', names.slice(0, -1))
+  demand(iss === coalition.id && id === questions.id && content.questions === digest &&
+    names.every((name) => JSON.stringify(name === 'value' ? content.edges : by[name]) === JSON.stringify(edges[name])),
+  'the table is of another coalition, or for other questions')
+  /** @type {(part: any, depth: number) => boolean} */
+  const fits = (part, depth) => depth === names.length
+    ? Number.isInteger(part) && Math.abs(part) <= 1e9
+    : Array.isArray(part) && part.length === edges[names[depth]].length && part.every((p) => fits(p, depth + 1))
+  demand(fits(counts, 0), 'counts: expected a whole number for each cell')
+  const key = coalition.record?.keys.find((k) => k.id === keyId && k.use.includes('sign') && (k.retired ?? Infinity) > iat)
+  if (!key || !(await signedBy(key.key))) throw new Refusal('bad-signature', `${coalition.id} has not signed the table`)
+  return { questions, period, iat, counts }
+}
+
+/** Adds the cells of a group. The errors are two standard deviations of the noise. A count may be negative.
+ * @param {Table} table @param {Group} [group] @returns {Distribution} */
+export function distributionOf({ questions: { names, edges }, counts: all }, group = {}) {
+  let rows = [all]
+  for (const name of names.slice(0, -1)) {
+    const [first, last] = Object.hasOwn(group, name) ? group[name] : [0, Infinity]
+    rows = rows.flatMap((part) => part.slice(first, last + 1))
+  }
+  const counts = edges.value.map((_, v) => sum(rows.map((row) => row[v])))
+  const errorOf = (/** @type {number} */ cells) => Math.ceil(4 * Math.sqrt(cells))
+  return { size: sum(counts), sizeError: errorOf(rows.length * counts.length), counts, countError: errorOf(rows.length),
+    rows: rows.length }
+}
+
+const sum = (/** @type {number[]} */ numbers) => numbers.reduce((a, b) => a + b, 0)
+
+/**
+ * The share of a group that has less than somebody in this range, in whole percent. low and high allow for the noise, and
+ * for her place within the range. A group below minGroup has no rank.
+ * @param {Distribution} distribution @param {number} value
+ */
+export function rankIn({ size, counts, rows }, value) {
+  if (size < minGroup) return undefined
+  const [[low, lowError], [high, highError]] = [value, value + 1].map((k) => {
+    const less = sum(counts.slice(0, k))
+    const spread = k * (size - less) * (size - less) + (counts.length - k) * less * less
+    return [(100 * less) / size, (400 * Math.sqrt(rows * spread)) / size / size]
+  })
+  const cut = (/** @type {number} */ p) => Math.min(Math.max(p, 0), 100)
+  const percent = cut(Math.floor((low + high) / 2 + 0.5))
+  return {
+    percent, low: Math.min(cut(Math.floor(low - lowError)), percent), high: Math.max(cut(Math.ceil(high + highError)), percent),
+  }
+}
