@@ -72,7 +72,8 @@ export async function membership(session, coalition) {
 export const giveAnswer = (session, coalition, answer, consent) =>
   session.exclusive('compare', async () => {
     const { offer, questions, company } = coalition
-    let { strand, grants, grant } = await membership(session, coalition)
+    const { strand: old, grants, grant } = await membership(session, coalition)
+    let strand = old
     if (consent && !grant) {
       await revokeAll(session, grants)
       const { class: classes } = offer.permission
