@@ -18,6 +18,7 @@ git -C "$top" -c core.autocrlf=false archive HEAD | tar -x -C "$work/source"
 
 # No setting of this machine may reach the compiler. An empty value would fall back to that of go env -w.
 unset GOOS GOARCH GOEXPERIMENT
-export GOFLAGS='-trimpath -buildvcs=false' CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOFIPS140=off GOWORK=off
+export GOFLAGS='-trimpath -buildvcs=false -gcflags=all=-dwarf=false'
+export CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOFIPS140=off GOWORK=off
 go build -C "$work/source/scripts/release" -o "$work/release" .
 "$work/release" --git "$top" --work "$work" "$@"

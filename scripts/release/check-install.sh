@@ -185,7 +185,7 @@ check_image() {
 check_go_install() {
   git config --global "url.file://$clone.insteadOf" https://github.com/dcann/dcann
   GOPRIVATE=github.com/dcann GOPROXY=file://$GOMODCACHE/cache/download GOSUMDB=off GIT_ALLOW_PROTOCOL=file \
-    GOFLAGS=-trimpath CGO_ENABLED=0 block 'With Go'
+    GOFLAGS='-trimpath -gcflags=all=-dwarf=false' CGO_ENABLED=0 block 'With Go'
   [ "$(command -v dcann)" = "$HOME/go/bin/dcann" ]
   [ -n "$(git -C "$clone" tag)" ] || is_version "$version"
   story
