@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -107,6 +109,10 @@ func TestWrongAnswersOfTheProvider(t *testing.T) {
 		{claims: map[string]any{"aud": "other"}, want: "server_error"},
 		{claims: map[string]any{"exp": 1}, want: "server_error"},
 		{claims: map[string]any{"sub": ""}, want: "server_error"},
+		{claims: map[string]any{"auth_time": nil}, want: "server_error"},
+		{claims: map[string]any{"auth_time": s.Now().Unix() - 120}, want: "server_error"},
+		{claims: map[string]any{"msisdn_verified": false}, want: "invalid_scope"},
+		{claims: map[string]any{"phone_number_verified": "false"}, want: "invalid_scope"},
 		{claims: map[string]any{"acr": "weak"}, want: "access_denied"},
 		{claims: map[string]any{"msisdn": "none"}, want: "invalid_scope"},
 	} {
@@ -114,6 +120,10 @@ func TestWrongAnswersOfTheProvider(t *testing.T) {
 		if got := query(s.open(begin())); got.Get("error") != c.want || got.Has("code") {
 			t.Errorf("%v %v: the wallet gets %v", c.claims, c.answer, got)
 		}
+	}
+	s.provider.set(map[string]any{"phone_number": "+33639980123", "phone_number_verified": false}, nil)
+	if got := query(s.open(begin())); !got.Has("code") {
+		t.Errorf("another number is unverified, and the wallet gets %v", got)
 	}
 	s.provider.set(nil, nil)
 
@@ -195,6 +205,26 @@ func TestWrongCallsForTheAttestation(t *testing.T) {
 	expect(late, used)
 }
 
+func TestACodeOutlastsAnOutage(t *testing.T) {
+	s := newScene(t)
+	l := s.client.Begin(s.alice.ID, grant.LinkMobile, wallet)
+	answer := query(s.open(l.URL))
+	expect := func(when string, want error) {
+		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, expected %v", when, err, want)
+		}
+	}
+	var once sync.Once
+	s.Fail(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
+		once.Do(func() { expect("during another call", registry.Forbidden) })
+		gatetest.Down(w, r)
+	})
+	expect("in the outage", registry.Unavailable)
+	s.Fail(s.alice.ID, nil)
+	expect("after the outage", nil)
+	expect("after its use", registry.Forbidden)
+}
+
 func TestOneLivePassportForEachAccount(t *testing.T) {
 	s := newScene(t)
 	expect := func(p gatetest.Passport, want error) {
@@ -216,7 +246,14 @@ func TestOneLivePassportForEachAccount(t *testing.T) {
 	s.Fail(s.alice.ID, gatetest.Lying) // says without a proof that her passport is gone
 	expect(second, attest.AccountLinked)
 	s.Fail(s.alice.ID, nil)
+	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, rogue.NewKey().Public().Multikey()) // stronger than the key that signs
+	s.alice.Update()
 	s.alice.Deactivate()
+	s.pass(registry.DefaultRecoveryWindow - time.Hour)
+	if _, err := s.link(second); !errors.Is(err, attest.AccountLinked) || !strings.Contains(err.Error(), "Log in again after") {
+		t.Fatalf("while a recover can undo the deactivation: %v", err)
+	}
+	s.pass(2 * time.Hour)
 	expect(second, nil)
 
 	expect(third, attest.AccountLinked)
@@ -233,6 +270,8 @@ func TestOneLivePassportForEachAccount(t *testing.T) {
 	expect(second, attest.AccountLinked)
 	s.pass(25 * time.Hour)
 	expect(second, nil)
+	second.Deactivate() // by its strongest key, which is final at once
+	expect(third, nil)
 }
 
 func TestTheFileOfANewerRelease(t *testing.T) {

@@ -153,7 +153,7 @@ func (a *Attestor) callback(w http.ResponseWriter, r *http.Request) {
 		a.back(w, r, p, "", refuse("invalid_scope", "your account has nothing to confirm for a link of the kind %s", p.Kind))
 		return
 	}
-	code, no := a.codes.add(issued{p, person.account, claims, a.Now().Add(codeLife)})
+	code, no := a.codes.add(issued{pending: p, account: person.account, claims: claims, until: a.Now().Add(codeLife)})
 	a.back(w, r, p, code, no)
 }
 

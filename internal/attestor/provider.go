@@ -1,6 +1,7 @@
 package attestor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,7 +61,7 @@ func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
 // have her session attest another passport, unseen.
 func (l *login) address(origin string, p pending) string {
 	options := []oauth2.AuthCodeOption{oidc.Nonce(p.Nonce), oauth2.S256ChallengeOption(p.Verifier),
-		oauth2.SetAuthURLParam("prompt", "login")}
+		oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0")}
 	if len(l.Levels) > 0 {
 		options = append(options, oauth2.SetAuthURLParam("acr_values", strings.Join(l.Levels, " ")))
 	}
@@ -100,6 +101,9 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	if err := id.Claims(&claims); err != nil {
 		return nil, err
 	}
+	if err := checkAuthTime(claims, time.Unix(p.Until, 0).Add(-loginLife)); err != nil {
+		return nil, err
+	}
 	if acr, _ := claims["acr"].(string); len(l.Levels) > 0 && !slices.Contains(l.Levels, acr) {
 		return nil, refuse("access_denied", "this way to log in is too weak for a link: use a stronger one")
 	}
@@ -107,6 +111,22 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 		return nil, err
 	}
 	return &person{id.Subject, l.renamed(claims)}, nil
+}
+
+// clockSkew is how far the provider's clock may be behind.
+const clockSkew = time.Minute
+
+// checkAuthTime checks that she has logged in anew. A browser can take prompt and max_age out of the address.
+func checkAuthTime(claims map[string]any, begun time.Time) error {
+	seconds, ok := claims["auth_time"].(float64)
+	switch {
+	case !ok:
+		return errors.New("the ID token has no auth_time in seconds: the provider must give it when it gets max_age")
+	case seconds < float64(begun.Add(-clockSkew).Unix()):
+		return fmt.Errorf("auth_time is %.0f s before the login began: the provider has not asked anew, or a clock is wrong",
+			float64(begun.Unix())-seconds)
+	}
+	return nil
 }
 
 // addUserInfo adds the claims that many providers keep out of the ID token.
@@ -124,14 +144,16 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	return info.Claims(&claims)
 }
 
-// renamed returns the claims under our names. It leaves out a number that the provider has not verified.
+// renamed returns the claims under our names. It leaves out those that the provider calls unverified.
 func (l *login) renamed(theirs map[string]any) map[string]any {
 	ours := maps.Clone(theirs)
 	for name, their := range l.Names {
 		ours[name] = theirs[their]
 	}
-	if verified := theirs["phone_number_verified"]; (verified == false || verified == "false") && l.Names["phone_number"] == "" {
-		delete(ours, "phone_number")
-	}
+	unverified := func(their string) bool { v := theirs[their+"_verified"]; return v == false || v == "false" }
+	maps.DeleteFunc(ours, func(name string, _ any) bool {
+		// The flag under our name counts too, unless it is about another claim of the provider.
+		return unverified(cmp.Or(l.Names[name], name)) || theirs[name] == nil && unverified(name)
+	})
 	return ours
 }

@@ -43,7 +43,7 @@ type provider struct {
 
 func newKey() *ecdsa.PrivateKey { return rogue.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
 
-func newProvider(t *testing.T) *provider {
+func newProvider(t *testing.T, now func() time.Time) *provider {
 	p, mux := &provider{key: newKey()}, http.NewServeMux()
 	keys := &oidctest.Server{Algorithms: []string{oidc.ES256},
 		PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: "k", Algorithm: oidc.ES256}}}
@@ -64,6 +64,9 @@ func newProvider(t *testing.T) *provider {
 		}
 		claims := map[string]any{"iss": p.issuer, "aud": "client", "sub": "customer-1", "nonce": p.asked.Get("nonce"),
 			"exp": 1 << 33, "acr": "strong", "msisdn": "+33 6 12 34 56 78", "given_name": "Alice", "email": "a@example.org"}
+		if p.asked.Get("max_age") == "0" && p.asked.Get("prompt") == "login" {
+			claims["auth_time"] = now().Unix() - 20 // its clock is behind
+		}
 		maps.Copy(claims, p.claims)
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.MarshalWrite(w, map[string]string{"access_token": "t",
@@ -97,7 +100,8 @@ type scene struct {
 
 func newScene(t *testing.T) *scene {
 	t.Parallel()
-	s := &scene{World: gatetest.New(t), t: t, provider: newProvider(t), file: filepath.Join(t.TempDir(), "accounts.db")}
+	s := &scene{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
+	s.provider = newProvider(t, s.Now)
 	site := httptest.NewUnstartedServer(nil)
 	domain := strings.Replace(site.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
 	s.telecom, s.alice, s.origin = s.Attestor(domain), s.Passport(), attest.Origin(domain)

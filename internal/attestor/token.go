@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
 )
 
 const (
@@ -29,6 +30,7 @@ type issued struct {
 	account string
 	claims  map[string]any
 	until   time.Time
+	taken   bool // a call is redeeming it
 }
 
 // codes has what counts once. A restart forgets it all, and so ends every login under way.
@@ -55,12 +57,30 @@ func (c *codes) add(i issued) (string, *refusal) {
 	return code, nil
 }
 
+// take gives a code to one call at a time. That call must settle it.
 func (c *codes) take(code string, now time.Time) (issued, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i, ok := c.byCode[code]
+	if !ok || i.taken || !now.Before(i.until) {
+		return issued{}, false
+	}
+	i.taken = true
+	c.byCode[code] = i
+	return i, true
+}
+
+// settle ends a code that was taken. If err is the attestor's own trouble, the wallet may try the code again.
+func (c *codes) settle(code string, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	no, told := errors.AsType[*refusal](err)
+	if i, ok := c.byCode[code]; ok && err != nil && (!told || no.code == unavailable) {
+		i.taken = false
+		c.byCode[code] = i
+		return
+	}
 	delete(c.byCode, code)
-	return i, ok && now.Before(i.until)
 }
 
 // use reports whether a verified assertion is new. It is called only after take has succeeded.
@@ -110,8 +130,8 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	reply(w, status, attest.Answer{Error: no.code, Description: no.text, Reason: no.reason})
 }
 
-func (a *Attestor) redeem(r *http.Request) (*grant.Attestation, error) {
-	err := r.ParseForm()
+func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
+	err = r.ParseForm()
 	form, now := r.PostForm, a.Now()
 	switch {
 	case err != nil || repeated(form):
@@ -120,9 +140,11 @@ func (a *Attestor) redeem(r *http.Request) (*grant.Attestation, error) {
 		return nil, refuse("unsupported_grant_type", "grant_type: expected authorization_code")
 	}
 	login, ok := a.codes.take(form.Get("code"), now)
-	switch verifier := form.Get("code_verifier"); {
-	case !ok:
+	if !ok {
 		return nil, refuse("invalid_grant", "the code is unknown, used or too old: log in again")
+	}
+	defer func() { a.codes.settle(form.Get("code"), err) }()
+	switch verifier := form.Get("code_verifier"); {
 	case len(verifier) < 43 || oauth2.S256ChallengeFromVerifier(verifier) != login.Challenge:
 		return nil, refuse("invalid_grant", "code_verifier is not that of this login")
 	case form.Get("redirect_uri") != login.Redirect:
@@ -164,19 +186,30 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 	return nil
 }
 
-// link gives the account to a passport, unless another has it that is still in use.
+// link gives the account to a passport, unless another has it that is in use, or that a recover can bring back.
 func (a *Attestor) link(ctx context.Context, account string, want Link) error {
 	other, err := a.Accounts.link(account, want, "", a.Now())
 	if err != nil || other.Passport == "" {
 		return err
 	}
-	if old := a.party(ctx, other.Passport); old.Record == nil && old.Unproved == nil && !old.Moving {
+	_, err = a.Resolver.Find(ctx, string(other.Passport), resolver.Query{RecordOnly: true, Fresh: true})
+	if old, ok := errors.AsType[*resolver.Error](err); ok && old.Kind == resolver.Gone {
+		if final := old.Result.FinalAt; old.Result.Status != registry.Erased && final != 0 {
+			free := min(registry.Millis(final).Time().Unix(), other.Until)
+			return accountLinked("this account is linked to a passport whose deactivation can still be undone. Log in again after %s",
+				time.Unix(free, 0).UTC().Add(time.Minute).Format("2 January 2006, 15:04 MST"))
+		}
 		if other, err = a.Accounts.link(account, want, other.Passport, a.Now()); err != nil || other.Passport == "" {
 			return err
 		}
 	}
-	no := refuse("invalid_grant", "this account is linked to another passport until %s. Deactivate that passport, "+
-		"or if you have lost it, ask the attestor to release your account", time.Unix(other.Until, 0).UTC().Format("2 January 2006"))
+	return accountLinked("this account is linked to another passport until %s. Deactivate that passport and wait until that is "+
+		"final, or if you have lost it, ask the attestor to release your account",
+		time.Unix(other.Until, 0).UTC().Format("2 January 2006"))
+}
+
+func accountLinked(format string, args ...any) *refusal {
+	no := refuse("invalid_grant", format, args...)
 	no.reason = attest.AccountLinked
 	return no
 }

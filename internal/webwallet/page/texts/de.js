@@ -937,7 +937,8 @@ export default {
   'error.link.login-denied': 'Sie haben sich nicht angemeldet.',
   'error.link.login-failed': 'Die Anmeldung ist fehlgeschlagen oder länger als fünf Minuten her. Beginnen Sie neu.',
   'error.link.account-linked':
-    'Dieses Konto ist für einen anderen Pass bestätigt. Nehmen Sie jenen Pass, oder warten Sie, bis seine Bestätigung abläuft.',
+    'Dieses Konto ist für einen anderen Pass bestätigt. Nehmen Sie jenen Pass, oder warten Sie, bis seine Bestätigung ' +
+    'abläuft. Wenn Sie jenen Pass beendet haben, versuchen Sie es wieder, sobald sich das nicht mehr rückgängig machen lässt.',
 
   // Another vault
   'moveVault.title': 'Tresor wechseln',

@@ -874,7 +874,8 @@ export default {
   'error.link.login-denied': 'You did not log in.',
   'error.link.login-failed': 'The login has failed, or was more than five minutes ago. Start again.',
   'error.link.account-linked':
-    'That account is confirmed for another passport. Use that passport, or wait until its confirmation has ended.',
+    'That account is confirmed for another passport. Use that passport, or wait until its confirmation has ended. ' +
+    'If you have ended that passport, try again when that can no longer be undone.',
 
   // Another vault
   'moveVault.title': 'Move to another vault',
