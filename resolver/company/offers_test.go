@@ -55,6 +55,29 @@ func TestAcceptedOffers(t *testing.T) {
 	s.is(company.WrongAnswer, second(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
 }
 
+func TestAnOfferThatDemandsALink(t *testing.T) {
+	s := newScene(t)
+	telecom, demanding := s.Attestor("telecom.example"), listing("coffee")
+	demanding.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
+	published := rogue.Must(s.company.Publish(demanding))
+	s.request = served(published).Request()
+	if len(s.request.Links) != 1 {
+		t.Fatalf("a wallet is asked for the links %v", s.request.Links)
+	}
+	accept := func(links ...string) (*company.Access, error) {
+		c := s.yes()
+		c.Links = links
+		access, _, err := published.Accept(s.Context(), query(s.request.Approved(s.alice.Give(s.vault, c))))
+		return access, err
+	}
+	s.is(company.WrongAnswer, second(accept()))
+	s.is(grant.AttestorInactive, second(accept(s.shop.Attest(s.alice).Show())))
+	access, err := accept(telecom.Attest(s.alice).Show())
+	if s.is("", err); access.Link(grant.LinkMobile).Iss != telecom.ID {
+		t.Errorf("the company has %+v", access.Link(grant.LinkMobile))
+	}
+}
+
 func TestPublishedOffersAreRenewed(t *testing.T) {
 	by := grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf([]byte("shop")))), KeyID: "sign-1",
 		Key: rogue.Must(jws.GenerateKey(jws.Ed25519))}
