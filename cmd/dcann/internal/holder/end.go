@@ -105,7 +105,7 @@ func (h *Holder) Renew(ctx context.Context, old *Grant, life registry.Days) (*Gr
 		return nil, invalid("grant %s was given for %d days: its successor can have fewer, not %d", old.Name, longest, life)
 	}
 	c.Exp = c.Iat + int64(cmp.Or(life, longest))*day
-	if c.Links, err = h.renewedLinks(ctx, &c); err != nil {
+	if c.Links, err = h.presentLinks(ctx, old); err != nil {
 		return nil, err
 	}
 	if err := h.agree(append(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words()), h.shownLines(&c)...),
@@ -135,6 +135,9 @@ func (h *Holder) succeed(ctx context.Context, old *Grant, provider registry.ID, 
 	}
 	c := old.grant.Successor(s.Gate.Now())
 	c.Aud, c.Paths, c.Exp = provider, paths, min(c.Exp, exp)
+	if c.Links, err = h.presentLinks(ctx, old); err != nil {
+		return nil, err
+	}
 	return h.replace(ctx, old, c)
 }
 

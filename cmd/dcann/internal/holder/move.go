@@ -58,6 +58,11 @@ func (h *Holder) Move(ctx context.Context, names []string, to registry.ID, invit
 	if err != nil {
 		return done, err
 	}
+	for _, old := range grants {
+		if _, err := h.presentLinks(ctx, old); err != nil { // before any strand has moved
+			return done, err
+		}
+	}
 	var want []registry.Strand
 	for _, m := range moves {
 		if err := h.prepare(ctx, m, invitation); err != nil {

@@ -170,6 +170,10 @@ func (h *Holder) Review(ctx context.Context, ask bool) ([]*Grant, error) {
 			keep, err := h.Confirm(g.Lines(), "Did you give this grant, and do you keep it?")
 			switch {
 			case err == nil && keep:
+				if _, gone := h.presentLinks(ctx, g); errors.Is(gone, registry.Conflict) {
+					h.say("WARNING: %v", gone) // it stays stopped, and the other grants get their turn
+					break
+				}
 				g, err = h.succeed(ctx, g, g.Provider, g.grant.Paths, g.grant.Exp)
 			case err == nil:
 				_, err = h.Revoke(ctx, g)

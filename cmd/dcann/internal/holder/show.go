@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/dcann/dcann/internal/attest"
@@ -97,22 +98,47 @@ func (h *Holder) agreedClaims(l *Link, want grant.LinkAsk) (claims []string, err
 	return claims, nil
 }
 
-// renewedLinks returns the links of a grant. Each gives way to a newer one of its attestor that has the same claims.
-func (h *Holder) renewedLinks(ctx context.Context, c *grant.Content) (texts []string, err error) {
-	if c.Links == nil {
+// presentLinks returns the links for the successor of a grant: her present ones of the same attestors, with the same values.
+// The error is of kind Conflict if one has ended, is removed, or says something else now: she has not agreed to show that.
+func (h *Holder) presentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
+	if old.grant.Links == nil {
 		return nil, nil
 	}
 	kept, err := h.Links(ctx)
-	for _, a := range c.Shown() {
-		same := grant.LinkAsk{Kind: a.Kind, Claims: slices.Collect(maps.Keys(a.Claims)), Assurance: a.Assurance}
-		for _, l := range kept {
-			if l.Iss == a.Iss && l.Exp > a.Exp && l.refusal == nil && same.Fits(l.attestation) == nil {
-				a = l.attestation
-			}
-		}
-		texts = append(texts, a.Show(same.Claims...))
+	if err != nil {
+		return nil, err
 	}
-	return texts, err
+	for _, shown := range old.grant.Shown() {
+		l, why := presentLink(kept, shown)
+		if l == nil {
+			return nil, registry.Errorf(registry.Conflict, "grant %s to %s can have no successor: the %s link that it shows %s. "+
+				"Get that link again (dcann link --help), or end the grant and let the company ask anew: dcann grant revoke %[1]s",
+				old.Name, old.Company, shown.Kind, why)
+		}
+		texts = append(texts, l.attestation.Show(slices.Collect(maps.Keys(shown.Claims))...))
+	}
+	return texts, nil
+}
+
+// presentLink returns the link that counts now and says what she has shown, or why there is none.
+func presentLink(kept []*Link, shown *grant.Attestation) (_ *Link, why string) {
+	why = "is removed"
+	for _, l := range kept {
+		same := l.Assurance == shown.Assurance
+		for name, value := range shown.Claims {
+			same = same && reflect.DeepEqual(l.Claims[name], value)
+		}
+		switch {
+		case l.Iss != shown.Iss || l.Kind != shown.Kind:
+		case l.refusal != nil:
+			why = fmt.Sprintf("does not count now (%v)", l.refusal)
+		case !same:
+			why = "says something else now"
+		default:
+			return l, ""
+		}
+	}
+	return nil, why
 }
 
 // shownLines says which values a grant shows. It names the attestors that are proved already, and looks none up.
