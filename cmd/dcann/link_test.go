@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holder"
@@ -80,11 +81,22 @@ func TestLinksOfAHolder(t *testing.T) {
 	if renewed := shows("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
 		t.Error("the successor has the old link")
 	}
+	noSuccessor := func(why string) {
+		t.Helper()
+		alice.fails(1, why, "grant", "renew", "--yes", "Bar")
+		alice.fails(1, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
+	}
+	alice.must("link", "add", saved(m.office.must(desk(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
+	noSuccessor("says something else now")
+	alice.must("link", "remove", "passport")
+	noSuccessor("is removed")
+	alice.must("link", "add", saved(m.office.must(desk(id, "--claim", "birthdate=1990-12-31")...)))
 	alice.must("strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 	alice.hasGrants("live", "replaced", "replaced", "revoked")
 
 	m.setStatus(state.ID, "suspended")
 	alice.fails(1, "not an active, accredited attestor", "grant", "approve", "--yes", request())
+	alice.fails(1, "does not count now", "grant", "renew", "--yes", "Bar")
 	alice.must("vault", "rm", "--yes", holder.LinksStrand)
 	if left := alice.must("grant", "list"); left != "" {
 		t.Errorf("a grant for links outlives their strand: %s", left)
