@@ -28,7 +28,7 @@ for a successor. GRANT may be the name or identifier of a company.`,
   dcann owed --csv "Corner Shop" > statement.csv`,
 		Args: cobra.ArbitraryArgs,
 	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		grants, unreached := h.History(ctx, args...)
+		grants, unreached := h.WholeHistory(ctx, args...)
 		if grants == nil && unreached != nil {
 			return unreached
 		}

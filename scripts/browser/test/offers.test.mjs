@@ -105,8 +105,30 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await press(p, 'Choose what to share');
   await says(p, 'Your answer');
   await check(p.page, 'offer-answer');
+
+  // The vault takes her yes, but its answer is lost. She opens the offer again, and goes to the shop with the same grant.
+  const beans = new URL(p.page.url()).hash;
+  await p.page.route(`${world.vault.url}/dcann/grants`, (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await press(p, 'Yes, allow');
-  await p.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access').waitFor();
+  await complains(p, 'The vault does not answer');
+  await visit(p, '#/benefits', 'Benefits');
+  await visit(p, beans, 'An offer of Corner Shop');
+  await press(p, 'Choose what to share');
+  await says(p, 'You have accepted this offer');
+  await check(p.page, 'offer-accepted');
+  await press(p, 'Go to Corner Shop');
+  const welcome = p.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access');
+  await welcome.waitFor();
+
+  // What she has taken back, she can accept anew.
+  await reopen(p, beans, 'An offer of Corner Shop');
+  await follow(p, 'See the permission');
+  await press(p, 'Take this permission back');
+  await says(p, 'This permission has ended for good');
+  await visit(p, beans, 'An offer of Corner Shop');
+  await press(p, 'Choose what to share');
+  await press(p, 'Yes, allow');
+  await welcome.waitFor();
   assert.deepEqual(await p.context.cookies(), [], 'the shop attaches the grant to no session');
 
   // A list in which somebody has raised an amount.
@@ -128,7 +150,19 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await says(p, 'Corner Shop · €0.50');
   await check(p.page, 'owed');
   assert.match(readFileSync(await saved(p, 'Save as a table'), 'utf8'),
-    /\r\n"Corner Shop","did:[^"]+","bciq\w+","beans",.*,"0","1","0.50","EUR","access","","0.50","complete"\r\n$/);
+    /\r\n"Corner Shop","did:[^"]+","bciq\w+","beans",.*,"0","1","0.50","EUR","access","","0.50","complete"\r\n[^\n]*"0.00","complete"\r\n$/);
+
+  // The vault that she has left is gone, and with it the grant that has earned the money.
+  await visit(p, '#/move-vault', 'Move to another vault');
+  await p.page.getByLabel('Vault Two').check();
+  await press(p, 'Continue');
+  await press(p, 'Move now');
+  await shows(p, 'You have moved to Vault Two');
+  await p.page.route(`${world.vault.url}/**`, (route) => route.abort());
+  await visit(p, '#/owed', 'What I am owed');
+  await says(p, 'Your permissions at Vault One are missing here');
+  await check(p.page, 'owed-incomplete');
+  assert.match(readFileSync(await saved(p, 'Save as a table'), 'utf8'), /"receipts"\r\n[^\n]*"incomplete"\r\n$/);
   await p.page.getByLabel('Language').selectOption('de');
   await visit(p, '#/offers', 'Angebote');
   await check(p.page, 'offers-german');

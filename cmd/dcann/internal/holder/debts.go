@@ -34,10 +34,11 @@ type Debt struct {
 	Accesses  int64                `json:"accesses"`
 	Promise   *grant.Consideration `json:"promise"`
 	Owed      string               `json:"owed,omitzero"` // empty for a discount
-	Complete  bool                 `json:"complete"`      // all receipts were checked, and none is wrong or missing
+	Complete  bool                 `json:"complete"`      // no receipt is wrong or missing, nor the grant that it replaces
 
-	issued int64
-	owed   *big.Int // in ten-thousandths
+	issued   int64
+	replaces grant.Name
+	owed     *big.Int // in ten-thousandths
 }
 
 // Total is the money that one company owes in one currency.
@@ -76,7 +77,7 @@ func debtOf(name grant.Name, g *grant.Content, receipts []*grant.Receipt, now ti
 	end, accesses := used(g, receipts, now)
 	date := func(unix int64) string { return time.Unix(unix, 0).UTC().Format(time.DateOnly) }
 	d := Debt{CompanyID: g.Grantee.ID, Grant: name, Offer: g.OfferID(), From: date(g.Iat), Until: date(end),
-		Days: (end - g.Iat) / day, Accesses: accesses, Promise: g.Consideration, issued: g.Iat}
+		Days: (end - g.Iat) / day, Accesses: accesses, Promise: g.Consideration, issued: g.Iat, replaces: g.Replaces}
 	if d.Promise.Kind == "money" {
 		exact := earned(g, end, accesses)
 		exact.Mul(exact, big.NewRat(10_000, 1))
@@ -96,8 +97,14 @@ func addUp(lines []Debt) Debts {
 		return cmp.Or(cmp.Compare(a.Company, b.Company), cmp.Compare(a.CompanyID, b.CompanyID), cmp.Compare(a.issued, b.issued),
 			cmp.Compare(a.Grant, b.Grant))
 	})
-	var totals []Total
+	listed := map[grant.Name]bool{}
 	for _, l := range lines {
+		listed[l.Grant] = true
+	}
+	var totals []Total
+	for n := range lines {
+		l := &lines[n]
+		l.Complete = l.Complete && (l.replaces == "" || listed[l.replaces])
 		if l.owed == nil {
 			continue
 		}

@@ -15,11 +15,15 @@ import (
 // Grants returns her grants, oldest first: those that her vaults list, and those that the wallet keeps. The error
 // tells of vaults that were not reached, whose grants are Unknown.
 func (h *Holder) Grants(ctx context.Context) (all []*Grant, unreached error) {
+	return h.grantsOf(ctx, h.providers())
+}
+
+// grantsOf is Grants for these vaults, and for those where the wallet knows of a grant in force.
+func (h *Holder) grantsOf(ctx context.Context, providers []registry.ID) (all []*Grant, unreached error) {
 	all, err := h.keptGrants()
 	if err != nil {
 		return nil, err
 	}
-	providers := h.providers()
 	for _, g := range all {
 		if g.end() == nil && !g.dropped && h.Wallet.Now().Before(g.Expires) {
 			providers = append(providers, g.Provider)
@@ -202,19 +206,33 @@ func (h *Holder) status(g *Grant) string {
 // company for its grants that have not ended. The result may be good in part: the error then tells of a vault that
 // was not reached, where a company may have more.
 func (h *Holder) Find(ctx context.Context, words ...string) ([]*Grant, error) {
-	return h.find(ctx, words, (*Grant).toRevoke)
+	return h.find(ctx, h.providers(), words, (*Grant).toRevoke)
 }
 
 // History is Find with a company's ended grants. Without words, it returns all.
 func (h *Holder) History(ctx context.Context, words ...string) ([]*Grant, error) {
-	if len(words) == 0 {
-		return h.Grants(ctx)
-	}
-	return h.find(ctx, words, func(*Grant) bool { return true })
+	return h.historyAt(ctx, h.providers(), words)
 }
 
-func (h *Holder) find(ctx context.Context, words []string, counts func(*Grant) bool) (found []*Grant, incomplete error) {
-	all, unreached := h.Grants(ctx)
+// WholeHistory is History that also asks the vaults that she has left. What she has earned there is still owed.
+func (h *Holder) WholeHistory(ctx context.Context, words ...string) ([]*Grant, error) {
+	var providers []registry.ID
+	for _, d := range h.known {
+		providers = append(providers, d.Strand.Provider)
+	}
+	return h.historyAt(ctx, append(providers, h.providers()...), words)
+}
+
+func (h *Holder) historyAt(ctx context.Context, providers []registry.ID, words []string) ([]*Grant, error) {
+	if len(words) == 0 {
+		return h.grantsOf(ctx, providers)
+	}
+	return h.find(ctx, providers, words, func(*Grant) bool { return true })
+}
+
+func (h *Holder) find(ctx context.Context, providers []registry.ID, words []string,
+	counts func(*Grant) bool) (found []*Grant, incomplete error) {
+	all, unreached := h.grantsOf(ctx, providers)
 	for _, word := range words {
 		switch ids := companiesNamed(all, word); {
 		case len(ids) > 1:

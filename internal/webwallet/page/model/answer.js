@@ -1,13 +1,15 @@
 // Her answer to a company's request, and a folder that she opens to everyone.
 import { covers, isOpen } from '../../../../registry/client/js/index.js'
+import { Offer, offerIdOf } from '../../../../registry/client/js/offer.js'
 import { checkLink, inLinkWords, linkStrand } from './links.js'
 import { activeGateOf, currentParty } from './parties.js'
-import { day, give, grantsAt } from './permissions.js'
+import { allGrants, day, give, grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
 import { editStrand, revokeGrantsOf, samePlace } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../registry/client/js/index.js' */
 /** @import { LinkChoice } from '../../../../registry/client/js/request.js' */
+/** @import { Permit } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /** The company that has signed a request, if the request may be shown. @param {Session} session @param {GrantRequest} request */
@@ -24,14 +26,31 @@ export const fitting = (session, request) =>
 // The browser notes at which vault a yes was begun, under a part of the request's signature.
 const noteOf = (/** @type {GrantRequest} */ request) => request.text.slice(-22)
 
+/** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
+export const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsWith('/.well-known/dcann-questions'))
+
+/** Whether a grant is in force, and accepts an offer. @param {Permit} grant @param {string} company @param {string} id */
+export const accepts = ({ ended, end, status, content }, company, id) =>
+  !ended && !end && status !== 'strand-gone' && content.grantee.id === company && offerIdOf(content) === id
+
 /**
  * The grant that has answered a request already: before a reload, in another tab, or at a provider that the caller names.
+ * An offer has a new nonce each time, and may have been accepted on another device, so all her vaults are asked for it.
  * @param {Session} session
  * @param {GrantRequest} request
  * @param {string} [provider]
  */
 export async function earlierYes(session, request, provider) {
   const noted = new Map(session.store.get('answers')).get(noteOf(request))
+  if (request instanceof Offer) {
+    const { grants, unreached } = await allGrants(session)
+    // New questions of a coalition need a new grant, also under the same id.
+    const found = grants.find((grant) => accepts(grant, request.company, request.id) &&
+      (!hasQuestions(request) || grant.content.terms?.s256 === request.permission.terms?.s256))
+    const silent = unreached.find((vault) => [noted, provider].includes(vault.provider))
+    if (!found && silent) throw silent.error
+    return found
+  }
   for (const at of new Set([noted, provider].filter(Boolean))) {
     const found = (await grantsAt(session, at)).find(({ ended, content }) =>
       !ended && content.grantee.id === request.company && content.nonce === request.nonce)

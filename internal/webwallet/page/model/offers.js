@@ -1,6 +1,7 @@
 // The offers of all companies. The whole list is fetched, and nothing after it depends on what is in it or on her wishes.
 import { readOffers, rankOffers } from '../../../../registry/client/js/matching.js'
-import { Offer, offerIdOf } from '../../../../registry/client/js/offer.js'
+import { Offer } from '../../../../registry/client/js/offer.js'
+import { accepts } from './answer.js'
 import { remember } from './parties.js'
 import { allGrants } from './permissions.js'
 import { Problem } from './problem.js'
@@ -33,10 +34,9 @@ async function load(session) {
     await Promise.all([listOf(session), allGrants(session), session.host.file('vocabulary.json')])
   const tags = session.strands.flatMap((d) => d.strand.tags ?? [])
   const ranked = rankOffers(offers, { tags, wishes: await wishes, today: dayOf(new Date(session.now() * 1000)) })
-  const accepted = new Map(grants.filter((grant) => !grant.ended).map(({ name, content }) =>
-    [`${content.grantee.id} ${offerIdOf(content)}`, name]))
-  /** The name of the grant in force by which she has accepted an offer. */
-  const grantOf = (/** @type {Listed} */ { company, id }) => accepted.get(`${company.id} ${id}`)
+  /** The grant by which she has accepted an offer, as far as is known without a request. Ask earlierYes before acting on it. */
+  const grantOf = (/** @type {Listed} */ { company, id }) => grants.find((grant) =>
+    accepts(grant, company.id, id) && session.now() < grant.content.exp && !session.store.get('ends')?.[grant.name])
   return { ranked, grantOf, classes, wishError }
 }
 

@@ -102,10 +102,11 @@ function judge(session, grant) {
   return grant
 }
 
-/** The grants at all her vaults, newest first, without the names of companies. @param {Session} session */
+/** The grants at all her vaults, newest first, without the names of companies. Silent vaults are as in atEachVault.
+ * @param {Session} session */
 export async function allGrants(session) {
-  const { results, unreached } = await atEachVault(session, (provider) => grantsAt(session, provider))
-  return { grants: link(results.flat()), unreached }
+  const { results, unreached, former } = await atEachVault(session, (provider) => grantsAt(session, provider))
+  return { grants: link(results.flat()), unreached, former }
 }
 
 /**

@@ -23,14 +23,20 @@ import { Ledger } from './receipts.js'
 /** @type {(a: string, b: string) => number} */
 const compare = (a, b) => (a === b ? 0 : a < b ? -1 : 1)
 
-/** One line for each grant, by company and time. @param {Use[]} uses @param {number} now @returns {Line[]} */
-export const linesOf = (uses, now) =>
-  uses.map((use) => {
-    const { iat, exp } = use.content
+/** One line for each grant, by company and time. A successor is not complete without the line of the grant that it replaces.
+ * @param {Use[]} uses @param {number} now @returns {Line[]} */
+export function linesOf(uses, now) {
+  const listed = new Set(uses.map(({ name }) => name))
+  return uses.map((use) => {
+    const { iat, exp, replaces } = use.content
     const until = Math.max(iat, Math.min(now, exp, use.end ?? now))
-    return { ...use, until, days: Math.floor((until - iat) / day), owed: owed(use.content, { until, accesses: use.accesses }) }
+    return {
+      ...use, until, days: Math.floor((until - iat) / day), owed: owed(use.content, { until, accesses: use.accesses }),
+      complete: use.complete && (!replaces || listed.has(replaces)),
+    }
   }).sort((a, b) => compare(a.company, b.company) || compare(a.content.grantee.id, b.content.grantee.id)
     || a.content.iat - b.content.iat || compare(a.name, b.name))
+}
 
 /** The money of some lines, by currency, as amounts takes it. @param {Line[]} lines */
 export function totalOf(lines) {
@@ -63,7 +69,8 @@ export function csvOf(lines) {
  * @param {(receipts: number) => void} progress
  */
 export async function statementOf(session, signal, progress) {
-  const { grants: all, unreached } = await allGrants(session)
+  const { grants: all, unreached: present, former } = await allGrants(session)
+  const unreached = [...present, ...former] // what she earned at a vault that she has left is still owed
   const grants = await describe(session, all.filter((grant) => grant.content.consideration))
   if (grants.length === 0) return { lines: [], unreached }
   /** @type {Map<string, { provider: string, granted: boolean, accesses: Set<string> }>} a receipt sent twice counts once */

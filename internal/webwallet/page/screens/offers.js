@@ -1,4 +1,5 @@
 // The offers, and one of them. Both are in one module: the request for another would tell the host that she has opened one.
+import { earlierYes, hasQuestions } from '../model/answer.js'
 import { checked, lastOffers, offersOf } from '../model/offers.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
@@ -11,6 +12,7 @@ import { answerForm, isFault, linksAsked } from './request.js'
 
 /** @import { Ranked } from '../../../../registry/client/js/matching.js' */
 /** @import { Offer } from '../../../../registry/client/js/offer.js' */
+/** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 
 /** @param {import('../ui/router.js').Context} context */
@@ -32,14 +34,11 @@ async function all(session) {
     ranked.length > 0 && note(t('offers.order')))
 }
 
-/** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
-const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsWith('/.well-known/dcann-questions'))
-
 /** The identity links that an offer asks for. @param {Offer} offer */
 const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
 
 /** Nothing of an offer is shown unless it has passed every check.
- * @param {Session} session @param {Ranked} ranked @param {string} [grant] */
+ * @param {Session} session @param {Ranked} ranked @param {Permit} [grant] */
 async function offerRow(session, { offer: listed, wishes, tags }, grant) {
   const offer = await checked(session, listed).catch(() => undefined)
   if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
@@ -86,19 +85,34 @@ async function one(session, company, id) {
     answer(session, offer, name, grantOf(listed)))
 }
 
-/** The form asks her vaults, so it waits for a sign from her. The company is looked up only after her yes.
- * @param {Session} session @param {Offer} offer @param {string} company @param {string} [grant] */
+/** Her vaults are asked only after a sign from her. The company is looked up only after her yes.
+ * @param {Session} session @param {Offer} offer @param {string} company @param {Permit} [grant] as last seen */
 function answer(session, offer, company, grant) {
   const place = h('div', { class: 'stack' })
   const choose = async () => {
+    const earlier = await earlierYes(session, offer)
     const staying = Object.assign(offer, { denied: () => '#/offers' })
-    replace(place, await answerForm(session, staying, company))
-    const first = place.querySelector('h2')
+    replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company))
+    const first = /** @type {HTMLElement | null} */ (place.querySelector('h2, .notice'))
     first?.setAttribute('tabindex', '-1')
     first?.focus()
   }
-  if (grant) replace(place, notice('good', t('offers.accepted.note')), actions(link(t('request.see'), `#/permissions/${grant}`)))
-  else if (hasQuestions(offer)) replace(place, actions(link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })))
+  // The company hears of a yes only through her browser, which may not have got there.
+  const tell = async () => {
+    const earlier = await earlierYes(session, offer)
+    if (earlier) location.assign(offer.approved(earlier))
+    else await choose()
+  }
+  const compare = link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })
+  /** @type {(grant: Permit) => import('../ui/dom.js').Children} */
+  const accepted = ({ name }) => [
+    notice('good', t('offers.accepted.note')),
+    actions(hasQuestions(offer) ? compare : button(t('offers.tell', { company }), tell, { kind: 'primary' }),
+      link(t('request.see'), `#/permissions/${name}`)),
+    !hasQuestions(offer) && note(t('offers.tell.note', { company })),
+  ]
+  if (grant) replace(place, accepted(grant))
+  else if (hasQuestions(offer)) replace(place, actions(compare))
   else replace(place, actions(button(t('offers.choose'), choose, { kind: 'primary' })), note(t('offers.private', { company })))
   return place
 }

@@ -16,13 +16,13 @@ export default function statement({ session, signal }) {
   const body = h('div', { class: 'stack' }, progress)
   statementOf(session, signal, (count) => (progress.textContent = t('looked.progress', { count })))
     .then(async ({ lines, unreached }) => replace(body, missing(unreached, 'permissions.unreached'),
-      lines.length > 0 ? await parts(lines) : !unreached[0] && empty('sheet', h('p', null, t('statement.none')))))
+      lines.length > 0 ? await parts(lines, unreached.length > 0) : !unreached[0] && empty('sheet', h('p', null, t('statement.none')))))
     .catch((error) => replace(body, h('div', { role: 'alert' }, notice('danger', explain(error)))))
   return page({ title: t('statement.title'), lead: t('statement.lead'), back: '#/benefits' }, body)
 }
 
-/** @param {Line[]} lines */
-async function parts(lines) {
+/** @param {Line[]} lines @param {boolean} lacking whether the lines of a vault are missing */
+async function parts(lines, lacking) {
   const total = totalOf(lines)
   /** @type {Map<string, Line[]>} */
   const companies = new Map()
@@ -30,7 +30,8 @@ async function parts(lines) {
   return [
     total.partial && notice('warning', t('statement.partial'), ' ', h('a', { href: '#/looked' }, t('tab.looked'))),
     total.sums.size > 0 && card(
-      h('div', null, note(t('owed')), h('p', { class: 'figure' }, amounts(total))), note(t('owed.note'))),
+      h('div', null, note(t('owed')), h('p', { class: 'figure' }, amounts({ ...total, partial: total.partial || lacking }))),
+      note(t('owed.note'))),
     await Promise.all([...companies.values()].map(async (own) => {
       const sum = totalOf(own)
       const name = granteeName(/** @type {any} */ (own[0]))
