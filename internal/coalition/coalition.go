@@ -1,7 +1,7 @@
 // Package coalition is the server of a comparison with peers (DESIGN 16.3). It serves an offer and its questions, learns
 // who has accepted, reads their answers through the gates once a period, and publishes the counts with noise.
 //
-// It stores the names of grants and the published tables. Answers, passports and exact counts are in memory during a
+// It stores the names of grants and the newest table. Answers, passports and exact counts are in memory during a
 // count, and nowhere else. Start reading at publish.go.
 package coalition
 
@@ -28,6 +28,7 @@ type Config struct {
 	Company   *company.Company // with that signer
 	Resolver  *resolver.Resolver
 	Rows      storage.Rows
+	Marker    string // path of the file that says which periods are published; it is never restored from a backup
 	Questions *compare.Questions
 
 	// Listing is the offer. Its id, title, actions, terms and redirect URI are set here.
@@ -37,7 +38,7 @@ type Config struct {
 	Providers func(context.Context) ([]registry.ID, error)
 
 	Poll       time.Duration // how often gates are asked for their receipts
-	Wait       time.Duration // how long after the end of a period unread answers hold up its table
+	Wait       time.Duration // how long unread answers hold up a table, from the first attempt
 	MaxMembers int           // at one gate
 	Log        *slog.Logger
 	Now        func() time.Time
@@ -51,7 +52,12 @@ type Coalition struct {
 	questions []byte
 	offer     atomic.Pointer[offer]   // nil until the coalition's record has been proved
 	table     atomic.Pointer[release] // the newest that is on disk, or nil
-	work      chan struct{}           // holds a value during a poll or a count
+	marker    atomic.Pointer[marker]
+
+	work     chan struct{} // holds a value during a poll or a count, and so guards the next three
+	trying   string        // the period that Step last tried to publish
+	tryingAt time.Time     // since when
+	unread   []reading     // some that the last count could not read
 
 	mu     sync.Mutex
 	status Status
@@ -67,7 +73,7 @@ type Status struct {
 	Benchmark string               `json:"benchmark"`
 	Problem   string               `json:"problem,omitzero"` // why the coalition cannot work
 	Failure   string               `json:"failure,omitzero"` // of the last poll or count
-	Gates     map[registry.ID]Gate `json:"gates"`            // that have members
+	Gates     map[registry.ID]Gate `json:"gates"`            // that have members or are away
 	Published string               `json:"published,omitzero"`
 	Next      string               `json:"next"`
 	Due       time.Time            `json:"due"`
@@ -92,6 +98,15 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 	}
 	if c.founded, err = c.store.open(ctx, c.Signer.ID, c.Now()); err != nil {
 		return nil, err
+	}
+	m, err := openMarker(c.Marker, c.Now())
+	if err != nil {
+		return nil, err
+	}
+	c.marker.Store(m)
+	if len(c.Listing.Links) > 0 && c.Questions.Every != "month" {
+		c.Log.Warn("a period can be longer than an identity link lives, so members who answer early in it will not count: "+
+			"publish every month", "every", c.Questions.Every, "link_days", int(grant.MaxAttestationLife))
 	}
 	c.status.Problem = "the coalition is starting"
 	return c, c.load(ctx)
@@ -145,10 +160,7 @@ func (c *Coalition) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s, next := c.status, c.next()
-	s.Benchmark, s.Next, s.Due = c.Questions.ID, next.Name, next.End
-	if t := c.table.Load(); t != nil {
-		s.Published = t.Period
-	}
+	s.Benchmark, s.Published, s.Next, s.Due = c.Questions.ID, c.marker.Load().Period, next.Name, next.End
 	return s
 }
 

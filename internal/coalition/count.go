@@ -29,7 +29,7 @@ const (
 	Doubled    Outcome = "doubled"     // a newer grant of the same passport is counted
 	BadAnswer  Outcome = "bad-answer"  // missing, malformed or out of range
 	WrongTerms Outcome = "wrong-terms" // it does not accept the present offer, or lacks the link
-	Refused    Outcome = "refused"     // by the gate, or because a key or a link no longer counts
+	Refused    Outcome = "refused"     // by the gate, also as paused, or because a key or a link no longer counts
 	Ended      Outcome = "ended"       // revoked, expired, or replaced by a grant that has its own outcome
 	Unread     Outcome = "unread"      // a gate or a country is away
 )
@@ -140,6 +140,8 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 			return BadAnswer
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
+		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent): // one member must not hold up all tables
+			return Refused
 		case mayPass(err):
 			return Unread
 		default:
@@ -166,17 +168,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 
 var errBadAnswer = errors.New("no good answer")
 
-// accept verifies that a grant accepts the offer, and that the demanded links count now.
-func (c *Coalition) accept(ctx context.Context, answer url.Values) (*company.Access, error) {
-	access, _, err := c.offer.Load().Accept(ctx, answer)
-	if err == nil {
-		_, err = c.Company.VerifyLinks(ctx, access.Grant(), c.Listing.Links)
-	}
-	return access, err
-}
-
 func (c *Coalition) readAnswer(ctx context.Context, r *reading) error {
-	access, err := c.accept(ctx, url.Values{"provider": {string(r.at.provider)}, "grant": {string(r.at.grant)}})
+	access, _, err := c.offer.Load().Accept(ctx, url.Values{"provider": {string(r.at.provider)}, "grant": {string(r.at.grant)}})
 	if err != nil {
 		return err
 	}
@@ -215,23 +208,38 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 	return text, err
 }
 
-// tidy removes the members that have ended, and puts in the place of a replaced one its successor, once that was read.
+// tidy removes the members that have ended or have wrong terms. It puts in the place of a replaced one its successor, once
+// that was read and has found room.
 func (c *Coalition) tidy(ctx context.Context, all []reading) error {
+	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
 	added, removed := map[registry.ID][]change{}, map[registry.ID][]change{}
 	for _, r := range all {
-		moved := r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer)
-		if moved {
-			added[r.at.provider] = append(added[r.at.provider], change{r.at, true})
-		}
-		if moved || r.outcome == Ended {
-			removed[r.from.provider] = append(removed[r.from.provider], change{r.from, false})
+		if moved(r) {
+			added[r.at.provider] = append(added[r.at.provider], change{member: r.at, live: true, swap: r.at.provider == r.from.provider})
 		}
 	}
-	for _, step := range []map[registry.ID][]change{added, removed} { // in this order, so that a crash loses nobody
-		for provider, changes := range step {
-			if err := c.store.apply(ctx, provider, changes, "", c.MaxMembers, c.Now()); err != nil && !errors.Is(err, errCrowded) {
+	if err := c.applyAll(ctx, added); err != nil { // first, so that a crash loses nobody
+		return err
+	}
+	for _, r := range all {
+		gone := r.outcome == Ended || r.outcome == WrongTerms
+		if moved(r) {
+			var err error
+			if gone, err = c.store.has(ctx, r.at); err != nil {
 				return err
 			}
+		}
+		if gone {
+			removed[r.from.provider] = append(removed[r.from.provider], change{member: r.from})
+		}
+	}
+	return c.applyAll(ctx, removed)
+}
+
+func (c *Coalition) applyAll(ctx context.Context, all map[registry.ID][]change) error {
+	for provider, changes := range all {
+		if err := c.store.apply(ctx, provider, changes, "", c.MaxMembers, c.Now()); err != nil && !errors.Is(err, errCrowded) {
+			return err
 		}
 	}
 	return nil

@@ -65,10 +65,10 @@ func (c *Coalition) Handler() http.Handler {
 func (c *Coalition) join(r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), readTakes)
 	defer cancel()
-	access, err := c.accept(ctx, r.URL.Query())
+	access, _, err := c.offer.Load().Accept(ctx, r.URL.Query())
 	if err != nil {
 		return err
 	}
 	g := access.Grant()
-	return c.store.apply(ctx, g.Aud, []change{{member{g.Aud, g.Name}, true}}, "", c.MaxMembers, c.Now())
+	return c.store.apply(ctx, g.Aud, []change{{member: member{g.Aud, g.Name}, live: true}}, "", c.MaxMembers, c.Now())
 }

@@ -23,20 +23,21 @@ const (
 
 // news are the result of a poll.
 type news struct {
-	revoked map[member]bool
-	away    map[registry.ID]bool // gates with members whose receipts could not be read to the end
+	revoked  map[member]bool
+	away     int   // gates whose receipts could not be read to the end: also one without members may have got some
+	unlisted error // why providers may be missing
 }
 
 // poll reads the new receipts of all gates, and so learns who has joined, left, renewed or moved, whether or not a
 // browser has come back to say so.
 func (c *Coalition) poll(ctx context.Context) (news, error) {
-	n := news{map[member]bool{}, map[registry.ID]bool{}}
+	n := news{revoked: map[member]bool{}}
 	rows, err := c.store.gates(ctx)
 	if err != nil {
 		return n, err
 	}
 	listed, err := c.Providers(ctx)
-	if err != nil && ctx.Err() == nil {
+	if n.unlisted = err; err != nil && ctx.Err() == nil {
 		c.Log.Warn("not all vaults could be listed, so new members may be missed for now", "why", err)
 	}
 	providers := slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(listed, maps.Keys(rows)))))
@@ -47,6 +48,9 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 	for _, provider := range providers {
 		work.Go(func() error {
 			revoked, err := c.pollGate(ctx, provider, rows[provider].Cursor)
+			if err == nil {
+				err = c.pollDropped(ctx, provider)
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			for _, m := range revoked {
@@ -65,12 +69,15 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 		return n, err
 	}
 	gates := map[registry.ID]Gate{}
-	for provider, row := range rows {
-		if row.Members > 0 {
-			gates[provider] = Gate{row.Members, textOf(problems[provider])}
-			if mayPass(problems[provider]) {
-				n.away[provider] = true
-			}
+	for _, provider := range providers {
+		row, problem := rows[provider], problems[provider]
+		if mayPass(problem) {
+			n.away++
+		} else if problem == nil && row.Dropped != nil {
+			problem = errCrowded
+		}
+		if row.Members > 0 || mayPass(problem) {
+			gates[provider] = Gate{row.Members, textOf(problem)}
 		}
 	}
 	c.note(func(s *Status) { s.Gates = gates })
@@ -80,13 +87,12 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 var errStore = errors.New("the coalition's store has failed")
 
 // pollGate applies the receipts of one gate after a cursor, and returns the grants that they revoke.
-func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor string) (revoked []member, crowded error) {
+func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor string) (revoked []member, _ error) {
 	for end := time.Now().Add(pollTakes); time.Now().Before(end); {
 		b, failure := c.readReceipts(ctx, provider, cursor)
 		if b.lines > 0 {
-			if err := c.store.apply(ctx, provider, b.changes, b.cursor, c.MaxMembers, c.Now()); errors.Is(err, errCrowded) {
-				crowded = err
-			} else if err != nil {
+			err := c.store.apply(ctx, provider, b.changes, b.cursor, c.MaxMembers, c.Now())
+			if err != nil && !errors.Is(err, errCrowded) {
 				return revoked, errors.Join(errStore, err)
 			}
 		}
@@ -95,10 +101,22 @@ func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor s
 			return revoked, failure
 		}
 		if b.lines < receiptsBatch {
-			return revoked, crowded
+			return revoked, nil
 		}
 	}
 	return revoked, context.DeadlineExceeded
+}
+
+// pollDropped reads the receipts of a gate again from the first grant that found no room, if there is room now.
+func (c *Coalition) pollDropped(ctx context.Context, provider registry.ID) error {
+	cursor, err := c.store.rewind(ctx, provider, c.MaxMembers)
+	if err != nil {
+		return errors.Join(errStore, err)
+	}
+	if cursor != nil {
+		_, err = c.pollGate(ctx, provider, *cursor)
+	}
+	return err
 }
 
 type batch struct {
@@ -113,15 +131,16 @@ type batch struct {
 func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, batchTakes)
 	defer cancel()
+	b.cursor = after
 	for r, err := range c.Company.Receipts(ctx, provider, after) {
 		if err != nil {
 			return b, err
 		}
 		switch m := (member{provider, r.Grant}); r.Event {
 		case grant.EventGranted:
-			b.changes = append(b.changes, change{m, true})
+			b.changes = append(b.changes, change{member: m, live: true, after: b.cursor})
 		case grant.EventRevoked:
-			b.changes, b.revoked = append(b.changes, change{m, false}), append(b.revoked, m)
+			b.changes, b.revoked = append(b.changes, change{member: m}), append(b.revoked, m)
 		}
 		if b.cursor, b.lines = r.Cursor, b.lines+1; b.lines == receiptsBatch {
 			break

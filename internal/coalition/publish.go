@@ -50,6 +50,7 @@ func (c *Coalition) Run(ctx context.Context) {
 
 // Step polls the gates once, and publishes a period that has ended. While answers cannot be read, that waits for up to
 // Config.Wait. Then the table is published without them, and no earlier answer stands in: its grant may be revoked.
+// A period that began before the marker was made may have a table already, and is left to Publish.
 func (c *Coalition) Step(ctx context.Context) error {
 	return c.alone(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
@@ -61,16 +62,20 @@ func (c *Coalition) Step(ctx context.Context) error {
 			return err
 		}
 		period, now, last := c.next(), c.Now(), c.Status().Count
-		late := !now.Before(period.End.Add(c.Wait))
-		switch {
-		case now.Before(period.End):
+		if now.Before(period.End) {
 			return nil
-		case !late && len(n.away) > 0:
-			return fmt.Errorf("the table of %s waits for %d gates", period.Name, len(n.away))
+		}
+		if c.trying != period.Name {
+			c.trying, c.tryingAt = period.Name, now
+		}
+		switch {
+		case period.Start.Before(c.marker.Load().Since):
+			return fmt.Errorf("the table of %s waits for the operator: the data directory is newer than the period, which may "+
+				"have a table already. If it has none, run dcann coalition publish", period.Name)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
 			return fmt.Errorf("the table of %s waits for another count", period.Name)
 		}
-		_, err = c.publish(ctx, period, late)
+		_, err = c.publish(ctx, period, n, !now.Before(c.tryingAt.Add(c.Wait)))
 		return err
 	})
 }
@@ -85,11 +90,11 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 		period := c.next()
 		if period.Start.After(c.Now()) {
 			return registry.Errorf(registry.Conflict, "the table of %s is published, and a period has only one: the next can be "+
-				"published from %s on", c.table.Load().Period, period.Start.Format(time.DateOnly))
+				"published from %s on", c.marker.Load().Period, period.Start.Format(time.DateOnly))
 		}
-		_, err := c.poll(ctx)
+		n, err := c.poll(ctx)
 		if err == nil {
-			count, err = c.publish(ctx, period, partial)
+			count, err = c.publish(ctx, period, n, partial)
 		}
 		return err
 	})
@@ -101,7 +106,7 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 func (c *Coalition) next() compare.Period {
 	q := c.Questions
 	p := q.PeriodAt(c.founded)
-	if last := c.table.Load(); last != nil {
+	if last := c.marker.Load(); last.Period != "" {
 		if p = q.PeriodAt(last.End); p.Start.Before(last.End) {
 			p = q.PeriodAt(p.End)
 		}
@@ -112,14 +117,45 @@ func (c *Coalition) next() compare.Period {
 	return p
 }
 
-// publish counts, draws the noise, and stores the table.
-func (c *Coalition) publish(ctx context.Context, period compare.Period, partial bool) (*Count, error) {
+// whole returns why a table would lack members now, or nil.
+func whole(period compare.Period, n news, unread int) error {
+	var why string
+	switch {
+	case n.away > 0:
+		why = fmt.Sprintf("%d vaults are away, which dcann coalition status names", n.away)
+	case n.unlisted != nil:
+		why = fmt.Sprintf("not all vaults can be listed: %v", n.unlisted)
+	case unread > 0:
+		why = "some answers cannot be read"
+	default:
+		return nil
+	}
+	return registry.Errorf(registry.Unavailable, "the table of %s is not published yet: %s", period.Name, why)
+}
+
+// publish counts, draws the noise, and stores the table. n is from the poll just before. Members see each count, so none
+// begins that is known to fail.
+func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, partial bool) (*Count, error) {
+	if !partial {
+		if err := whole(period, n, 0); err != nil {
+			return nil, err
+		}
+		if err := whole(period, n, c.readRest(ctx, c.unread)); err != nil {
+			return nil, err
+		}
+	}
 	began, table := time.Now(), &compare.Table{Questions: c.Questions, Period: period.Name, Iat: c.Now().Unix()}
 	all, err := c.readAll(ctx)
 	if err != nil {
 		return nil, err
 	}
-	n, err := c.poll(ctx) // whoever has revoked during the count is left out
+	c.unread = nil
+	for _, r := range all {
+		if r.outcome == Unread && len(c.unread) < readsAtOnce {
+			c.unread = append(c.unread, reading{at: r.from})
+		}
+	}
+	n, err = c.poll(ctx) // whoever has revoked during the count is left out
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
@@ -129,9 +165,8 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, partial 
 		c.note(func(s *Status) { s.Count = count })
 	}()
 	table.Counts, count.Outcomes = c.tally(all, n.revoked)
-	if unread := count.Outcomes[Unread]; !partial && (unread > 0 || len(n.away) > 0) {
-		return nil, registry.Errorf(registry.Unavailable, "%d answers cannot be read and %d gates are away, so the table of %s "+
-			"is not published yet", unread, len(n.away), period.Name)
+	if err := whole(period, n, count.Outcomes[Unread]); err != nil && !partial {
+		return nil, err
 	}
 	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {
 		return nil, err
@@ -144,8 +179,10 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, partial 
 	if err := c.store.release(ctx, period.Start, r); err != nil {
 		return nil, errors.Join(errStore, err)
 	}
-	c.table.Store(&r)
-	count.Published = true
+	if err := c.serve(&r); err != nil {
+		return nil, err
+	}
+	count.Published, c.unread = true, nil
 	c.Log.Info("published", "period", period.Name) // logs travel, so they get no exact numbers
 	return count, nil
 }
@@ -156,7 +193,7 @@ func (c *Coalition) load(ctx context.Context) error {
 		var r release
 		found, err := get(rows, keyNewest, &r)
 		if found {
-			c.table.Store(&r)
+			return c.serve(&r)
 		}
 		return err
 	})

@@ -41,9 +41,10 @@ func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
 	t.Parallel()
 	w := gatetest.New(t)
 	s := &scene{T: t, world: w, vault: w.Vault(nil), self: w.Company(nil), file: filepath.Join(t.TempDir(), "rows"),
-		now: time.Date(2027, 1, 20, 0, 0, 0, 0, time.UTC)}
+		now: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}
 	r := w.Resolver()
 	s.config = Config{Signer: s.self.Signer, Company: company.New(s.self.Signer, r, company.Options{}), Resolver: r,
+		Marker:    s.file + ".published",
 		Questions: rogue.Must(compare.ParseQuestions([]byte(questions))),
 		Listing: grant.Listing{Tags: []string{"compare"}, Ask: grant.Ask{Life: 90, Links: links,
 			Permission: grant.Permission{Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}},
@@ -52,6 +53,7 @@ func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
 		Now: func() time.Time { return s.now }}
 	t.Cleanup(s.config.Company.Close)
 	s.must(s.restart(nil))
+	s.now = s.now.AddDate(0, 0, 19)
 	s.must(s.Step(t.Context()))
 	return s
 }

@@ -19,7 +19,6 @@ import (
 const (
 	keyHead      = "coalition" // head
 	keyNewest    = "newest"    // release
-	prefixTable  = "table/"    // + end of the period: release
 	prefixGate   = "gate/"     // + provider: gateRow
 	prefixMember = "member/"   // + provider/grant: when it was learned, in seconds since 1970
 
@@ -41,8 +40,9 @@ type release struct {
 }
 
 type gateRow struct {
-	Cursor  string `json:"cursor"` // of the last receipt that was read
-	Members int    `json:"members"`
+	Cursor  string  `json:"cursor"` // of the last receipt that was read
+	Members int     `json:"members"`
+	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant that found no room
 }
 
 // member is a grant to the coalition. Nothing of it is verified until it is read.
@@ -56,7 +56,9 @@ func (m member) key() string { return prefixMember + string(m.provider) + "/" + 
 // change says that a grant has begun or ended.
 type change struct {
 	member
-	live bool
+	live  bool
+	after string // if a receipt says so: the cursor before that
+	swap  bool   // it takes the room of a member at the same gate, which is removed next
 }
 
 type store struct{ rows storage.Rows }
@@ -112,7 +114,7 @@ func (s store) release(ctx context.Context, start time.Time, r release) error {
 		if last.End.After(start) {
 			return fmt.Errorf("the table of %s is published already", last.Period)
 		}
-		return errors.Join(put(t, keyNewest, r), put(t, prefixTable+r.End.Format(time.DateOnly), r))
+		return put(t, keyNewest, r)
 	})
 }
 
@@ -135,6 +137,29 @@ func scan[T any](ctx context.Context, s store, prefix string, each func(key stri
 	})
 }
 
+// rewind puts a gate's cursor back to the first grant that found no room, and returns it. It returns nil if there is no
+// such grant, or still no room.
+func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*string, error) {
+	var row gateRow
+	read := func(r storage.Reader) error { _, err := get(r, prefixGate+string(provider), &row); return err }
+	if err := s.rows.View(ctx, read); err != nil || row.Dropped == nil || row.Members >= most {
+		return nil, err
+	}
+	cursor := *row.Dropped
+	return &cursor, s.rows.Update(ctx, func(t storage.Tx) error {
+		if err := read(t); err != nil { // somebody may have joined
+			return err
+		}
+		return put(t, prefixGate+string(provider), gateRow{Cursor: cursor, Members: row.Members})
+	})
+}
+
+// has reports whether a grant is a member.
+func (s store) has(ctx context.Context, m member) (found bool, _ error) {
+	err := s.rows.View(ctx, func(r storage.Reader) (err error) { found, err = get(r, m.key(), new(int64)); return err })
+	return found, err
+}
+
 // errCrowded says that a gate has more members than are taken.
 var errCrowded = errors.New("it has more members than --max-members allows")
 
@@ -153,8 +178,10 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 			case err != nil || known == c.live:
 			case known:
 				row.Members, err = row.Members-1, t.Delete(c.key())
-			case row.Members >= most:
-				crowded = errCrowded
+			case row.Members >= most && !c.swap:
+				if crowded = errCrowded; cursor != "" && row.Dropped == nil {
+					row.Dropped = &c.after
+				}
 			default:
 				row.Members, err = row.Members+1, put(t, c.key(), now.Unix())
 			}

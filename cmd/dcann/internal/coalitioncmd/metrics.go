@@ -8,7 +8,7 @@ import (
 
 var (
 	members  = prometheus.NewDesc("dcann_coalition_members", "Grants to the coalition that are not known to have ended.", nil, nil)
-	troubled = prometheus.NewDesc("dcann_coalition_gates_failing", "Gates with members whose last poll failed.", nil, nil)
+	troubled = prometheus.NewDesc("dcann_coalition_gates_failing", "Gates whose last poll failed.", nil, nil)
 	due      = prometheus.NewDesc("dcann_coalition_due_seconds", "Unix time at which the next table is due.", nil, nil)
 	outcomes = prometheus.NewDesc("dcann_coalition_last_count_grants", "Grants in the last count, by outcome.", []string{"outcome"}, nil)
 	took     = prometheus.NewDesc("dcann_coalition_last_count_seconds", "How long the last count took.", nil, nil)

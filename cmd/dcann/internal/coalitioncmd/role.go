@@ -34,8 +34,9 @@ import (
 var Kind = orgserver.Kind{Name: "coalition", HTTP: "127.0.0.1:7460", New: func() orgserver.Role { return new(role) }}
 
 const (
-	rowsFile  = "coalition.db"
-	listTakes = 30 * time.Second // for the providers of one country, at one node
+	rowsFile   = "coalition.db"
+	markerFile = "published"
+	listTakes  = 30 * time.Second // for the providers of one country, at one node
 )
 
 type role struct {
@@ -120,6 +121,7 @@ func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, 
 	}
 	config := r.config
 	config.Signer, config.Resolver, config.Rows, config.Log, config.Now = env.Signer, env.Resolver, rows, env.Log, time.Now
+	config.Marker = filepath.Join(env.Data, markerFile)
 	config.Company = company.New(env.Signer, env.Resolver, company.Options{Transport: transport})
 	config.Providers = func(ctx context.Context) ([]registry.ID, error) { return providers(ctx, env.Registries) }
 	c, err := coalition.New(ctx, config)
