@@ -19,7 +19,6 @@ async function startCoalition() {
   const server = dcannServer('club', ['coalition', '--coalition', club.id, '--sign-key', club.key, '--http', `127.0.0.1:${port}`,
     '--questions', join(world.dir, 'savings.json'), '--class', 'AgeRange,FinancialStatus', '--data', join(world.dir, 'club'),
     '--poll', '1s']);
-  server.command.splice(server.command.indexOf('--min-free'), 2);
   await server.start();
   return Object.assign(server, club, { url: `http://localhost:${port}` });
 }
