@@ -198,8 +198,8 @@ export default {
   'history.more': 'Frühere Änderungen zeigen',
   'history.undone': 'Rückgängig',
   'history.note':
-    'Dieses Gerät hat die Signatur jeder Änderung geprüft. Freigaben gehören nicht zu diesem Verlauf: Das Register sieht sie ' +
-    'nie.',
+    'Dieses Gerät hat die Signatur jeder Änderung geprüft. Ihre Freigaben stehen nicht hier: ' +
+    'Nur Ihr Tresor bewahrt sie auf.',
   'change.create': 'Pass angelegt',
   'change.recover': 'Frühere Änderungen rückgängig gemacht',
   'change.transfer': 'Umzug nach {country} begonnen',
@@ -574,7 +574,7 @@ export default {
   'reward.days': { one: '{amount} pro Tag', other: '{amount} alle {count} Tage' },
 
   // Permissions
-  'permissions.lead': 'Wem Sie ja gesagt haben. Ein Widerruf wirkt sofort.',
+  'permissions.lead': 'Wem Sie ja gesagt haben. Ein Widerruf wirkt sofort und ist endgültig.',
   'permissions.none': 'Kein Unternehmen hat eine Freigabe. Wenn eines fragt und Sie ja sagen, steht es hier.',
   'permissions.urgent': 'Bitte prüfen ({count})',
   'permissions.open': 'Laufend ({count})',
@@ -658,7 +658,8 @@ export default {
   'compare.privacy': 'Wer was sieht',
   'compare.privacy.coalition': '{company} sieht Ihre Bereiche und Ihre Passnummer. Ihr Tresor sieht sie auch.',
   'compare.privacy.others':
-    'Andere sehen nur Summen, die durch Zufall unscharf sind. Das verbirgt Ihre Antwort, mit jedem neuen Ergebnis etwas weniger.',
+    'Andere sehen nur Summen, jede um eine kleine Zufallszahl verändert. Das verbirgt Ihre Antwort: ' +
+    'umso weniger, je öfter Sie gezählt werden.',
   'compare.privacy.withdraw': 'Sie können Ihre Antwort jederzeit zurückziehen.',
   'compare.vault': 'Tresor für Ihre Antwort',
   'compare.allow': 'Antworten und erlauben',
@@ -716,8 +717,8 @@ export default {
   'looked.timeline': 'Verlauf',
   'looked.export': 'Kopie behalten',
   'looked.export.note':
-    'Belege sind das Wort Ihres Tresors: Wer Daten heimlich herausgibt, schreibt keine. Was Sie gespeichert haben, kann er ' +
-    'nie bestreiten.',
+    'Ihr Tresor signiert jeden Eintrag. Was Sie gespeichert haben, kann er daher nicht bestreiten. ' +
+    'Gäbe er Daten heimlich heraus, stünde davon hier nichts.',
   'looked.table': 'Als Tabelle speichern',
   'looked.signed': 'Signierte Belege speichern',
   'looked.progress': '{count} Belege geprüft …',
@@ -799,11 +800,12 @@ export default {
   'statement.lead': 'Aus Ihren Freigaben und den Belegen, die Ihre Tresore unterschrieben haben.',
   'statement.none': 'Noch hat Ihnen kein Unternehmen etwas zugesagt.',
   'statement.partial': 'Manche Belege oder frühere Freigaben fehlen oder sind falsch. Vielleicht steht Ihnen mehr zu.',
-  'statement.span': '{from} bis {until}',
+  'statement.span': 'Gezählt vom {from} bis zum {until}',
   'statement.accesses': { one: '1 Zugriff', other: '{count} Zugriffe' },
   'statement.file': 'abrechnung',
   'statement.rules':
-    'Ein Betrag für einen Zeitraum zählt für jeden vollen Tag. Ein einmaliger Betrag zählt nach einer Verlängerung nicht erneut.',
+    'Eine regelmäßige Zahlung wächst mit jedem vollen Tag. Eine einmalige steht Ihnen einmal zu, auch wenn Sie ' +
+    'die Freigabe verlängern. Fragen Sie das Unternehmen, wie es zahlt.',
 
   // Identity links
   'links.title': 'Bestätigte Identitäten',

@@ -190,8 +190,8 @@ export default {
   'history.more': 'Show earlier changes',
   'history.undone': 'Undone',
   'history.note':
-    'This device has checked the signature of every change. Permissions are not part of this history: the registry never sees ' +
-    'them.',
+    'This device has checked the signature of every change. Your permissions are not listed here: ' +
+    'only your vault keeps them.',
   'change.create': 'Passport created',
   'change.recover': 'Earlier changes undone',
   'change.transfer': 'Move to {country} begun',
@@ -534,7 +534,7 @@ export default {
   'reward.days': { one: '{amount} a day', other: '{amount} every {count} days' },
 
   // Permissions
-  'permissions.lead': 'Whom you have said yes to. Taking a permission back works at once.',
+  'permissions.lead': 'Whom you have said yes to. Taking a permission back works at once, and cannot be undone.',
   'permissions.none': 'No company has a permission. When one asks and you say yes, it shows here.',
   'permissions.urgent': 'Please check ({count})',
   'permissions.open': 'Current ({count})',
@@ -613,7 +613,8 @@ export default {
   'compare.privacy': 'Who sees what',
   'compare.privacy.coalition': '{company} sees your ranges and your passport number. Your vault sees them too.',
   'compare.privacy.others':
-    'Others see only totals, blurred by chance. That hides your answer, a little less with each new result.',
+    'Others see only totals, each changed by a small random number to hide your answer. ' +
+    'The more often you are counted, the less it is hidden.',
   'compare.privacy.withdraw': 'You can withdraw your answer at any time.',
   'compare.vault': 'Vault for your answer',
   'compare.allow': 'Answer and allow',
@@ -665,7 +666,8 @@ export default {
   'looked.timeline': 'Timeline',
   'looked.export': 'Keep a copy',
   'looked.export.note':
-    'Receipts are your vault’s word: one that leaks data writes none. Those that you have saved, it can never deny.',
+    'Your vault signs each entry, so it cannot later deny one that you have saved. ' +
+    'A vault that gives data away in secret would leave no entry.',
   'looked.table': 'Save as a table',
   'looked.signed': 'Save signed receipts',
   'looked.progress': '{count} receipts checked…',
@@ -745,11 +747,12 @@ export default {
   'statement.lead': 'From your permissions, and the receipts that your vaults have signed.',
   'statement.none': 'No company has promised you anything yet.',
   'statement.partial': 'Some receipts or earlier permissions are missing or wrong, so you may be owed more.',
-  'statement.span': '{from} to {until}',
+  'statement.span': 'Counted from {from} to {until}',
   'statement.accesses': { one: '1 access', other: '{count} accesses' },
   'statement.file': 'statement',
   'statement.rules':
-    'An amount for some days counts for each whole day. One that is due once does not count again after a renewal.',
+    'A regular payment grows with each full day. A single payment is owed once, even if you renew the permission. ' +
+    'Ask the company how it pays.',
 
   // Identity links
   'links.title': 'Confirmed identities',
