@@ -20,7 +20,7 @@ import (
 const (
 	groupsKept    = 3                // of one country in one batch: the next, the present one, and one for stragglers
 	groupsAtOnce  = 12               // of one country in all batches; each has at most wire.MaxPageBytes
-	groupLife     = 10 * time.Second // an older bundle is not used
+	groupLife     = 10 * time.Second // an older bundle is not used, nor one older than Options.Refresh
 	groupPause    = time.Second      // after a failure; a node of an earlier release has no route for groups
 	aheadPerFetch = 2                // bundles that may be fetched ahead for each that a caller has needed
 )
@@ -116,7 +116,11 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 	p := g.parts[id]
 	delete(g.parts, id)
 	r.mu.Unlock()
-	if !(period{g.fetched, g.fetched.Add(groupLife)}).has(r.options.Now()) || p.turn != r.store.forgettings.turn(id) {
+	life := groupLife
+	if r.options.Refresh > 0 {
+		life = min(life, r.options.Refresh)
+	}
+	if !(period{g.fetched, g.fetched.Add(life)}).has(r.options.Now()) || p.turn != r.store.forgettings.turn(id) {
 		return part{}
 	}
 	return p

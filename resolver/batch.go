@@ -18,7 +18,8 @@ type Batch struct {
 // with Query.Batch set, and Close afterwards. Let several goroutines do that: they verify on all processors, and
 // their writes share the waits for the disk.
 //
-// A proof may be fetched a few seconds before its call of Find, but not before NewBatch. That holds with Query.Fresh too.
+// A proof may be fetched a few seconds before its call of Find, but not before NewBatch, and not longer ago than a
+// positive Options.Refresh. That holds with Query.Fresh too.
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{readAhead{fetcher: r.fetcher, queues: map[*queue]bool{}}}
 	b.ahead.life, b.ahead.end = context.WithCancel(r.answers.life)
@@ -30,5 +31,6 @@ func (r *Resolver) NewBatch(dids []string) *Batch {
 	return b
 }
 
-// Close ends the requests of the batch, and waits for them.
+// Close ends the requests of the batch, and waits for them. Call it as soon as the last Find has returned: until then
+// the batch limits how much others fetch ahead. It may be called again.
 func (b *Batch) Close() { b.ahead.close() }

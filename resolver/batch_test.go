@@ -214,6 +214,28 @@ func TestABundleFetchedAheadUndoesNothing(t *testing.T) {
 	}
 }
 
+func TestABundleFetchedAheadIsNoOlderThanTheRefresh(t *testing.T) {
+	t.Parallel()
+	for _, fresh := range []bool{false, true} {
+		w := newWorld(t, nil)
+		w.options.Refresh = time.Second
+		dids := w.list()
+		w.resolves(w.Vault) // or its own bundle would show what has happened
+		q := Query{Batch: w.resolver.NewBatch(dids), Fresh: fresh}
+		defer q.Batch.Close()
+		for _, did := range dids[:5] {
+			rogue.Must(w.resolver.Find(t.Context(), did, q))
+		}
+		q.Batch.ahead.running.Wait()
+		w.Accept(false)
+		w.publish()
+		w.pass(time.Second)
+		if s := rogue.Must(w.resolver.Find(t.Context(), string(w.Alice), q)).Strands[0]; s.Withheld == "" {
+			t.Errorf("fresh=%v: the strand is %+v a second after its withdrawal", fresh, s)
+		}
+	}
+}
+
 func TestAnAnswerOfABatchHasItsCountsInTheCache(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, NewMemory(100))

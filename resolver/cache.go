@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"hash/maphash"
@@ -50,6 +51,7 @@ type store struct {
 	absent      *Memory                     // answers about records that do not exist; a flood must not push out the others
 	versions    [versionSlots]atomic.Uint32 // see Stamp
 	writing     [1 << 12]sync.Mutex         // see shelves.lock
+	swapping    sync.Map                    // by country: a channel of capacity 1; see shelves.swap
 	forgettings forgettings
 }
 
@@ -94,8 +96,24 @@ func (s shelves) read(shelf Shelf, k Key, v any) ([]byte, error) {
 	return raw, cacheError(shelf, k, err)
 }
 
-// swap stores v as JSON, if the value is still the one that read has returned.
-func (s shelves) swap(shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
+// swap stores v as JSON, if the value is still the one that read has returned. The swaps of a country take
+// turns, so those that lose never call Update, which may wait for the disk and for all other countries.
+func (s shelves) swap(ctx context.Context, shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
+	known, _ := s.of.swapping.LoadOrStore(s.country, make(chan struct{}, 1))
+	busy := known.(chan struct{})
+	select {
+	case busy <- struct{}{}: // also after ctx has ended: what was proved is kept
+	default:
+		select {
+		case busy <- struct{}{}:
+		case <-ctx.Done():
+			return false, errorf(Unreachable, "the resolver's cache has not stored what country %s has proved in time", s.country)
+		}
+	}
+	defer func() { <-busy }()
+	if now, err := s.Get(shelf, k); err != nil || !bytes.Equal(now, before) {
+		return false, cacheError(shelf, k, err)
+	}
 	raw, err := wire.Encode(v)
 	if err == nil {
 		err = s.Update(shelf, k, func(old []byte) []byte {

@@ -46,11 +46,11 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 		if next == known {
 			break
 		}
-		if done, err = l.cache.swap(Logs, keyOf(c.Origin), before, next); err != nil {
+		if done, err = l.cache.swap(ctx, Logs, keyOf(c.Origin), before, next); err != nil {
 			return "", err
 		}
 	}
-	return l.cache.enterLog(c, l.signers)
+	return l.cache.enterLog(ctx, c, l.signers)
 }
 
 // compare holds a signed seal against the known one. behind is true if the known one is larger.
@@ -202,7 +202,7 @@ type present struct {
 
 // enterLog notes that c is of the present log of its country, and returns the origin of the log before. It
 // refuses a log that has a successor. Otherwise a registry could go on with both.
-func (s shelves) enterLog(c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
+func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
 	country, _ := proof.SplitOrigin(c.Origin)
 	for {
 		var p present
@@ -217,7 +217,7 @@ func (s shelves) enterLog(c proof.Checkpoint, signers *proof.Trust) (restarted s
 		case p.Epoch != c.Epoch:
 			next.Restarted = p.Origin
 		}
-		if _, err := s.swap(Logs, keyOf(string(country)), before, next); err != nil {
+		if _, err := s.swap(ctx, Logs, keyOf(string(country)), before, next); err != nil {
 			return "", err
 		}
 	}

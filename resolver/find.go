@@ -55,6 +55,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	}
 	a, err := r.follow(ctx, id, q, r.options.Refresh)
 	if _, unsure := errors.AsType[mismatch](err); unsure { // one of the answers may only be old
+		q.Batch = nil // and so may a bundle that was fetched ahead
 		a, err = r.follow(ctx, id, q, min(r.options.Refresh, time.Second))
 	}
 	if m, ok := errors.AsType[mismatch](err); ok {

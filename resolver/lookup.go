@@ -280,7 +280,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if err := l.noteCounts(id, a); err != nil {
 		return nil, err
 	}
-	if err := l.checkStatuses(b, a, common); err != nil {
+	if err := l.checkStatuses(ctx, b, a, common); err != nil {
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {

@@ -1,6 +1,7 @@
 package resolver
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -32,7 +33,7 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable, "its status is signed
 
 // checkStatuses refuses a verified bundle if the status of its record rests on a removed key, and adds such
 // providers to l.lost. A refused history is never held, so the entries of the bundle are enough.
-func (l *lookup) checkStatuses(b *proof.Bundle, a *proof.Answer, common *common) error {
+func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, common *common) error {
 	if b.Policy == nil {
 		return nil
 	}
@@ -42,7 +43,7 @@ func (l *lookup) checkStatuses(b *proof.Bundle, a *proof.Answer, common *common)
 	if held := l.history(key); policies.From > 0 && held != nil {
 		before = held.Policy().Accreditation
 	}
-	removed, err := common.removed.run(l, func() (removedKeys, error) { return l.cache.keepRemovals(policies, before) })
+	removed, err := common.removed.run(l, func() (removedKeys, error) { return l.cache.keepRemovals(ctx, policies, before) })
 	if err != nil || len(removed) == 0 {
 		return err
 	}
@@ -71,7 +72,7 @@ func (r removedKeys) signedLastStatus(entries []proof.Entry) bool {
 
 // keepRemovals remembers the keys that a verified history of the policy removes. before has the keys of the policy
 // before its first entry. If the history is shorter than one that was proved, it returns what that has removed.
-func (s shelves) keepRemovals(h *proof.History, before []jws.Multikey) (removedKeys, error) {
+func (s shelves) keepRemovals(ctx context.Context, h *proof.History, before []jws.Multikey) (removedKeys, error) {
 	key := keyOf(string(s.country) + "\nremoved")
 	for {
 		var known removals
@@ -93,7 +94,7 @@ func (s shelves) keepRemovals(h *proof.History, before []jws.Multikey) (removedK
 		if maps.Equal(next.Keys, known.Keys) && (len(next.Keys) == 0 || next.Policies == known.Policies) {
 			return nil, nil
 		}
-		if done, err := s.swap(Logs, key, raw, next); done || err != nil {
+		if done, err := s.swap(ctx, Logs, key, raw, next); done || err != nil {
 			return nil, err
 		}
 	}

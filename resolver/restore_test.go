@@ -118,7 +118,7 @@ func (w *world) proveRemoval() {
 		history.Entries = append(history.Entries,
 			proof.Entry{Time: registry.MillisOf(w.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
 	}
-	rogue.Must(w.resolver.store.shelves(rogue.Country, nil).keepRemovals(history, nil))
+	rogue.Must(w.resolver.store.shelves(rogue.Country, nil).keepRemovals(w.Context(), history, nil))
 }
 
 func TestARestoreBringsNoRemovedKeyBack(t *testing.T) {
@@ -162,7 +162,7 @@ func TestRemovedKeysCountUntilThePolicyHasCaughtUp(t *testing.T) {
 			p.Accreditation, p.Iat = []jws.Multikey{k}, time.Now().Unix()
 			h.Entries = append(h.Entries, proof.Entry{Time: 1, JWS: rogue.Must(p.Sign(signer)).Compact()})
 		}
-		got := slices.Sorted(maps.Keys(rogue.Must(s.keepRemovals(h, step.held[max(len(step.held)-1, 0):]))))
+		got := slices.Sorted(maps.Keys(rogue.Must(s.keepRemovals(t.Context(), h, step.held[max(len(step.held)-1, 0):]))))
 		if slices.Sort(step.refused); !slices.Equal(got, step.refused) {
 			t.Errorf("step %d: %v are refused: expected %v", i, got, step.refused)
 		}

@@ -201,9 +201,8 @@ func (p *provedRecords) lines(c echo.Context, ids []string, how wanted, w *strea
 		return err
 	}
 	how.batch = p.Resolver.NewBatch(ids)
-	defer how.batch.Close()
-	var running sync.WaitGroup
-	defer running.Wait()
+	var running, closing sync.WaitGroup
+	defer closing.Wait()
 	ctx, stop := context.WithCancel(c.Request().Context())
 	defer stop()
 	r, request := c.Request().WithContext(ctx), requestID(c)
@@ -235,6 +234,10 @@ func (p *provedRecords) lines(c echo.Context, ids []string, how wanted, w *strea
 			})
 		}
 	}
+	closing.Go(func() { // at once, or a client that reads slowly would keep other batches from fetching ahead
+		running.Wait()
+		how.batch.Close()
+	})
 	var out []byte
 	for i := range lines {
 		w.untimed(func() {

@@ -72,15 +72,15 @@ func (p *proposer) run() {
 	defer close(p.ended)
 	var next []proposal
 	for {
-		if len(next) == 0 {
+		if len(next) == 0 { // or the last batch was full, and its rest does not wait
 			select {
 			case first := <-p.queue:
 				next = append(next, first)
 			case <-p.closing:
 				return
 			}
+			p.awaitCommands()
 		}
-		p.awaitCommands()
 		select {
 		case p.slots <- struct{}{}:
 		case <-p.closing:

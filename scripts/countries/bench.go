@@ -123,8 +123,10 @@ func (n *network) batch(ids []registry.ID) time.Duration {
 	began := time.Now()
 	_, body, err := read(direct.Post(n.resolver.url()+wire.PathResolve, wire.TypeJSON,
 		bytes.NewReader(rogue.Must(wire.Encode(ids)))))
-	if n.must(err); bytes.Count(body, []byte(`"status":200`)) != len(ids) {
-		n.must(fmt.Errorf("batch: %.400s", body[max(0, bytes.Index(body, []byte(`"problem"`))):]))
+	n.must(err)
+	if failed := len(ids) - bytes.Count(body, []byte(`"status":200`)); failed != 0 {
+		n.must(fmt.Errorf("%s has failed on %d of the %d identifiers of a batch; the first: %.400s", n.binary, failed, len(ids),
+			body[max(0, bytes.Index(body, []byte(`"problem"`))):]))
 	}
 	return time.Since(began).Round(time.Millisecond)
 }

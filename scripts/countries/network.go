@@ -31,6 +31,7 @@ type network struct {
 	fail context.CancelCauseFunc
 	work sync.WaitGroup
 
+	binary    string // its name for messages
 	dir       string
 	wires     fleet.Wires
 	processes []*process
@@ -66,7 +67,7 @@ const (
 // withNetwork runs play, and ends all that it has started. The error is the first that was given to must.
 // binary is the path of dcann; if it is empty, this tree is built.
 func withNetwork(ctx context.Context, netns bool, binary string, play func(*network)) (err error) {
-	n := new(network)
+	n := &network{binary: cmp.Or(binary, "the build of this tree")}
 	if n.wires, err = fleet.NewWires(places, netns); err != nil {
 		return err
 	}

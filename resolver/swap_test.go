@@ -1,0 +1,50 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// stalledDisk is a Cache whose updates wait until goOn is closed.
+type stalledDisk struct {
+	Cache
+	goOn    chan struct{}
+	updates atomic.Int64
+}
+
+func (d *stalledDisk) Update(s Shelf, k Key, change func([]byte) []byte) error {
+	d.updates.Add(1)
+	<-d.goOn
+	return d.Cache.Update(s, k, change)
+}
+
+func TestASwapThatLosesDoesNotWriteAndKeepsItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &stalledDisk{Cache: NewMemory(1), goOn: make(chan struct{})}
+		s := newStore(disk).shelves("xa", nil)
+		var won atomic.Int64
+		for i := range 6 {
+			go func() {
+				if done, err := s.swap(t.Context(), Logs, keyOf("xa"), nil, i); err != nil {
+					t.Error(err)
+				} else if done {
+					won.Add(1)
+				}
+			}()
+		}
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := s.swap(ctx, Logs, keyOf("xa"), nil, 6); !errors.Is(err, Unreachable) {
+			t.Errorf("past its deadline: %v", err)
+		}
+		close(disk.goOn)
+		if synctest.Wait(); won.Load() != 1 || disk.updates.Load() != 1 {
+			t.Errorf("%d swaps have won, with %d updates: expected 1 and 1", won.Load(), disk.updates.Load())
+		}
+	})
+}
