@@ -115,6 +115,9 @@ your passport. Others see only counts with noise.`,
 		if err != nil {
 			return err
 		}
+		if len(c.Offer.Links) > 0 {
+			a.Say("you count only in tables that are made before your identity link ends: then get a new link, and answer again")
+		}
 		return a.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
 	})
 	c.Flags().StringVar(&provider, "provider", "", "identifier of the provider that keeps the answer (default: that of your strands)")

@@ -91,7 +91,8 @@ func (s *scene) request() *grant.Request {
 }
 
 func answer(age, value int) string {
-	return string(rogue.Must(compare.ParseQuestions([]byte(questions))).File(compare.Answer{"age": age, "value": value}))
+	served := rogue.Must(rogue.Must(compare.ParseQuestions([]byte(questions))).Canonical())
+	return string(rogue.Must(compare.ParseQuestions(served)).File(compare.Answer{"age": age, "value": value}))
 }
 
 // yes stores an answer in a new strand, and returns the grant that accepts the offer for it.

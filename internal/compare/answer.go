@@ -29,11 +29,11 @@ func (q *Questions) StrandID(coalition registry.ID) string {
 // ParseAnswer reads an answer to these questions. The error's kind is Invalid, and its text has no part of the answer.
 func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	var members map[string]jsontext.Value
-	var id string
+	var digest registry.Digest
 	if len(text) > MaxAnswer || jws.DecodeJSON(bytes.TrimPrefix(text, []byte("\ufeff")), &members) != nil {
 		return nil, invalid("the answer is no JSON object of at most %d bytes", MaxAnswer)
 	}
-	if json.Unmarshal(members["benchmark"], &id) != nil || id != q.ID || len(members) != len(q.By)+2 {
+	if json.Unmarshal(members["questions"], &digest) != nil || digest != q.Digest || len(members) != len(q.By)+2 {
 		return nil, invalid("the answer is not one to the questions of %s", q.ID)
 	}
 	a := Answer{}
@@ -48,7 +48,7 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 
 // File returns the content of AnswerFile.
 func (q *Questions) File(a Answer) []byte {
-	text := []byte(`{"benchmark":"` + q.ID + `"`) // a label needs no escapes
+	text := []byte(`{"questions":"` + q.Digest + `"`) // a digest needs no escapes
 	for _, name := range q.Names() {
 		text = append(text, `,"`+name+`":`+strconv.Itoa(a[name])...)
 	}

@@ -65,7 +65,8 @@ func TestVectors(t *testing.T) {
 			t.Errorf("questions with %s: got %v", edit[1], err)
 		}
 	}
-	for _, text := range append(v.BadAnswers, `{"benchmark":"savings","age":1,"age":2,"income":0,"value":0}`) {
+	for _, text := range append(v.BadAnswers, `{"questions":"DIGEST","age":1,"age":2,"income":0,"value":0}`) {
+		text = strings.Replace(text, "DIGEST", string(table.Digest), 1)
 		if a, err := table.ParseAnswer([]byte(text)); err == nil {
 			t.Errorf("the answer %s is read as %v", text, a)
 		}
@@ -73,6 +74,11 @@ func TestVectors(t *testing.T) {
 	answer := Answer{"age": 2, "income": 1, Value: 4}
 	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != (2*3+1)*5+4 {
 		t.Errorf("got %v in the cell %d: %v", got, table.Cell(got), err)
+	}
+	other := *table.Questions
+	other.Edges = append(Edges{other.Edges[0] - 1}, other.Edges[1:]...)
+	if got, err := rogue.Must(ParseQuestions(rogue.Must(other.Canonical()))).ParseAnswer(table.File(answer)); err == nil {
+		t.Errorf("under other ranges, the answer is read as %v", got)
 	}
 }
 
@@ -197,7 +203,7 @@ func TestRankCoversTheTruth(t *testing.T) {
 
 func FuzzQuestions(f *testing.F) {
 	v, _ := load(f)
-	f.Add([]byte(v.Questions), []byte(`{"benchmark":"savings","age":1,"income":0,"value":0}`))
+	f.Add([]byte(v.Questions), rogue.Must(ParseQuestions([]byte(v.Questions))).File(Answer{"age": 1}))
 	f.Fuzz(func(t *testing.T, questions, answer []byte) {
 		q, err := ParseQuestions(questions)
 		if err != nil {

@@ -107,8 +107,8 @@ func (q *Questions) check() error {
 		return invalid("by has %d questions: expected 1 to %d", len(q.By), MaxBy)
 	}
 	for name := range q.By {
-		if !registry.ValidLabel(name) || name == Value || name == "benchmark" || name == "title" {
-			return invalid("by has the name %.40q: expected a-z, 0-9 and -, and none of value, benchmark and title", name)
+		if !registry.ValidLabel(name) || name == Value || name == "questions" || name == "title" {
+			return invalid("by has the name %.40q: expected a-z, 0-9 and -, and none of value, questions and title", name)
 		}
 	}
 	for _, name := range q.Names() {

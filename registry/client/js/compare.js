@@ -47,7 +47,7 @@ export async function readQuestions(bytes) {
   demand(isLabel(q.id) && q.id.length <= 24, `id ${quote(q.id)}: expected a label of at most 24 characters`)
   demand(['month', 'quarter', 'year'].includes(q.every), `every ${quote(q.every)}: expected month, quarter or year`)
   const by = isObject(q.by) ? Object.keys(q.by).sort() : []
-  demand(by.length >= 1 && by.length <= 4 && by.every((name) => isLabel(name) && !['value', 'benchmark', 'title'].includes(name)),
+  demand(by.length >= 1 && by.length <= 4 && by.every((name) => isLabel(name) && !['value', 'questions', 'title'].includes(name)),
     'by: expected 1 to 4 questions, each with a label as its name')
   const [names, edges] = [[...by, 'value'], { ...q.by, value: q.edges }]
   demand(names.every((name) => isEdges(edges[name])), 'expected 2 to 32 ascending whole numbers for each question')
@@ -66,17 +66,18 @@ export const answerStrandId = ({ id }, coalition) => `${id}-${coalition.slice(-6
 
 /** The content of answerFile. @param {Questions} questions @param {Answer} answer */
 export function writeAnswer(questions, answer) {
-  const text = JSON.stringify({ benchmark: questions.id, ...Object.fromEntries(questions.names.map((n) => [n, answer[n]])) })
+  const { digest, names } = questions
+  const text = JSON.stringify({ questions: digest, ...Object.fromEntries(names.map((n) => [n, answer[n]])) })
   demand(readAnswer(questions, text), 'expected the index of a range for each question')
   return text
 }
 
 /** The answer in a file, if it is one to these questions. @param {Questions} questions @param {string} text
  * @returns {Answer | undefined} */
-export function readAnswer({ id, names, edges }, text) {
-  const { benchmark, ...answer } = parse(text) ?? {}
+export function readAnswer({ digest, names, edges }, text) {
+  const { questions, ...answer } = parse(text) ?? {}
   const fits = (/** @type {string} */ name) => Number.isInteger(answer[name]) && answer[name] in edges[name]
-  return benchmark === id && Object.keys(answer).length === names.length && names.every(fits) ? answer : undefined
+  return questions === digest && Object.keys(answer).length === names.length && names.every(fits) ? answer : undefined
 }
 
 /**

@@ -108,9 +108,6 @@ func (h *Holder) Answered(ctx context.Context, c *compare.Coalition) (_ compare.
 	grants, err := h.grantsAt(ctx, d.Strand.Provider)
 	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
 	counts = slices.ContainsFunc(grants, func(g *Grant) bool { return g.Status == vault.Live && c.Counts(g.grant, h.Wallet.Now()) })
-	if len(grants) > 0 && !slices.ContainsFunc(grants, func(g *Grant) bool { return c.Offer.AcceptedBy(&g.grant.Content) == nil }) {
-		return nil, false, err // its numbers may stand for other ranges
-	}
 	answer, _ := c.Questions.ParseAnswer(text) // nil if it is to other questions
 	return answer, counts, err
 }

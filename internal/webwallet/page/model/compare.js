@@ -56,9 +56,7 @@ export async function membership(session, coalition) {
   const file = await (await filesOf(session, strand)).get(answerFile, { most: 1025 }).catch((error) => {
     if (!['not-found', 'range'].includes(error.reason)) throw error
   })
-  // Under other questions, its numbers stood for other ranges.
-  const outdated = grants.length > 0 && grants.every(({ content }) => content.terms?.s256 !== questions.digest)
-  const answer = file && !outdated ? readAnswer(questions, await file.content.text()) : undefined
+  const answer = file ? readAnswer(questions, await file.content.text()) : undefined
   return { strand, grants, answer, grant: grants.find((grant) => counts(session, coalition, grant)) }
 }
 

@@ -33,9 +33,10 @@ export default async function compare({ session, params: [id] }) {
   const results = await coalition.table().then((table) => table
     ? groupSection(table, answer)
     : empty('chart', h('p', null, t(`compare.waiting.${questions.every}`))), failed)
+  const counts = coalition.offer.links.length > 0 ? 'compare.countsLinked' : 'compare.counts'
   const hers = section(t('compare.yours'),
     answer && card(facts(questions.names.map((n) => [texts[n], rangeName(questions.edges[n], answer[n])]))),
-    answer && grant ? note(t('compare.counts')) : notice('info', t(answer ? 'compare.again' : 'compare.unanswered')),
+    answer && grant ? note(t(counts)) : notice('info', t(answer ? 'compare.again' : 'compare.unanswered')),
     actions(
       link(t(answer && grant ? 'compare.change' : 'compare.answer'), `#/compare/${id}/answer`,
         { kind: grant && answer ? 'secondary' : 'primary' }),

@@ -648,6 +648,8 @@ export default {
   'compare.yours': 'Ihre Antwort',
   'compare.unanswered': 'Beantworten Sie die Fragen, um Ihren eigenen Platz zu sehen.',
   'compare.again': 'Ihre Antwort zählt zurzeit nicht. Antworten Sie erneut, um in den nächsten Ergebnissen mitzuzählen.',
+  'compare.countsLinked': 'Ihre Antwort zählt in den nächsten Ergebnissen mit, wenn Ihre bestätigte Identität dann noch gilt. ' +
+    'Ist sie abgelaufen, antworten Sie erneut.',
   'compare.counts': 'Ihre Antwort zählt in den nächsten Ergebnissen mit.',
   'compare.answer': 'Fragen beantworten',
   'compare.change': 'Meine Antwort ändern',

@@ -603,6 +603,8 @@ export default {
   'compare.yours': 'Your answer',
   'compare.unanswered': 'Answer the questions to see your own place.',
   'compare.again': 'Your answer does not count at the moment. Answer again to take part in the next results.',
+  'compare.countsLinked':
+    'Your answer counts in the next results if your confirmed identity is still valid then. When it has ended, answer again.',
   'compare.counts': 'Your answer counts in the next results.',
   'compare.answer': 'Answer the questions',
   'compare.change': 'Change my answer',
