@@ -141,7 +141,8 @@ type biased struct{ io.ByteReader }
 
 func (b biased) ReadByte() (byte, error) {
 	next := func() byte { return rogue.Must(b.ByteReader.ReadByte()) }
-	return next() | next()&next()&next(), nil
+	fair, one, two, three := next(), next(), next(), next()
+	return fair | one&two&three, nil
 }
 
 func TestNoiseHasItsExactDistribution(t *testing.T) {
