@@ -105,6 +105,7 @@ const grantRows = (session, grants) =>
     const icon = isOpen(grant.content) ? 'globe' : 'building'
     if (grant.ended) return row({ icon, href, title: granteeName(grant), detail })
     const end = button(t('grant.revoke'), () => stop(session, grant), { label: `${t('grant.revoke')}: ${granteeName(grant)}` })
+    end.title = folders // tells the permissions of one company apart for a screen reader
     const shown = row({ icon, title: h('a', { href }, granteeName(grant)), detail, end })
     shown.classList.add('grant')
     return shown
