@@ -100,6 +100,15 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 	return attest.Claims(kind, known, now)
 }
 
+// stillPending says whom to ask if an organisation waits for its accreditation.
+func stillPending(id registry.ID, p grant.Party) error {
+	if p.Standing != registry.OrgPending {
+		return nil
+	}
+	return grant.Errorf(grant.AttestorInactive, "the record of %s is pending: ask the operator of the registry of country %s "+
+		"to accredit it", id, id.Country())
+}
+
 // attest proves both records, so that the link counts when she gets it.
 func (a *app) attest(ctx context.Context, content grant.Attested, keyFile string) error {
 	key, err := a.Key(keyFile)
@@ -119,12 +128,18 @@ func (a *app) attest(ctx context.Context, content grant.Attested, keyFile string
 	if err != nil {
 		return err
 	}
+	if err := stillPending(content.Iss, resolver.Party(own, nil)); err != nil {
+		return err
+	}
 	hers, err := p.resolve(ctx, content.Sub, a.Retry)
 	if err != nil {
 		return err
 	}
-	if record := resolver.Party(hers, nil).Record; record == nil || record.Kind != registry.Passport {
+	if record := resolver.Party(hers, nil).Record; record == nil {
 		return grant.Errorf(grant.PassportInactive, "%s is not an active passport", content.Sub)
+	} else if record.Kind != registry.Passport {
+		return grant.Errorf(grant.PassportInactive, "%s is the identifier of a company or other organisation, %s: "+
+			"expected a person's passport", content.Sub, record.Name)
 	}
 	attestation, err := content.Sign(by)
 	if err != nil {

@@ -61,6 +61,7 @@ alone. Your accredited use needs the class of each claim.`,
 		if err != nil {
 			return err
 		}
+		a.warnOfCurrency(ask.Consideration)
 		return as.with(c.Context(), id, nil, func(shop *company.Company) error {
 			request, err := shop.Request(c.Context(), ask, r.valid)
 			if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,7 +30,7 @@ DID is the coalition's identifier.`,
 func (a *app) atCoalition(c *cobra.Command, asks bool,
 	run func(context.Context, *holder.Holder, *compare.Coalition, []string) error) *cobra.Command {
 	return a.holding(c, asks, func(ctx context.Context, h *holder.Holder, args []string) error {
-		id, err := cli.ParseID(args[0])
+		id, err := coalitionID(args[0])
 		if err != nil {
 			return err
 		}
@@ -39,6 +40,16 @@ func (a *app) atCoalition(c *cobra.Command, asks bool,
 		}
 		return run(ctx, h, coalition, args[1:])
 	})
+}
+
+// coalitionID is cli.ParseID, with a message for whoever types the coalition's name.
+func coalitionID(typed string) (registry.ID, error) {
+	id, err := cli.ParseID(typed)
+	if err != nil && !strings.Contains(strings.ToLower(typed), "did:") {
+		err = cli.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann:. "+
+			"dcann org list shows it beside the name", typed)
+	}
+	return id, err
 }
 
 func newCompareQuestionsCommand(a *app) *cobra.Command {
@@ -61,6 +72,21 @@ func newCompareQuestionsCommand(a *app) *cobra.Command {
 	})
 }
 
+var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits are thousands
+
+// roundedDown reads a number. Ranges begin at whole numbers, so the result is in the same range as what was typed.
+func roundedDown(typed string) (int64, error) {
+	m := decimals.FindStringSubmatch(input.Trim(typed))
+	if m == nil || strings.Contains(m[1], m[2]) {
+		return strconv.ParseInt(input.Whole(typed), 10, 64)
+	}
+	n, err := strconv.ParseInt(input.Whole(m[1]), 10, 63)
+	if m[1][0] == '-' && strings.Trim(m[3], "0") != "" {
+		n--
+	}
+	return n, err
+}
+
 // typedRanges reads arguments of the form NAME=NUMBER or NAME=FROM..TO, and returns the ranges that have these numbers.
 func typedRanges(q *compare.Questions, names, args []string) (compare.Group, error) {
 	all := compare.Group{}
@@ -76,9 +102,14 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 		}
 		var span [2]int
 		for i, text := range []string{from, to} {
-			n, err := strconv.ParseInt(input.Whole(text), 10, 64)
-			if span[i] = q.EdgesOf(name).Range(n); err != nil || span[i] < 0 || span[i] < span[0] {
-				return nil, cli.Usagef("%.40q: expected a whole number from %d on, or two in rising order", arg, q.EdgesOf(name)[0])
+			n, err := roundedDown(text)
+			switch span[i] = q.EdgesOf(name).Range(n); {
+			case err != nil:
+				return nil, cli.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
+			case span[i] < 0:
+				return nil, cli.Usagef("%.40q: the lowest range begins at %d", arg, q.EdgesOf(name)[0])
+			case span[i] < span[0]:
+				return nil, cli.Usagef("%.40q: expected the lower number first", arg)
 			}
 		}
 		all[name] = span
@@ -133,7 +164,7 @@ func newCompareWithdrawCommand(a *app) *cobra.Command {
 		Example: "  dcann compare withdraw did:dcann:xz:b…",
 		Args:    cli.Exactly("DID"),
 	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		id, err := cli.ParseID(args[0])
+		id, err := coalitionID(args[0])
 		if err != nil {
 			return err
 		}

@@ -64,7 +64,7 @@ func TestLinksOfAHolder(t *testing.T) {
 	m.office.fails(cli.ExitUsage, "1990-12-31", desk(id, "--claim", "birthdate=31.12.1990")...)
 	m.office.fails(cli.ExitUsage, "has no claim", desk(id, "--claim", "iban=x")...)
 	m.office.fails(cli.ExitUsage, "once for each", desk(id, "--claim", "given_name=Eve")...)
-	m.office.fails(1, "not an active passport", desk(string(bar.ID))...)
+	m.office.fails(1, "identifier of a company", desk(string(bar.ID))...)
 	alice.fails(1, "and not about "+id, "link", "add", saved(m.office.must(desk(bobs)...)))
 	alice.fails(1, "none that fits", "grant", "approve", "--yes", request())
 	first := m.office.must(desk(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)

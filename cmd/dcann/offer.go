@@ -78,6 +78,7 @@ the languages of your customers.`,
 		if err := checkOfferLife(*valid); err != nil {
 			return err
 		}
+		a.warnOfCurrency(l.Consideration)
 		return as.with(c.Context(), id, nil, func(shop *company.Company) error {
 			o, err := shop.Offer(c.Context(), tidyListing(l), *valid)
 			if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -141,17 +142,41 @@ func (a *app) namedOffer(ctx context.Context, typed string) (offers.Listed, erro
 	if err != nil {
 		return offers.Listed{}, err
 	}
-	listed = slices.DeleteFunc(listed, func(o offers.Listed) bool {
+	all := listed
+	listed = slices.DeleteFunc(slices.Clone(all), func(o offers.Listed) bool {
 		return name != offerName(o) && name != o.ID+"@"+string(o.Company)
 	})
 	switch len(listed) {
 	case 0:
-		return offers.Listed{}, registry.Errorf(registry.NotFound, "the host lists no offer %.120q: it may have ended", name)
+		return offers.Listed{}, registry.Errorf(registry.NotFound, "the host lists no offer %.120q%s", name,
+			cmp.Or(input.Suggest(nearOffers(name, all)), ": it may have ended"))
 	case 1:
 		return listed[0], listed[0].Check(a.Now())
 	}
 	return offers.Listed{}, cli.Usagef("%d companies have the offer %s: type ID@DID, with the companyId of dcann offer find -o json",
 		len(listed), name)
+}
+
+// nearOffers returns the offers that a name may be a slip for, in its id or else in its domain.
+func nearOffers(name string, all []offers.Listed) (near []string) {
+	id, at, _ := strings.Cut(name, "@")
+	var ids, domains []string
+	for _, o := range all {
+		if at == o.Party.Record.Domain || at == string(o.Company) {
+			ids = append(ids, o.ID)
+		} else if o.ID == id {
+			domains = append(domains, o.Party.Record.Domain)
+		}
+	}
+	for _, meant := range input.Nearest(id, ids) {
+		near = append(near, meant+"@"+at)
+	}
+	if ids == nil {
+		for _, meant := range input.Nearest(at, domains) {
+			near = append(near, id+"@"+meant)
+		}
+	}
+	return near
 }
 
 func newOfferShowCommand(a *app) *cobra.Command {

@@ -14,8 +14,7 @@ import (
 )
 
 func newOwedCommand(a *app) *cobra.Command {
-	var csv bool
-	c := a.holding(&cobra.Command{
+	return a.holding(&cobra.Command{
 		Use:   "owed [GRANT…]",
 		Short: "show what each company owes you, also as CSV",
 		Long: `Lists each grant that promises you money or a discount, and adds the money up for each company.
@@ -23,10 +22,12 @@ The receipts are checked as dcann receipts checks them, with the same exit codes
 moves money, or knows what was paid.
 
 An amount for some days counts for each whole day. One that is due once does not count again
-for a successor. GRANT may be the name or identifier of a company.`,
+for a successor. GRANT may be the name or identifier of a company. -o csv prints the table that
+the wallet in a browser saves, for a spreadsheet.`,
 		Example: `  dcann owed
-  dcann owed --csv "Corner Shop" > statement.csv`,
-		Args: cobra.ArbitraryArgs,
+  dcann owed -o csv "Corner Shop" > statement.csv`,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: map[string]string{printsCSV: "yes"},
 	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
 		grants, unreached := h.WholeHistory(ctx, args...)
 		if grants == nil && unreached != nil {
@@ -36,7 +37,7 @@ for a successor. GRANT may be the name or identifier of a company.`,
 		if faults != nil && unreached != nil { // the exit code is that of the fault
 			unreached = fmt.Errorf("%v", unreached)
 		}
-		if csv {
+		if a.Output == "csv" {
 			_, err := io.WriteString(a.Stdout, debts.CSV())
 			return errors.Join(faults, unreached, err)
 		}
@@ -53,6 +54,4 @@ for a successor. GRANT may be the name or identifier of a company.`,
 			}
 		}))
 	})
-	c.Flags().BoolVar(&csv, "csv", false, "print the table that the wallet in a browser saves, for a spreadsheet")
-	return c
 }

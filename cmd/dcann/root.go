@@ -109,6 +109,9 @@ func (a *app) addSharedFlags(flags *pflag.FlagSet) {
 // begin completes the shared flags from the environment, and checks them, before command c runs.
 func (a *app) begin(c *cobra.Command) error {
 	a.command = c
+	if c.Flags().Lookup("config") != nil {
+		a.Variables = cli.ServerVariables(c.Root())
+	}
 	if err := a.checkEmpty(c); err != nil {
 		return err
 	}

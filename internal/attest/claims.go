@@ -1,6 +1,7 @@
 package attest
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"regexp"
@@ -23,14 +24,37 @@ func Claims(kind grant.LinkKind, known map[string]any, now time.Time) (claims ma
 				continue
 			}
 		}
+		if name == "birthdate" && inFuture(value, now) {
+			wrong = errors.Join(wrong, errors.New("the claim birthdate: the date is in the future"))
+			continue
+		}
 		value = tidy(name, value, now)
 		if err := kind.CheckClaim(name, value); err != nil {
-			wrong = errors.Join(wrong, err)
+			wrong = errors.Join(wrong, cmp.Or(cause(name, value), err))
 			continue
 		}
 		claims[name] = value
 	}
 	return claims, wrong
+}
+
+func inFuture(value any, now time.Time) bool {
+	text, _ := value.(string)
+	day, err := time.Parse(time.DateOnly, strings.TrimSpace(text))
+	return err == nil && day.After(now)
+}
+
+var ibanForm = regexp.MustCompile(`^[A-Z]{2}[0-9]{2}[A-Z0-9]{11,30}$`)
+
+// cause says why a tidied value was refused, or is nil if CheckClaim says it as well. It leaves the value out, for logs.
+func cause(name string, value any) error {
+	switch text, _ := value.(string); {
+	case name != "iban":
+		return nil
+	case ibanForm.MatchString(text):
+		return errors.New("the claim iban: the check digits do not fit, so a character is wrong or missing")
+	}
+	return errors.New("the claim iban: expected two letters, two check digits, and 11 to 30 letters or digits")
 }
 
 // derived returns a claim that follows from others, or nil.

@@ -1,6 +1,7 @@
 package attest_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -39,6 +40,23 @@ func TestClaimsAsOthersWriteThem(t *testing.T) {
 		claims, err := attest.Claims(c.kind, known, now)
 		if got := attest.InWords(grant.Attested{Kind: c.kind, Claims: claims}); got != c.want || (err != nil) != c.wrong {
 			t.Errorf("%s: got %q, and %v", c.known, got, err)
+		}
+	}
+}
+
+func TestWrongClaimsSayWhy(t *testing.T) {
+	for _, c := range []struct {
+		kind              grant.LinkKind
+		name, value, says string
+	}{
+		{grant.LinkPassport, "birthdate", "2085-04-03", "in the future"},
+		{grant.LinkPassport, "birthdate", "31.12.1990", "such as 1990-12-31"},
+		{grant.LinkBank, "iban", "gb83 west 1234 5698 7654 32", "check digits do not fit"},
+		{grant.LinkBank, "iban", "12345678", "expected two letters"},
+	} {
+		claims, err := attest.Claims(c.kind, map[string]any{c.name: c.value}, time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC))
+		if len(claims) > 0 || err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s: got %v, and %v", c.value, claims, err)
 		}
 	}
 }

@@ -74,6 +74,7 @@ type Status struct {
 	Problem   string               `json:"problem,omitzero"` // why the coalition cannot work
 	Failure   string               `json:"failure,omitzero"` // of the last poll or count
 	Gates     map[registry.ID]Gate `json:"gates"`            // that have members or are away
+	Polled    time.Time            `json:"polled,omitzero"`  // when Gates were last asked
 	Published string               `json:"published,omitzero"`
 	Next      string               `json:"next"`
 	Due       time.Time            `json:"due"`

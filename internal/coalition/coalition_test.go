@@ -86,6 +86,11 @@ func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 	if gates := s.Status().Gates; len(gates) != 0 {
 		t.Errorf("there are still members: %v", gates)
 	}
+	before := s.Status().Published
+	s.now = s.Status().Due
+	if err := s.PollNow(t.Context()); err != nil || !s.Status().Polled.Equal(s.now) || s.Status().Published != before {
+		t.Errorf("a poll alone gives %v, and %+v", err, s.Status())
+	}
 }
 
 func TestMembersAtVaultsThatNoListNames(t *testing.T) {

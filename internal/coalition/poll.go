@@ -80,8 +80,19 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 			gates[provider] = Gate{row.Members, textOf(problem)}
 		}
 	}
-	c.note(func(s *Status) { s.Gates = gates })
+	c.note(func(s *Status) { s.Gates, s.Polled = gates, c.Now() })
 	return n, nil
+}
+
+// PollNow asks the gates who has joined and left, so that Status is up to date. It publishes nothing.
+func (c *Coalition) PollNow(ctx context.Context) error {
+	return c.alone(ctx, func() error {
+		err := c.prepare(ctx)
+		if err == nil {
+			_, err = c.poll(ctx)
+		}
+		return err
+	})
 }
 
 var errStore = errors.New("the coalition's store has failed")

@@ -29,6 +29,18 @@ func (s *Session) FromEnv(f *pflag.Flag) error {
 	return nil
 }
 
+// ServerVariables returns the variables of c and the commands below it that have --config. Other commands read only
+// some of these, and those of SharedFlags.
+func ServerVariables(c *cobra.Command) (names []string) {
+	if c.Flags().Lookup("config") != nil {
+		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, Variable(f.Name)) })
+	}
+	for _, below := range c.Commands() {
+		names = append(names, ServerVariables(below)...)
+	}
+	return names
+}
+
 const choicesAnnotation = "dcann_choices"
 
 // Choices names the values that a flag takes, for the shell completion and for Set.

@@ -30,6 +30,8 @@ type Session struct {
 	Version string // of this binary
 	AtEnd   func() // if set, it is called when everything is written, before the process ends
 
+	Variables []string // of the environment, which this or another command reads
+
 	Registry string        // --registry
 	CA       string        // --ca
 	Insecure bool          // --insecure

@@ -41,6 +41,9 @@ func set(f *pflag.Flag, value pflag.Value, typed string) (err error) {
 		}
 		typed = strconv.FormatBool(yes)
 	case "int", "int64", "uint", "uint64":
+		if f.Name == "discount" {
+			typed = strings.TrimSuffix(input.Trim(typed), "%")
+		}
 		return expecting(value.Set(input.Whole(typed)), "a whole number")
 	case "float64":
 		return expecting(value.Set(input.Trim(typed)), "a number such as 2.5")

@@ -3,6 +3,7 @@ package coalitioncmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -15,11 +16,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
 	"github.com/dcann/dcann/internal/coalition"
+	"github.com/dcann/dcann/internal/compare"
 )
 
 // The calls at the operator's socket.
 const (
 	pathStatus  = "/status"
+	pathPoll    = "/poll"
 	pathPublish = "/publish"
 )
 
@@ -54,19 +57,57 @@ noise: whoever gets them can tell when one person joins. Keep them to yourself.`
 		if err := o.Call(ctx, pathStatus, &s); err != nil {
 			return err
 		}
-		return a.Show(s, func(w io.Writer) {
-			rows := [][]string{{"benchmark", s.Benchmark}, {"state", cmp.Or(s.Problem, s.Failure, "ready")},
-				{"published", cmp.Or(s.Published, "nothing yet")}, {"next", s.Next + ", due " + s.Due.Format(time.DateOnly)}}
-			if s.Count != nil {
-				rows = append(rows, []string{"last count", inWords(s.Count)})
-			}
-			for _, provider := range slices.Sorted(maps.Keys(s.Gates)) {
-				gate := s.Gates[provider]
-				rows = append(rows, []string{"members", fmt.Sprintf("%d at %s: %s", gate.Members, provider, cmp.Or(gate.Problem, "ok"))})
-			}
-			cli.PrintTable(w, rows)
-		})
+		return a.Show(s, func(w io.Writer) { cli.PrintTable(w, statusRows(s)) })
 	})
+}
+
+func statusRows(s coalition.Status) [][]string {
+	rows := [][]string{{"benchmark", s.Benchmark}, {"state", cmp.Or(s.Problem, s.Failure, "ready")},
+		{"published", cmp.Or(s.Published, "nothing yet")}, {"next", s.Next + ", due " + s.Due.Format(time.DateOnly)}}
+	if s.Count != nil {
+		rows = append(rows, []string{"last count", inWords(s.Count)})
+	}
+	if s.Polled.IsZero() {
+		return append(rows, []string{"last poll", "none since the start"}, []string{"members", "not known yet"})
+	}
+	rows = append(rows, []string{"last poll", s.Polled.UTC().Format(time.RFC3339)})
+	if len(s.Gates) != 1 {
+		rows = append(rows, []string{"members", fmt.Sprintf("%d in all", membersIn(s))})
+	}
+	for _, provider := range slices.Sorted(maps.Keys(s.Gates)) {
+		gate := s.Gates[provider]
+		rows = append(rows, []string{"members", fmt.Sprintf("%d at %s: %s", gate.Members, provider, cmp.Or(gate.Problem, "ok"))})
+	}
+	return rows
+}
+
+func membersIn(s coalition.Status) (all int) {
+	for _, gate := range s.Gates {
+		all += gate.Members
+	}
+	return all
+}
+
+// warnIfFew warns if a table of n members is of no use, and reports whether it has.
+func warnIfFew(a *cli.Session, n int) bool {
+	if n < compare.MinGroup {
+		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. A period has only one table.",
+			compare.MinGroup, n)
+	}
+	return n < compare.MinGroup
+}
+
+// askIfFew asks before a period is spent on too few members. It polls first, since many may have joined just now.
+func askIfFew(ctx context.Context, a *cli.Session, o *orgserver.Operator) (asked bool, _ error) {
+	var s coalition.Status
+	if err := o.Call(ctx, pathPoll, &s); err != nil || !warnIfFew(a, membersIn(s)) {
+		return false, err
+	}
+	yes, err := a.Ask(ctx, "Publish it all the same?")
+	if err == nil && !yes {
+		err = errors.New("you said no, so nothing was published")
+	}
+	return true, err
 }
 
 func newPublishCommand(a *cli.Session) *cobra.Command {
@@ -74,17 +115,28 @@ func newPublishCommand(a *cli.Session) *cobra.Command {
 		Use:   "publish",
 		Short: "read all answers now, and publish the table of this period",
 		Long: `Publishes the next table now, and does not wait for the end of its period. A period has only
-one table, so people who answer later count in the next one.
+one table, so people who answer later count in the next one. Below 200 members no group can be
+compared: it then warns, and a terminal is asked first.
 
 If a vault is away, nothing is published and the exit code is 3.`,
 		Example: "  dcann coalition publish --config coalition.yaml",
 		Args:    cli.Exactly(),
 	}
 	partial := c.Flags().Bool("partial", false, "publish without the answers that cannot be read now")
-	return Kind.Operating(a, c, func(ctx context.Context, o *orgserver.Operator, _ []string) error {
+	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
+	return Kind.Operating(a, c, func(ctx context.Context, o *orgserver.Operator, _ []string) (err error) {
+		var asked bool
+		if a.Interactive() && !*yes {
+			if asked, err = askIfFew(ctx, a, o); err != nil {
+				return err
+			}
+		}
 		var count coalition.Count
 		if err := o.Call(ctx, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), &count); err != nil {
 			return err
+		}
+		if !asked {
+			warnIfFew(a, count.Outcomes[coalition.Counted])
 		}
 		return a.Show(count, func(w io.Writer) { _ = cli.PrintLine(w, "published %s", inWords(&count)) })
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/coalition"
 	"github.com/dcann/dcann/internal/compare"
 	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/newer"
 	"github.com/dcann/dcann/internal/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -91,7 +92,7 @@ func (r *role) Check(a *cli.Session) (err error) {
 	}
 	text, err := cli.ReadJSON(r.questions, 4*compare.MaxQuestions)
 	if err == nil {
-		r.config.Questions, err = compare.ParseQuestions(text)
+		r.config.Questions, err = parseQuestions(text)
 	}
 	if err != nil {
 		return fmt.Errorf("--questions %s: %w", r.questions, err)
@@ -99,6 +100,18 @@ func (r *role) Check(a *cli.Session) (err error) {
 	r.config.Listing = l
 	return cmp.Or(coalition.CheckOffer(l, r.config.Questions), process.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
 		process.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
+}
+
+// parseQuestions is compare.ParseQuestions with the line of a mistyped member, and what may be meant.
+func parseQuestions(text []byte) (*compare.Questions, error) {
+	q, err := compare.ParseQuestions(text)
+	var written compare.Questions
+	if err != nil {
+		if plain := input.Unmarshal(text, &written); plain != nil && newer.CheckJSON("", text, 1) == nil {
+			return nil, plain
+		}
+	}
+	return q, err
 }
 
 // term returns the IRI of a term of the vocabulary.
@@ -131,6 +144,10 @@ func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, 
 	env.Metrics.MustRegister(metrics{c})
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathStatus, orgserver.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
+	admin.Handle("POST "+pathPoll, orgserver.Answer(func(r *http.Request) (coalition.Status, error) {
+		err := c.PollNow(r.Context())
+		return c.Status(), err
+	}))
 	admin.Handle("POST "+pathPublish, orgserver.Answer(func(r *http.Request) (*coalition.Count, error) {
 		service.NoteCall(r, "partial", r.FormValue("partial"))
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")

@@ -108,7 +108,8 @@ func (h *Holder) Renew(ctx context.Context, old *Grant, life registry.Days) (*Gr
 	if c.Links, err = h.presentLinks(ctx, old); err != nil {
 		return nil, err
 	}
-	if err := h.agree(append(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words()), h.shownLines(&c)...),
+	if err := h.agree(append(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words(), c.LinksAlone()),
+		h.shownLines(&c)...),
 		"Do you grant this?"); err != nil {
 		return nil, err
 	}

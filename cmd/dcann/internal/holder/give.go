@@ -67,7 +67,8 @@ func (h *Holder) Approve(ctx context.Context, r *grant.Request, names []string, 
 		return Answer{}, err
 	}
 	head := fmt.Sprintf("%s (%s, accredited in country %s) asks", company.Record.Name, company.Record.Domain, r.Company.Country())
-	lines := append(inWords(head, p.names, h.nameOf(ctx, p.provider), ask.Words()), h.shownLines(&grant.Content{Links: links})...)
+	lines := append(inWords(head, p.names, h.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
+		h.shownLines(&grant.Content{Links: links})...)
 	if yes, err := h.Confirm(lines, "Do you grant this?"); err != nil || !yes {
 		return Answer{Link: r.Denied()}, err
 	}
@@ -156,7 +157,7 @@ func (h *Holder) Publish(ctx context.Context, names []string, licence string, li
 	if _, err := h.sign(c); err != nil { // a wrong licence shows before the question
 		return nil, err
 	}
-	if err := h.agree(inWords("An open grant", strands.names, h.nameOf(ctx, c.Aud), c.Words()),
+	if err := h.agree(inWords("An open grant", strands.names, h.nameOf(ctx, c.Aud), c.Words(), false),
 		"Do you grant this?"); err != nil {
 		return nil, err
 	}

@@ -84,11 +84,14 @@ func (g *Grant) end() *grant.Receipt {
 // Lines returns the grant in words.
 func (g *Grant) Lines() []string {
 	head := fmt.Sprintf("Grant %s of %s, to %s", g.Name, g.Issued.Format("2 January 2006, 15:04 MST"), g.Company)
-	return append(inWords(head, g.Strands, g.Vault, g.Words), g.Shows...)
+	return append(inWords(head, g.Strands, g.Vault, g.Words, g.grant.LinksAlone()), g.Shows...)
 }
 
-func inWords(head string, strands []string, vault string, w grant.Words) []string {
+func inWords(head string, strands []string, vault string, w grant.Words, linksAlone bool) []string {
 	lines := []string{head, fmt.Sprintf("for your %s at %s.", strings.Join(strands, ", "), vault), "Your vault enforces:"}
+	if linksAlone {
+		lines[1] = fmt.Sprintf("for only what is listed below of your identity, through %s, and for no files.", vault)
+	}
 	for _, sentence := range w.Enforced {
 		lines = append(lines, "  "+sentence)
 	}

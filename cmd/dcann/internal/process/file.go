@@ -124,7 +124,7 @@ func pathFrom(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// warnOfUnknown warns of DCANN_ variables that set nothing, and suggests a similar name.
+// warnOfUnknown warns of DCANN_ variables that no command reads, and suggests a similar name.
 func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
 	known := []string{cli.PassphraseVariable}
 	flags.VisitAll(func(f *pflag.Flag) { known = append(known, cli.Variable(f.Name)) })
@@ -132,7 +132,7 @@ func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
 		known = append(known, cli.Variable(name))
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Env)) {
-		if !strings.HasPrefix(name, cli.VariablePrefix) || slices.Contains(known, name) {
+		if !strings.HasPrefix(name, cli.VariablePrefix) || slices.Contains(known, name) || slices.Contains(a.Variables, name) {
 			continue
 		}
 		var short []string // the prefix would make all names look alike
