@@ -9,7 +9,8 @@ import (
 
 func TestLinksAloneAreNotAllLinks(t *testing.T) {
 	for strand, want := range map[string]string{"health": "for your health at Vault.", LinksStrand: "for only what is listed"} {
-		if got := inWords("Shop asks", []string{strand}, "Vault", grant.Words{}, strand == LinksStrand)[1]; !strings.HasPrefix(got, want) {
+		got := inWords("Shop asks", []string{strand}, "Vault", grant.Words{}, strand == LinksStrand)[1]
+		if !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %q", strand, got)
 		}
 	}
