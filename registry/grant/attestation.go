@@ -14,6 +14,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// The reasons why an attestation does not count, beside KeyGone and NotYours. No gate gives them.
+const (
+	AttestorInactive Reason = "attestor-inactive"
+	FalseLink        Reason = "false-link"   // the attestor has not signed it
+	LinkExpired      Reason = "link-expired" // or not valid yet
+)
+
 // The type and the limits of an attestation.
 const (
 	TypAttestation     = "dc+sd-jwt" // SD-JWT VC

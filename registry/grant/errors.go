@@ -39,13 +39,6 @@ const (
 	NotYours Reason = "not-yours" // the grant or the place is another passport's, or another provider's
 )
 
-// The reasons why an attestation does not count, beside KeyGone and NotYours.
-const (
-	AttestorInactive Reason = "attestor-inactive"
-	FalseLink        Reason = "false-link"   // the attestor has not signed it
-	LinkExpired      Reason = "link-expired" // or not valid yet
-)
-
 func (r Reason) Error() string { return string(r) }
 
 // Error is a refusal with its reason. Detail says what was wrong and what to do.

@@ -9,6 +9,7 @@ sign-key: attestor-sign.pem
 kind: mobile
 oidc-issuer: https://login.example
 oidc-client-id: dcann
+# oidc-client-secret-file: oidc-secret.txt
 wallet-url: https://wallet.example/
 # For all countries, set zone and zone-root in place of these two.
 trust: trust.txt

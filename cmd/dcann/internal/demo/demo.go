@@ -38,7 +38,8 @@ func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
 		Long: `Starts the registries of two countries, two vaults and a shop on this machine. The shop asks
 for Alice's purchases, she says yes, and it reads them from a vault abroad. It is refused her
 health data, after she has revoked, and after it was sold. She changes her vault, and sees who
-read what. Every step verifies what it says.
+read what. She also accepts an offer, shows a confirmed phone number, and compares herself with
+made-up people. Every step verifies what it says.
 
 Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
 to the shop, the wallet and the explorer for your browser. The file env in its directory has the
