@@ -19,7 +19,7 @@ type Access struct {
 	company  *Company
 	renewing chan struct{} // holds a value while one caller gets a token for all
 	state    atomic.Pointer[state]
-	links    []*grant.Attestation // verified when the grant was accepted
+	links    *[]*grant.Attestation // verified; a pointer, so that an Access is comparable
 }
 
 // state is the present connection of an Access, and where its earlier locations lead. It is immutable.

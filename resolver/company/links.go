@@ -34,14 +34,17 @@ func (c *Company) accepted(ctx context.Context, conn *connection, asked []grant.
 		return nil, err
 	}
 	a := newAccess(c, conn)
-	a.links = links
+	a.links = &links
 	return a, nil
 }
 
 // Link returns the link of this kind, as it was verified when the grant was accepted. It is nil if that kind was not
 // asked for, and after Resume: see VerifyLinks.
 func (a *Access) Link(kind grant.LinkKind) *grant.Attestation {
-	for _, l := range a.links {
+	if a.links == nil {
+		return nil
+	}
+	for _, l := range *a.links {
 		if l.Kind == kind {
 			return l
 		}
