@@ -96,7 +96,8 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			if slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
+			earlierStay := donors != nil && !a.purged() && a.Seq < donors[len(donors)-1].Seq // its way only leads back
+			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.inCircle(append(donors, a))
 			}
 			donors, country = append(donors, a), a.To

@@ -232,6 +232,24 @@ func TestANodeThatPointsTheWrongWay(t *testing.T) {
 	n.resolves(r, alice, "")
 }
 
+func TestAResolverDoesNotFollowAnEarlierMoveAgain(t *testing.T) {
+	n := newNetwork(t)
+	alice, r, from := n.xc.create(), n.resolver(), n.xc
+	for _, to := range []*world{n.xb, n.xc, n.xa} {
+		n.move(alice, from, to)
+		from = to
+	}
+	n.resolves(r, alice, "")
+	n.close(alice, n.xa, n.xb)
+	n.failing["xc"] = resolver.Unverifiable // xb still says that she has left for xc
+	if _, e := n.resolves(r, alice, resolver.Moved); e.Result.To != "xb" {
+		t.Errorf("%v: expected it on its way to xb", e)
+	}
+	n.failing["xb"] = resolver.Unreachable
+	n.pass(2 * resolver.DefaultRefresh)
+	n.resolves(r, alice, resolver.Unreachable)
+}
+
 func TestAPassportOutlivesItsOldCountry(t *testing.T) {
 	n := newNetwork(t)
 	movedOut, stayed, moving, far := n.xa.create(), n.xa.create(), n.xa.create(), n.xa.create()
