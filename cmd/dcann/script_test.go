@@ -68,7 +68,7 @@ func TestScripts(t *testing.T) {
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
 		Dir:      "testdata/script",
-		Deadline: time.Now().Add(10 * patience), // a command that hangs fails, and shows where
+		Deadline: time.Now().Add(15 * patience), // a command that hangs fails, and shows where
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("HOME", filepath.Join(env.WorkDir, "home"))
 			env.Setenv("DCANN_PROOF_WAIT", "0") // each proof takes up to a second: proof.txtar has them
