@@ -138,7 +138,7 @@ func (f *fleet) mustMakeRoom(leader *node) {
 }
 
 // When two messages to a follower may be under way and the first is rejected, Raft's sender can wait for
-// ever.
+// ever. It does if it sends a third before it notices the rejection. When both are due, it chooses at random.
 func TestARejectedMessageStopsNoReplication(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		network := newNet()
@@ -149,55 +149,38 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 		f := startClusterOn(t, 2, network, inMemory, func(_ string, c *Config) {
 			c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
 		})
+		t.Cleanup(network.closePipelines)
 		leader := f.settled()
 		name := leader.cfg.Name
 		follower := f.server(f.followers(leader)[0]).node()
-		stop := make(chan struct{})
-		var writers sync.WaitGroup
-		count := 16
-		if testing.Short() { // with the race detector, so many would leave no processor to the nodes
-			count = 3
-		}
-		for range count {
-			writers.Go(func() {
-				for {
-					select {
-					case <-stop:
-						return
-					default:
-					}
-					_, op := create()
-					// The short time-out keeps new entries coming while the follower rejects them.
-					_ = f.tryWrite(name, op, 20*time.Millisecond)
-				}
-			})
-		}
-		t.Cleanup(func() { close(stop); writers.Wait(); network.closePipelines() })
-		rounds := 40
+		deposed := func() bool { return leader.office.leading() == nil }
+		rounds := 10
 		if off {
-			rounds = 3000
+			rounds = 200
 		}
 		for range rounds {
+			network.holdRaft(follower.cfg.Name, name)
 			follower.disk.full.Store(true) // it rejects entries
-			time.Sleep(5 * time.Millisecond)
+			for range 4 {                  // two messages, and more that are due
+				before := leader.raft.LastIndex()
+				leader.raft.Barrier(0)
+				eventually(t, "the leader has one more entry", func() bool { return leader.raft.LastIndex() > before || deposed() })
+			}
+			eventually(t, "the follower answers", func() bool { return network.answersHeld(follower.cfg.Name, name) > 0 || deposed() })
 			follower.disk.full.Store(false)
-			before := follower.raft.LastIndex()
-			began := time.Now()
-			for follower.raft.LastIndex() == before && time.Since(began) < stuckFor {
-				time.Sleep(time.Millisecond)
+			network.calm()
+
+			last := leader.raft.LastIndex()
+			goesOn := func() bool { return follower.raft.LastIndex() >= last || deposed() }
+			for began := time.Now(); off && !goesOn(); time.Sleep(time.Millisecond) {
+				if time.Since(began) > stuckFor && f.progress(name) == "" {
+					return
+				}
 			}
-			if follower.raft.LastIndex() != before {
-				continue
-			}
-			if off && f.progress(name) == "" {
-				return
-			}
-			if !off { // a sender that hangs does so for ever
-				eventually(t, "replication goes on", func() bool {
-					return follower.raft.LastIndex() != before || leader.office.leading() == nil
-				})
-			}
-			f.makeLeader(name) // replication was slow, or the leader was deposed
+			eventually(t, "replication goes on", goesOn) // a sender that hangs does so for ever
+			_, op := create()
+			f.write(name, op)
+			f.makeLeader(name)
 		}
 		if off {
 			t.Errorf("%d rejections stopped nothing without the guard: the test shows nothing", rounds)
