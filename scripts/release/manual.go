@@ -2,28 +2,15 @@ package main
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
 	"regexp"
 	"strings"
 )
-
-const docDir = "share/doc/dcann/"
 
 var completions = [][2]string{
 	{"bash", "share/bash-completion/completions/dcann"},
 	{"zsh", "share/zsh/site-functions/_dcann"},
 	{"fish", "share/fish/vendor_completions.d/dcann.fish"},
 	{"powershell", docDir + "completion.ps1"},
-}
-
-// copied names the files of the repository that a release carries, and where. Directories that * stands for are kept.
-var copied = [][2]string{
-	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
-	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"}, {"docs/*.svg", docDir + "docs/"},
-	{"registry/*.md", docDir + "registry/"}, {"registry/*.svg", docDir + "registry/"},
-	{"docs/deploy/*.*", "share/dcann/"}, {"docs/deploy/*/*.*", "share/dcann/"},
-	{"scripts/release/examples/*", "share/dcann/examples/"},
 }
 
 // sharedFiles returns manual pages, completions, documents and examples.
@@ -38,18 +25,8 @@ func (r *release) sharedFiles(program string, commands []command) (files []file,
 		}
 		files = append(files, text(c[1], []byte(script)))
 	}
-	for _, c := range copied {
-		paths, _ := fs.Glob(os.DirFS(r.source()), c[0]) // the patterns are valid
-		fixed, _, _ := strings.Cut(c[0], "*")
-		for _, path := range paths {
-			content, err := os.ReadFile(r.source(path))
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, text(c[1]+path[strings.LastIndex(fixed, "/")+1:], content))
-		}
-	}
-	return files, nil
+	documents, err := r.documents()
+	return append(files, documents...), err
 }
 
 // command is the help of one command.

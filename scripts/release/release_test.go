@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestVersions(t *testing.T) {
@@ -57,6 +58,26 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 	defer z.Close()
 	if program, err := fs.ReadFile(z, "dcann.exe"); string(program) != "MZ" || len(z.File) != 2 || z.File[1].Name != "docs/cli.md" {
 		t.Errorf("%d files, and dcann.exe is %q, %v: expected the program and one page", len(z.File), program, err)
+	}
+}
+
+func TestLinksOfTheManualLeadToItOrToTheRepository(t *testing.T) {
+	r := release{work: t.TempDir(), commit: "abc"}
+	if err := os.CopyFS(r.source(), fstest.MapFS{
+		"README.md":              {},
+		"docs/deploy/rules.yaml": {},
+		"docs/a.md":              {Data: []byte("[1](../README.md#x) [2](#y) [3](https://example.org) [4](deploy/rules.yaml) [5](../b/c.md#z)")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	files, err := r.documents()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const there = homepage + "/blob/abc/"
+	want := "[1](../README.md#x) [2](#y) [3](https://example.org) [4](" + there + "docs/deploy/rules.yaml) [5](" + there + "b/c.md#z)"
+	if got := string(files[1].content); got != want {
+		t.Errorf("%s: expected %s", got, want)
 	}
 }
 
