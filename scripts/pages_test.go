@@ -113,7 +113,7 @@ func typePage(t *testing.T, text string) {
 		"XDG_DATA_HOME=" + t.TempDir(),
 		"DCANN_PROOF_WAIT=2m",
 		"DCANN_REGISTRY=",
-	}, "bash", "-c", withQuietAddresses(t, commands.String()))
+	}, "bash", "-c", strings.ReplaceAll(withQuietAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
 	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
 		checkSample(t, blocks[i][2], output, printed)
 	}

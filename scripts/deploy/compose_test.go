@@ -21,7 +21,7 @@ func TestCompose(t *testing.T) {
 			Volumes     []struct{ Type, Source, Target string }
 		}
 	}
-	text := run(t, dir, "env", "DCANN_IMAGE=dcann:test", "docker-compose", "--profile", "*", "config", "--format", "json")
+	text := run(t, dir, "docker-compose", "--profile", "*", "config", "--format", "json")
 	check(t, json.Unmarshal([]byte(text), &file))
 	all := map[string]*container{}
 	for name, s := range file.Services {

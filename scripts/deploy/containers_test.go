@@ -35,7 +35,7 @@ type container struct {
 func prepare(t *testing.T) string {
 	check(t, build())
 	block := regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindStringSubmatch(read(t, top+"/docs/containers.md"))
-	out := run(t, top, "env", "TMPDIR="+openDir(t), "bash", "-euc", block[1]+"cp gate/sign.pem provider-sign.pem && pwd")
+	out := run(t, top, "env", "HOME="+openDir(t), "bash", "-euc", block[1]+"cp gate/sign.pem provider-sign.pem && pwd")
 	return out[strings.LastIndex(out, "\n")+1:]
 }
 
@@ -99,6 +99,9 @@ func runAll(t *testing.T, dir string, all map[string]*container) {
 		if strings.HasPrefix(name, "node-") {
 			c.await(t, []string{"cluster", "status"})
 			c.await(t, []string{"backup", "--to", "-"})
+		}
+		if strings.HasPrefix(name, "gate") {
+			c.await(t, []string{"gate", "backup", "--to", "-"})
 		}
 		if strings.HasPrefix(name, "resolver") {
 			until(t, func() error {

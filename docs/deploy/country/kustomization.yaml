@@ -11,6 +11,10 @@ configMapGenerator: # a change restarts the pods, one after the other
       - node-1.yaml=D/node-1/node.yaml
       - node-2.yaml=D/node-2/node.yaml
       - D/node-0/policy.jwt
+      # Those of these that dcann cluster init has written:
+      # - D/node-0/zone-root.json
+      # - D/node-0/witnesses.txt
+      # - D/node-0/other-ca.pem
 secretGenerator:
   - name: keys
     options: {disableNameSuffixHash: true} # nodes take up renewed certificates without a restart

@@ -6,4 +6,4 @@ images:
   - {name: dcann, newName: images.example/dcann, newTag: VERSION}
 configMapGenerator: # a change restarts the pods, one after the other
   - name: settings
-    files: [resolver.yaml, trust.txt]
+    files: [resolver.yaml, trust.txt] # or the file of zone-root
