@@ -8,7 +8,7 @@
 # gives the commit. The default targets are linux, darwin and windows, each with amd64 and arm64.
 # The compiler optimises by scripts/release/cpu.pprof if the commit has that file, unless --no-profile is given.
 set -euo pipefail
-case ${1:-} in -h | --help) sed -n '2,/^set/s/^# \?//p' "$0" && exit ;; esac
+case ${1:-} in -h | --help) sed -n '2,/^set/s/^# \{0,1\}//p' "$0" && exit ;; esac
 top=$(git -C "$(dirname "$0")" rev-parse --show-toplevel)
 [ -z "$(git -C "$top" status --porcelain)" ] || echo 'changes that are not committed are left out' >&2
 work=$(mktemp -d)

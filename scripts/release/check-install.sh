@@ -116,8 +116,11 @@ check_deb() {
   [ "$(readlink "/proc/$server/exe")" = /usr/bin/dcann ] # not the deleted one
   [ "$(systemctl is-enabled dcann)" = enabled ]
   systemctl stop dcann
+  dcann systemd-unit --config /etc/dcann/node.yaml >/etc/systemd/system/dcann.service
 
   block Remove
+  [ "$(systemctl is-enabled dcann)" = disabled ]
+  rm /etc/systemd/system/dcann.service
   gone /usr/bin/dcann
   gone /usr/share/doc/dcann
   [ -z "$(find /etc/systemd /usr/lib/systemd -name 'dcann*')" ]
