@@ -286,3 +286,11 @@ func TestTheFileOfANewerRelease(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestALinkThatCannotBeStoredCountsAsTheServersError(t *testing.T) {
+	s := newScene(t)
+	s.server.Accounts.Close()
+	if _, err := s.link(s.alice); err == nil || s.result.Load() != "server_error" {
+		t.Errorf("%v, counted as %v: expected an error that counts as server_error", err, s.result.Load())
+	}
+}

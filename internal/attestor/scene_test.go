@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -96,6 +97,7 @@ type scene struct {
 	client   *attest.Attestor
 	origin   string
 	file     string
+	result   atomic.Value // of the last login
 }
 
 func newScene(t *testing.T) *scene {
@@ -109,7 +111,7 @@ func newScene(t *testing.T) *scene {
 		Assurance: grant.AssuranceHigh, Life: 30, Wallets: []string{wallet}, Accounts: rogue.Must(attestor.OpenAccounts(s.file)),
 		Provider: attestor.Provider{Issuer: s.provider.issuer, ClientID: "client", Client: &http.Client{Transport: s.Transport},
 			Levels: []string{"strong"}, Names: map[string]string{"phone_number": "msisdn"}},
-		Resolver: s.Resolver(), Log: slog.New(slog.DiscardHandler), Now: s.Now, OnLogin: func(string) {}}))
+		Resolver: s.Resolver(), Log: slog.New(slog.DiscardHandler), Now: s.Now, OnLogin: func(result string) { s.result.Store(result) }}))
 	t.Cleanup(func() { s.server.Accounts.Close() })
 	site.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat))

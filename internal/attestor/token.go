@@ -122,9 +122,12 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	case unavailable:
 		status = http.StatusServiceUnavailable
 	}
-	if no.reason != "" {
+	switch {
+	case !told:
+		a.OnLogin("server_error")
+	case no.reason != "":
 		a.OnLogin("account_linked")
-	} else {
+	default:
 		a.OnLogin(no.code)
 	}
 	reply(w, status, attest.Answer{Error: no.code, Description: no.text, Reason: no.reason})
