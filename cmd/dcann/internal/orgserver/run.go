@@ -21,9 +21,6 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// cachedRecords is how many proved records a server keeps. It keeps none on disk: they would list the passports that use it.
-const cachedRecords = 2000
-
 // Readiness is the content of a server's ready file.
 type Readiness struct {
 	HTTP    string `json:"http"` // URL of the listener
@@ -55,7 +52,7 @@ func (s *settings) run(parent context.Context, a *cli.Session, log *slog.Logger)
 	}
 	defer env.Registries.Close()
 	options := env.Registries.Options
-	options.Cache, options.Backoff = resolver.NewMemory(cachedRecords), true
+	options.Cache, options.Backoff = newCache(options.Cache), true
 	env.Resolver = resolver.New(env.Registries.Trust, options)
 	defer env.Resolver.Close()
 

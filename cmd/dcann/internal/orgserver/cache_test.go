@@ -1,0 +1,23 @@
+package orgserver
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/resolver"
+)
+
+func TestOnlyEvidenceOutlivesARestart(t *testing.T) {
+	disk := resolver.Dir(t.TempDir())
+	for _, shelf := range []resolver.Shelf{resolver.Answers, resolver.Counts, resolver.Homes, resolver.Evidence} {
+		c := newCache(disk)
+		if err := c.Update(shelf, resolver.Key{}, func([]byte) []byte { return []byte("x") }); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := c.Get(shelf, resolver.Key{}); string(got) != "x" {
+			t.Errorf("%s has %q, %v: expected what was stored", shelf, got, err)
+		}
+		if got, err := newCache(disk).Get(shelf, resolver.Key{}); err != nil || (got != nil) != (shelf == resolver.Evidence) {
+			t.Errorf("after a restart, %s has %q, %v", shelf, got, err)
+		}
+	}
+}
