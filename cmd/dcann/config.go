@@ -17,6 +17,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 )
 
+const serverKinds = "node, resolver, gate, wallet, attestor or coalition"
+
 func newConfigCommand(a *app) *cobra.Command {
 	var name string
 	var flagged []string
@@ -34,13 +36,14 @@ bucket. DCANN_* variables do not count. The names of the settings tell whose fil
 		Args: func(c *cobra.Command, files []string) error { return cli.AtLeast("FILE")(c, append(files, flagged...)) },
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
-	c.Flags().StringVar(&name, "server", "", "node, resolver, gate, attestor or coalition (default: the one that has the file's settings)")
-	cli.Choices(c, "server", "node", "resolver", "gate", "attestor", "coalition")
+	c.Flags().StringVar(&name, "server", "", serverKinds+" (default: the one that has the file's settings)")
+	cli.Choices(c, "server", "node", "resolver", "gate", "wallet", "attestor", "coalition")
 	c.RunE = func(_ *cobra.Command, files []string) error {
-		servers := []server.Kind{serve.Resolver(), serve.Node(), gatecmd.Gate(), attestorcmd.Kind.Config(), coalitioncmd.Kind.Config()}
+		servers := []server.Kind{serve.Resolver(), serve.Node(), gatecmd.Gate(), serve.Wallet(),
+			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config()}
 		if name != "" {
 			if servers = slices.DeleteFunc(servers, func(k server.Kind) bool { return k.Name != name }); len(servers) == 0 {
-				return cli.Usagef("--server %q: expected node, resolver, gate, attestor or coalition", name)
+				return cli.Usagef("--server %q: expected %s", name, serverKinds)
 			}
 		}
 		return a.checkConfigs(servers, append(files, flagged...))

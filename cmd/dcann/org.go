@@ -113,7 +113,7 @@ func newOrgCreateCommand(a *app) *cobra.Command {
 		Use:   "create --rotation KEY[,KEY…] --name NAME --role ROLE …",
 		Short: "register an organisation; prints its identifier",
 		Long: `Registers an organisation and prints its identifier, alone, on standard output. It is
-pending until the registry's operator accredits it. With --domain, first serve a text file at
+pending until the registry's operator accredits it. With --domain, that needs a text file at
 https://DOMAIN` + wellKnownOrganisation + ` that has the identifier on a line.`,
 		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
       --role provider --endpoint https://vault.example/

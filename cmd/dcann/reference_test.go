@@ -29,7 +29,7 @@ given to all commands. ~-o json~ prints results for programs.
 | 0 | done |
 | 1 | refused, or failed |
 | 2 | wrong usage |
-| 3 | the registry cannot answer now; trying again is safe |
+| 3 | a registry or another server cannot answer now; trying again is safe |
 
 | command | what it does |
 | --- | --- |

@@ -32,7 +32,7 @@ import (
 )
 
 // Kind is the server.
-var Kind = orgserver.Kind{Name: "coalition", HTTP: "127.0.0.1:7460", New: func() orgserver.Role { return new(role) }}
+var Kind = orgserver.Kind{Name: "coalition", HTTP: "127.0.0.1:7470", New: func() orgserver.Role { return new(role) }}
 
 const (
 	rowsFile   = "coalition.db"

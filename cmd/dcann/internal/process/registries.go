@@ -43,7 +43,7 @@ func (s *RegistrySettings) Add(f *pflag.FlagSet) {
 	f.StringVar(&s.trust, "trust", "",
 		"trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
 	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
-	f.StringVar(&s.ca, "ca", "", "PEM file with the authorities that sign the certificates of registries (default: the system's)")
+	f.StringVar(&s.ca, "ca", "", "PEM file with the authorities that sign the certificates of all that it asks (default: the system's)")
 	f.BoolVar(&s.proxyAll, "proxy-all", false, cli.ProxyAllUsage)
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")

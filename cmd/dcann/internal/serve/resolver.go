@@ -49,7 +49,7 @@ func (s *resolverSettings) add(f *pflag.FlagSet, a *cli.Session) {
 		"trust file: without a zone, the countries to answer for; with one, the witnesses to demand for those that it names")
 	f.StringSliceVar(&s.nodes, "registry", nil,
 		"with --trust alone: URLs of the nodes to ask (DCANN_REGISTRY; default: those in the trust file)")
-	f.StringVar(&a.CA, "ca", "", "PEM file with the authorities that sign the certificates of registries (default: the system's)")
+	f.StringVar(&a.CA, "ca", "", "PEM file with the authorities that sign the certificates of all that it asks (default: the system's)")
 	f.BoolVar(&a.ProxyAll, "proxy-all", false, cli.ProxyAllUsage)
 	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long an answer is used without asking again: 1s to 5m")
 	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,

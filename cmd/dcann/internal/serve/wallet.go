@@ -149,7 +149,8 @@ func newWalletUnitCommand(a *cli.Session) *cobra.Command {
 		if err = cmp.Or(err, f.Set("config", path), s.read(a, f)); err != nil {
 			return err
 		}
-		needs := process.Needs{Data: s.service.Data, Reads: []string{path}, Addresses: []string{s.service.HTTP}}
+		needs := process.Needs{Data: s.service.Data, Reads: append([]string{path}, process.Reads(f)...),
+			Addresses: []string{s.service.HTTP}}
 		if s.readyFile != "" {
 			needs.Writes = []string{filepath.Dir(s.readyFile)}
 		}

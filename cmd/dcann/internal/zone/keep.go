@@ -55,7 +55,7 @@ refuse all after 7 days.
 It keeps a copy of the zone under --data, best on another disk. If --dir is put back from an
 older backup, it signs nothing, and says so. With --http it serves the zone at /zone/, and
 /metrics and /readyz, which warn when half of a file's validity is over.`,
-		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7430
+		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep … --systemd-unit > /etc/systemd/system/dcann-zone.service`,
 		Args: cli.Exactly(),
 	}
