@@ -13,16 +13,16 @@ import (
 
 var subjects = flag.Int("subjects", 1_000_000, "size of the map in BenchmarkLoad")
 
-// BenchmarkLoad measures what log and map add to the start of a node. The block cache holds little of them.
-func BenchmarkLoad(b *testing.B) {
+// filled returns a database with the trees of so many subjects.
+func filled(b testing.TB, subjects int) *pebble.DB {
 	db, err := pebble.Open(b.TempDir(), &pebble.Options{DisableWAL: true, MemTableSize: 64 << 20})
 	if err != nil {
 		b.Fatal(err)
 	}
-	defer db.Close()
+	b.Cleanup(func() { db.Close() })
 	var t Trees
 	random := rand.NewChaCha8([32]byte{})
-	for left := *subjects; left > 0; left = *subjects - int(t.Log.Size()) {
+	for left := subjects; left > 0; left = subjects - int(t.Log.Size()) {
 		leaves := make([]merkle.Leaf, min(left, 1_000_000))
 		for i := range leaves {
 			var subject merkle.Key
@@ -35,6 +35,12 @@ func BenchmarkLoad(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
+	return db
+}
+
+// BenchmarkLoad measures what log and map add to the start of a node. The block cache holds little of them.
+func BenchmarkLoad(b *testing.B) {
+	db := filled(b, *subjects)
 	for b.Loop() {
 		if _, err := Load(db); err != nil {
 			b.Fatal(err)

@@ -62,23 +62,7 @@ func Load(r pebble.Reader) (Trees, error) {
 	if t.Log.Root() != logRoot {
 		return Trees{}, fmt.Errorf("read the log: its tiles make the root %s at size %d, but its head says %s", t.Log.Root(), size, logRoot)
 	}
-	it, err := r.NewIter(bounds(spaceBucket))
-	if err != nil {
-		return Trees{}, fmt.Errorf("read the map: %w", err)
-	}
-	first := true
-	t.Map, err = merkle.LoadMap(size, func() ([]byte, merkle.Hash, error) {
-		more := first && it.First() || !first && it.Next()
-		first = false
-		switch {
-		case !more:
-			return nil, merkle.Hash{}, it.Error()
-		case len(it.Value()) != len(merkle.Hash{}):
-			return nil, merkle.Hash{}, fmt.Errorf("bucket %x has a hash of %d bytes", it.Key()[2:], len(it.Value()))
-		}
-		return it.Key()[2:], merkle.Hash(it.Value()), nil
-	})
-	if err := errors.Join(err, it.Close()); err != nil {
+	if t.Map, err = loadMap(r, size); err != nil {
 		return Trees{}, fmt.Errorf("read the map: %w", err)
 	}
 	if t.Map.Root() != mapRoot {

@@ -1,0 +1,74 @@
+package trees
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// bucket is the stored hash of a part of the map.
+type bucket struct {
+	name []byte
+	hash merkle.Hash
+}
+
+// bucketsAtOnce go from the reader to the hasher together.
+const bucketsAtOnce = 1024
+
+// loadMap makes the top of the map from its buckets. Reading and hashing take equally long, so a second processor hashes.
+func loadMap(r pebble.Reader, size int64) (m merkle.Map, err error) {
+	read, hashed := make(chan []bucket, 8), make(chan error, 1)
+	go func() {
+		var err error
+		m, err = merkle.LoadMap(size, oneByOne(read))
+		for range read { // it has found damage, and the reader must end
+		}
+		hashed <- err
+	}()
+	err = readBuckets(r, read)
+	if damaged := <-hashed; err == nil {
+		err = damaged
+	}
+	return m, err
+}
+
+// readBuckets sends all buckets in the order of their names, and closes the channel.
+func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
+	defer close(to)
+	it, err := r.NewIter(bounds(spaceBucket))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, it.Close()) }()
+	for it.First(); it.Valid(); {
+		some, names := make([]bucket, 0, bucketsAtOnce), make([]byte, 0, 4*bucketsAtOnce)
+		for ; it.Valid() && len(some) < bucketsAtOnce; it.Next() {
+			name, hash := it.Key()[2:], it.Value()
+			if len(hash) != len(merkle.Hash{}) {
+				return fmt.Errorf("bucket %x has a hash of %d bytes", name, len(hash))
+			}
+			names = append(names, name...)
+			some = append(some, bucket{names[len(names)-len(name):], merkle.Hash(hash)})
+		}
+		to <- some
+	}
+	return nil
+}
+
+// oneByOne returns the buckets as merkle.LoadMap asks for them.
+func oneByOne(from <-chan []bucket) func() ([]byte, merkle.Hash, error) {
+	var left []bucket
+	return func() ([]byte, merkle.Hash, error) {
+		if len(left) == 0 {
+			if left = <-from; left == nil {
+				return nil, merkle.Hash{}, nil
+			}
+		}
+		b := left[0]
+		left = left[1:]
+		return b.name, b.hash, nil
+	}
+}

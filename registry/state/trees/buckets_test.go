@@ -1,0 +1,29 @@
+package trees
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// The map is so large that the reader cannot send all of it before the hasher has taken some.
+func TestALargeMapLoadsOrSaysWhatIsDamaged(t *testing.T) {
+	db := filled(t, 150*bucketsAtOnce)
+	if _, err := Load(db); err != nil {
+		t.Fatal(err)
+	}
+	for _, damage := range []struct{ name, hash, says string }{
+		{"\x00", strings.Repeat("h", 32), "no map has it"},
+		{"\xff\xff\x80", "short", "has a hash of 5 bytes"},
+	} {
+		batch := db.NewIndexedBatch()
+		if err := batch.Set(append([]byte{local, spaceBucket}, damage.name...), []byte(damage.hash), pebble.NoSync); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Load(batch); err == nil || !strings.Contains(err.Error(), damage.says) {
+			t.Errorf("with the bucket %x: %v: expected %q", damage.name, err, damage.says)
+		}
+		batch.Close()
+	}
+}
