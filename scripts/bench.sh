@@ -9,7 +9,7 @@
 #   --table    measure the first table of docs/performance.md, by turns with an earlier release. ROW is hot,
 #              random, creates, batch or restart; the default is all of them
 #   --size     measure costs at each power of ten from -s to -n passports, and draw DIR/size.svg
-#   --profile  write scripts/release/cpu.pprof, the profile that guides the compiler in a release
+#   --profile  write profiles of a leader and a follower to DIR/*.pprof; give -k DIR
 #   -n  passports in the large registry (default 1000000; with --table and --size 10000000). With
 #       --cluster, a single node is filled with them, and two others then join it; 0 leaves this part out
 #   -s  passports in the small registry (default 100000). With --cluster, it is the registry of the three nodes

@@ -2,11 +2,10 @@
 # Makes all files of a release from the commit that is checked out: archives, deb and rpm packages, container
 # images, their SBOMs, and checksums. The same commit and the same version of Go give the same bytes.
 #
-#   scripts/release.sh [--out DIR] [--version vX.Y.Z] [--no-profile] [SYSTEM/PROCESSOR...]
+#   scripts/release.sh [--out DIR] [--version vX.Y.Z] [SYSTEM/PROCESSOR...]
 #
 # DIR is a new or empty directory (default: dist). The version is the commit's tag, or else the one that go install
 # gives the commit. The default targets are linux, darwin and windows, each with amd64 and arm64.
-# The compiler optimises by scripts/release/cpu.pprof if the commit has that file, unless --no-profile is given.
 set -euo pipefail
 case ${1:-} in -h | --help) sed -n '2,/^set/s/^# \{0,1\}//p' "$0" && exit ;; esac
 top=$(git -C "$(dirname "$0")" rev-parse --show-toplevel)

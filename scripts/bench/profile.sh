@@ -1,16 +1,16 @@
 # shellcheck shell=bash disable=SC2154,SC1091 # it shares its variables with bench.sh
-# The profile that guides the compiler in a release: what bench.sh --profile writes. Read by bench.sh, whose functions
-# it uses. It is of a leader and a follower, under creates, frequent and random resolves, and requests for bundles.
+# What bench.sh --profile writes: profiles of a leader and a follower under creates, and of the leader under frequent and
+# random resolves and requests for bundles. Read by bench.sh, whose functions it uses.
+
+[ -n "$keep$reuse" ] || die '--profile needs -k DIR, for the profiles'
 
 small=${small:-100000}
-profiles=()
 
 . "$repository/scripts/bench/members.sh"
 
-# record NAME: begins a profile of this node
+# record NAME FILE: begins a profile of this node
 record() {
-  profiles+=("$base/${#profiles[@]}.pprof")
-  curl -sSf --unix-socket "${socket[$1]}" -o "${profiles[-1]}" "http://localhost/debug/pprof/profile?seconds=$duration" &
+  curl -sSf --unix-socket "${socket[$1]}" -o "$base/$2.pprof" "http://localhost/debug/pprof/profile?seconds=$duration" &
   pids[profile $1]=$!
 }
 
@@ -27,8 +27,8 @@ whole_cluster n1 n2 n3
   --duration "${duration}s" --presign $((duration * 8000)) >/dev/null 2>"$base/load.log" &
 pids[load]=$!
 until [ -s "$base/load.log" ]; do sleep 0.1; done # it has signed its operations, or has failed
-record "$lead"
-record "${followers[0]}"
+record "$lead" leader
+record "${followers[0]}" follower
 wait "${pids[load]}"
 pids[load]=''
 await_profile "$lead"
@@ -36,14 +36,11 @@ await_profile "${followers[0]}"
 
 for load in zipf uniform 'uniform bundle'; do
   read -r dist query <<<"$load"
-  record "$lead"
+  record "$lead" "${query:-$dist}"
   wrk_run "${web[$lead]}" "$ids" "$dist" 32 "$duration" "$query" >/dev/null
   await_profile "$lead"
 done
 end_all n1 n2 n3
 rm -rf "$base/cluster"
 
-mkdir -p "$repository/scripts/release"
-go tool pprof -proto -symbolize none "${profiles[@]}" >"$base/cpu.pprof"
-mv "$base/cpu.pprof" "$repository/scripts/release/cpu.pprof"
-say 'wrote scripts/release/cpu.pprof'
+ls "$base"/*.pprof

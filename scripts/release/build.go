@@ -83,12 +83,8 @@ func (r *release) build(t target) (string, error) {
 	if path := r.programs[t]; path != "" {
 		return path, nil
 	}
-	profile := r.source("scripts", "release", "cpu.pprof")
-	if _, err := os.Stat(profile); err != nil || r.noProfile {
-		profile = "off"
-	}
 	path := filepath.Join(r.work, t.os+"-"+t.arch, "dcann")
-	if _, err := r.goCommand(t, "build", "-pgo", profile, "-ldflags", "-s -w -X main.version="+r.version, "-o", path, "./cmd/dcann"); err != nil {
+	if _, err := r.goCommand(t, "build", "-ldflags", "-s -w -X main.version="+r.version, "-o", path, "./cmd/dcann"); err != nil {
 		return "", err
 	}
 	path, err := filepath.EvalSymlinks(path) // as the program names itself in units

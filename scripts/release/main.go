@@ -34,7 +34,6 @@ var (
 // release is one run of this program.
 type release struct {
 	work, out string
-	noProfile bool
 
 	version, commit string
 	time            time.Time // of the commit; every file has it
@@ -60,7 +59,6 @@ func main() {
 	flag.StringVar(&r.work, "work", "", "a temporary directory, with the commit's files in source")
 	flag.StringVar(&r.out, "out", "dist", "a new or empty directory for the release")
 	flag.StringVar(&r.version, "version", "", "the version, such as v1.2.3")
-	flag.BoolVar(&r.noProfile, "no-profile", false, "build without cpu.pprof")
 	flag.Parse()
 	if err := r.run(*repository, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
