@@ -55,13 +55,18 @@ func TestSilentStrangersKeepNobodyOut(t *testing.T) {
 			echo(t, m1.Raft())
 			flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
 			eventually(t, "strangers that give way", func() bool { _, gaveWay := m1.Strangers(); return gaveWay > 0 })
-			for range 20 {
+			// Until its first byte, a member looks like the strangers of its address. A wave of them can make it dial again.
+			for reached, refused := 0, 0; reached < 20; {
 				conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)
 				if err != nil {
-					t.Fatal(err)
+					if refused++; refused > 20 {
+						t.Fatalf("%d dials have failed, and %d not: %v", refused, reached, err)
+					}
+					continue
 				}
 				ping(t, conn)
 				conn.Close()
+				reached++
 			}
 		})
 	}
