@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -34,7 +35,7 @@ func (s *settings) operator(a *cli.Session) (*operator, error) {
 	if s.admin == "" && s.service.Data == "" {
 		return nil, cli.Usagef("expected --config, --data or --admin, as the gate was started with")
 	}
-	if err := s.checkAdmin(); err != nil {
+	if err := process.CheckAdmin(s.admin, s.service.Data); err != nil {
 		return nil, err
 	}
 	if s.socket() == "" {

@@ -2,7 +2,6 @@ package gatecmd
 
 import (
 	"cmp"
-	"fmt"
 	"net"
 	"path/filepath"
 	"strings"
@@ -74,7 +73,7 @@ func (s *settings) add(f *pflag.FlagSet) {
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
 	f.DurationVar(&c.Grace, "shutdown-grace", defaultGrace, "how long requests may take to end at a stop")
-	f.StringVar(&s.admin, "admin", "", "operator's socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
+	f.StringVar(&s.admin, "admin", "", process.AdminUsage)
 	f.StringVar(&s.monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the gate's addresses as JSON, once the gate is ready")
 	f.StringVar(&s.revocations, "revocations", "",
@@ -123,7 +122,7 @@ func (s *settings) check() (err error) {
 		return err
 	}
 	return cmp.Or(cli.ConfigError(s.service.Validate()), process.Between("shutdown-grace", s.service.Grace, 0, time.Hour),
-		s.checkAdmin(), s.checkLimits(), s.stores.check(), s.registries.Check(),
+		process.CheckAdmin(s.admin, s.service.Data), s.checkLimits(), s.stores.check(), s.registries.Check(),
 		process.Between("outage", s.outage, proof.MaxAge, 12*time.Hour))
 }
 
@@ -140,27 +139,8 @@ func (s *settings) checkLimits() (err error) {
 	return err
 }
 
-func (s *settings) checkAdmin() error {
-	switch path, unix := strings.CutPrefix(s.admin, "unix:"); {
-	case s.admin != "" && s.admin != service.AdminOff && (!unix || path == ""):
-		return cli.Usagef("admin is %q: expected unix:PATH or off", s.admin)
-	case len(s.socket()) > service.MaxSocketPath:
-		return cli.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
-			s.socket(), service.MaxSocketPath)
-	}
-	return nil
-}
-
 // socket returns the path of the operator's socket, or "" if it is off.
-func (s *settings) socket() string {
-	switch s.admin {
-	case "":
-		return filepath.Join(s.service.Data, socketFile)
-	case service.AdminOff:
-		return ""
-	}
-	return strings.TrimPrefix(s.admin, "unix:")
-}
+func (s *settings) socket() string { return process.AdminSocket(s.admin, s.service.Data) }
 
 func (s *settings) revocationsPath() string {
 	return cmp.Or(s.revocations, filepath.Join(s.service.Data, revocationsFile))
@@ -168,13 +148,9 @@ func (s *settings) revocationsPath() string {
 
 // gateConfig returns the part of the handler's configuration that needs no store and no registry.
 func (s *settings) gateConfig(a *cli.Session) (gate.Config, error) {
-	id, file, named := strings.Cut(s.signKey, "=")
-	if !named {
-		id, file = "", s.signKey
-	}
-	key, err := a.ReadKey(file)
+	id, key, err := process.ReadSignKey(a, s.signKey)
 	if err != nil {
-		return gate.Config{}, cli.Usage(fmt.Errorf("--sign-key: %w", err))
+		return gate.Config{}, err
 	}
 	return gate.Config{
 		Provider: registry.ID(s.provider), Key: key, KeyID: id, Outage: s.outage,

@@ -25,7 +25,6 @@ const (
 	rowsFile        = "gate.db"
 	filesDir        = "files"
 	revocationsFile = "revocations"
-	socketFile      = "admin.sock"
 )
 
 // maxCredential is the size of the largest file for --upstream-auth-file, in bytes.

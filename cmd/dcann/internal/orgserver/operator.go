@@ -34,7 +34,7 @@ func (k Kind) Operating(a *cli.Session, c *cobra.Command, run func(context.Conte
 		if err := process.Configure(a, s.flags); err != nil {
 			return err
 		}
-		switch err := s.checkAdmin(); {
+		switch err := process.CheckAdmin(s.admin, s.service.Data); {
 		case s.admin == "" && s.service.Data == "":
 			return cli.Usagef("expected --config, --data or --admin, as the %s was started with", k.Name)
 		case err != nil:

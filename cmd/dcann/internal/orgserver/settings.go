@@ -2,11 +2,8 @@ package orgserver
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"net"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -18,8 +15,6 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
-
-const socketFile = "admin.sock"
 
 // settings are the flags of a server. The commands below it read the same environment and file.
 type settings struct {
@@ -49,7 +44,7 @@ func (k Kind) newSettings() *settings {
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
 	f.DurationVar(&c.Grace, "shutdown-grace", 10*time.Second, "how long requests may take to end at a stop")
-	f.StringVar(&s.admin, "admin", "", "operator's socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
+	f.StringVar(&s.admin, "admin", "", process.AdminUsage)
 	f.StringVar(&s.monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the server's addresses as JSON, once it is ready")
 	f.Float64Var(&s.rate, "requests-per-second", 20, "limit of one address; negative: none")
@@ -85,40 +80,17 @@ func (s *settings) read(a *cli.Session) error {
 		return err
 	}
 	return cmp.Or(cli.ConfigError(s.service.Validate()), process.Between("shutdown-grace", s.service.Grace, 0, time.Hour),
-		s.checkAdmin(), s.registries.Check())
-}
-
-func (s *settings) checkAdmin() error {
-	switch path, unix := strings.CutPrefix(s.admin, "unix:"); {
-	case s.admin != "" && s.admin != service.AdminOff && (!unix || path == ""):
-		return cli.Usagef("admin is %q: expected unix:PATH or off", s.admin)
-	case len(s.socket()) > service.MaxSocketPath:
-		return cli.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
-			s.socket(), service.MaxSocketPath)
-	}
-	return nil
+		process.CheckAdmin(s.admin, s.service.Data), s.registries.Check())
 }
 
 // socket returns the path of the operator's socket, or "" if it is off.
-func (s *settings) socket() string {
-	switch s.admin {
-	case "":
-		return filepath.Join(s.service.Data, socketFile)
-	case service.AdminOff:
-		return ""
-	}
-	return strings.TrimPrefix(s.admin, "unix:")
-}
+func (s *settings) socket() string { return process.AdminSocket(s.admin, s.service.Data) }
 
 // signer reads the key. Its id is empty unless the setting names one.
 func (s *settings) signer(a *cli.Session) (grant.Signer, error) {
-	id, file, named := strings.Cut(s.signKey, "=")
-	if !named {
-		id, file = "", s.signKey
-	}
-	key, err := a.ReadKey(file)
+	id, key, err := process.ReadSignKey(a, s.signKey)
 	if err != nil {
-		return grant.Signer{}, cli.Usage(fmt.Errorf("--sign-key: %w", err))
+		return grant.Signer{}, err
 	}
 	return grant.Signer{ID: registry.ID(s.id), KeyID: id, Key: key}, nil
 }
