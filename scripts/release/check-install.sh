@@ -119,7 +119,7 @@ check_deb() {
   dcann systemd-unit --config /etc/dcann/node.yaml >/etc/systemd/system/dcann.service
 
   block Remove
-  [ "$(systemctl is-enabled dcann)" = disabled ]
+  [ "$(systemctl is-enabled dcann || true)" = disabled ]
   rm /etc/systemd/system/dcann.service
   gone /usr/bin/dcann
   gone /usr/share/doc/dcann
