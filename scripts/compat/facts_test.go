@@ -44,6 +44,9 @@ func (f facts) addValue(subject string, value any) {
 	case object:
 		what = "object"
 		for name, inner := range value {
+			if strings.HasPrefix(name, "did:") { // each run has other identifiers
+				name = "{did}"
+			}
 			f.addValue(subject+"."+name, inner)
 		}
 	case []any:

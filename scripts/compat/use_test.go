@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -14,8 +13,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/scripts/released"
 )
 
 // patience is how long one step may take, with all its tries.
@@ -27,11 +29,13 @@ const patience = 2 * time.Minute
 //	dcann ARGUMENTS             run a command with -o json
 //	sh COMMAND                  run a line of shell, whose output counts for nothing
 //	start ARGUMENTS             start dcann, and let it run to the end of the script
+//	files ADDRESS               serve the directory as a web site, to the end of the script
 //	GET URL                     expect status 200
 //	POST URL TYPE BODY          the same
 //	eventually STEP             repeat a step until it succeeds
 //	NAME=MEMBER STEP            keep a member of the step's output as $NAME
 //	without RELEASE             this release skips the steps up to the next empty line
+//	since RELEASE               so do all releases before this one
 //
 // $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at $ADDR_REGISTRY.
 func TestUse(t *testing.T) {
@@ -40,22 +44,27 @@ func TestUse(t *testing.T) {
 	if len(scripts) == 0 {
 		t.Fatal("there are no scripts")
 	}
-	use := func(name, program string) facts {
-		seen := facts{}
-		for _, script := range scripts {
-			text, err := os.ReadFile(script)
-			if err != nil {
-				t.Fatal(err)
+	use := func(name string, program func(*testing.T) string) (seen facts) {
+		t.Run(name, func(t *testing.T) {
+			seen = facts{}
+			for _, script := range scripts {
+				text, err := os.ReadFile(script)
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Run(filepath.Base(script), func(t *testing.T) { newUser(t, program(t), seen).follow(string(text), name) })
 			}
-			t.Run(name+"/"+filepath.Base(script), func(t *testing.T) { newUser(t, program, seen).follow(string(text), name) })
-		}
+		})
 		return seen
 	}
-	now := use("now", current(t))
-	var before []facts
-	for _, release := range releases {
-		before = append(before, use(release.String(), binary(t, release)))
+	var now facts
+	var all sync.WaitGroup // the scripts mostly wait for proofs
+	all.Go(func() { now = use("now", current) })
+	before := make([]facts, len(releases))
+	for i, release := range releases {
+		all.Go(func() { before[i] = use(release.String(), func(t *testing.T) string { return binary(t, release) }) })
 	}
+	all.Wait()
 	if t.Failed() {
 		return // a script that ended early has not seen everything
 	}
@@ -83,12 +92,22 @@ func newUser(t *testing.T, program string, seen facts) *user {
 
 var stepLine = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
 
+// place returns how many releases came before this one. Any other name is that of this tree.
+func place(release string) int {
+	all := released.All()
+	if i := slices.IndexFunc(all, func(r released.Release) bool { return r.String() == release }); i >= 0 {
+		return i
+	}
+	return len(all)
+}
+
 // follow does the steps of a script that are for this release.
 func (u *user) follow(script, release string) {
 	skip := false
 	for i, line := range strings.Split(script, "\n") {
-		skip = line != "" && (skip || line == "without "+release)
-		if skip || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
+		first, since := strings.CutPrefix(line, "since ")
+		skip = line != "" && (skip || line == "without "+release || since && place(release) < place(first))
+		if skip || since || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
 			continue
 		}
 		m := stepLine.FindStringSubmatch(line)
@@ -134,6 +153,13 @@ func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
 		return nil, err
 	case "start":
 		return nil, u.start(args)
+	case "files":
+		l, err := net.Listen("tcp", args[0])
+		if err == nil {
+			go http.Serve(l, http.FileServer(http.Dir(u.dir)))
+			u.t.Cleanup(func() { l.Close() })
+		}
+		return nil, err
 	case http.MethodGet, http.MethodPost:
 		text, err := request(ctx, verb, args)
 		u.seen.addMetrics(text)
@@ -147,15 +173,12 @@ func (u *user) variable(name string) string {
 	if of, ok := strings.CutPrefix(name, "PORT_"); ok {
 		return strings.TrimPrefix(u.variable("ADDR_"+of), "127.0.0.1:")
 	}
-	for u.variables[name] == "" && strings.HasPrefix(name, "ADDR_") {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+	if u.variables[name] == "" && strings.HasPrefix(name, "ADDR_") {
+		address, err := released.FreeAddress("127.0.0.1")
 		if err != nil {
 			u.t.Fatal(err)
 		}
-		l.Close()
-		if address := l.Addr().String(); !slices.Contains(slices.Collect(maps.Values(u.variables)), address) {
-			u.variables[name] = address
-		}
+		u.variables[name] = address
 	}
 	if u.variables[name] == "" {
 		u.t.Fatalf("$%s is not set", name)

@@ -10,10 +10,14 @@ import (
 
 // grants is what startGate has made: a holder with one file, which a shop has read under two grants.
 type grants struct {
-	gate      string // the line that starts it
-	readyz    string
-	revocable string // the name of the grant in first.grant; second.grant has the other
+	gate        string // the line that starts it
+	readyz      string
+	vault, shop string
+	revocable   string // the name of the grant in first.grant; second.grant has the other
 }
+
+// localhost returns an address of 127.0.0.1 as the record of a test country may have it.
+func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
 func (s *site) startGate() (g grants) {
 	s.t.Helper()
@@ -25,29 +29,29 @@ func (s *site) startGate() (g grants) {
 	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
 	s.newKeys("vault", "vault-sign", "shop", "shop-sign")
 	address := s.addressOn("127.0.0.1")
-	vault := s.run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint http://%s/",
-		strings.Replace(address, "127.0.0.1", "localhost", 1))
+	g.vault = s.run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint http://%s/",
+		localhost(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
-	shop := s.run("org create --rotation shop.pem --sign-key shop-sign.pem --name Shop --role recipient --domain shop.example " +
+	g.shop = s.run("org create --rotation shop.pem --sign-key shop-sign.pem --name Shop --role recipient --domain shop.example " +
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
-	for _, id := range []string{vault, shop} {
+	for _, id := range []string{g.vault, g.shop} {
 		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
 	s.run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
 	g.gate = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
-		vault, address)
+		g.vault, address)
 	g.readyz = "http://" + address + "/dcann/readyz"
 	s.start("gate", "%s", g.gate)
 	s.awaitText(g.readyz, "")
 
-	s.run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", vault)
+	s.run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", g.vault)
 	for _, name := range []string{"kept", "deleted"} {
 		s.save(name, "the file "+name)
 		s.run("vault put purchases %s", name)
 	}
 	s.run("vault rm purchases/deleted")
 	for _, file := range []string{"second.grant", "first.grant"} {
-		link := s.run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, shop)
+		link := s.run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, g.shop)
 		back := s.run("grant approve --yes %s", link)
 		s.save(file, s.run("fetch grant --key shop-sign.pem %s %s", link, back))
 		s.prints("the file kept", "fetch get --key shop-sign.pem %s kept", file)

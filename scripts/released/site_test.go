@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -65,6 +64,8 @@ type site struct {
 	gateless bool
 	// unsealed marks the releases before sealed keys, exports, offline signing and watched lists.
 	unsealed bool
+	// unlinked marks the releases before identity links, offers and coalitions.
+	unlinked bool
 }
 
 // forEachRelease runs test once for each release, at a site of its own.
@@ -76,7 +77,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
 	for i, r := range released.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
-			s := &site{t: t, early: i == 0, gateless: i < 2, unsealed: i < 3, running: map[string]*process{}}
+			s := &site{t: t, early: i == 0, gateless: i < 2, unsealed: i < 3, unlinked: i < 4, running: map[string]*process{}}
 			var err error
 			s.old, err = r.Binary(t.Context())
 			s.must(err)
@@ -239,10 +240,7 @@ func get(url string) (status int, body string, err error) {
 	return res.StatusCode, string(text), err
 }
 
-var addresses sync.Map
-
-// address returns a free address on loopback that a restarted server finds free again: the port is below those
-// of outgoing connections, and on Linux the host is random, too.
+// address returns a free address on loopback. On Linux the host is random, too.
 func (s *site) address() string {
 	if runtime.GOOS != "linux" {
 		return s.addressOn("127.0.0.1")
@@ -252,16 +250,7 @@ func (s *site) address() string {
 
 func (s *site) addressOn(host string) string {
 	s.t.Helper()
-	for range 1000 {
-		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(20000))
-		if _, taken := addresses.LoadOrStore(address, true); taken {
-			continue
-		}
-		if l, err := net.Listen("tcp", address); err == nil {
-			l.Close()
-			return address
-		}
-	}
-	s.t.Fatal("no free port")
-	return ""
+	address, err := released.FreeAddress(host)
+	s.must(err)
+	return address
 }

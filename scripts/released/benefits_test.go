@@ -1,0 +1,164 @@
+package released_test
+
+import (
+	"bufio"
+	"fmt"
+	"net/http"
+	"net/http/cookiejar"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// startBenefits is startGate, for the releases with identity links, offers and coalitions.
+func (s *site) startBenefits() (g grants) {
+	s.t.Helper()
+	if s.unlinked {
+		s.t.Skip("this release had no identity links, offers or coalitions")
+	}
+	return s.startGate()
+}
+
+// newCompany registers an organisation whose domain is the address and whose key is in sign.pem, and waits for its accreditation.
+func (s *site) newCompany(address, flags string) (id string) {
+	s.t.Helper()
+	s.newKeys("company", "sign")
+	id = s.run("org create --rotation company.pem --sign-key sign.pem --name Company --domain %s %s", localhost(address), flags)
+	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	return id
+}
+
+// getLink runs dcann link get, and logs in as a browser would.
+func (s *site) getLink(account, flags string) error {
+	s.t.Helper()
+	var stderr strings.Builder
+	cmd := s.command(s.t.Context(), "link get --wait "+patience.String()+" "+flags)
+	cmd.Stderr = &stderr
+	out, err := cmd.StdoutPipe()
+	s.must(err)
+	s.must(cmd.Start())
+	if line := bufio.NewScanner(out); line.Scan() {
+		jar, _ := cookiejar.New(nil)
+		browser := &http.Client{Jar: jar, Timeout: patience}
+		login, err := browser.Get(line.Text())
+		s.must(err)
+		login.Body.Close()
+		back, err := browser.PostForm(login.Request.URL.String(), url.Values{"account": {account}})
+		s.must(err)
+		back.Body.Close()
+	}
+	if err := cmd.Wait(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", cmd, err, &stderr)
+	}
+	return nil
+}
+
+func TestAttestorAndLinksOpen(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		g := s.startBenefits()
+		address, login := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
+		attestor := s.newCompany(address, "--role attestor")
+		s.run("org update --key shop.pem --use DeliveryOfGoods:TelephoneNumber %s", g.shop)
+		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", g.shop)
+		s.run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
+		s.start("login", "demo login --http %s", login)
+		s.start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
+			"--oidc-issuer http://%s --oidc-client-id dcann", attestor, address, login)
+		s.awaitText("http://"+address+"/readyz", "")
+		s.must(s.getLink("alice", attestor))
+		links := s.jsonValues(s.run("link list -o json"))
+		s.end("gate", syscall.SIGKILL)
+		line := s.end("attestor", syscall.SIGKILL)
+
+		s.dcann = s.today
+		s.start("gate", "%s", g.gate)
+		s.start("attestor", "%s", line)
+		s.awaitText(g.readyz, "")
+		s.awaitText("http://"+address+"/readyz", "")
+		s.keeps("links", links, s.jsonValues(s.run("link list -o json")))
+		ask := s.run("request --key shop-sign.pem --purpose DeliveryOfGoods --link mobile:phone_number --life P1D "+
+			"--redirect-uri https://shop.example/back %s", g.shop)
+		back := s.run("grant approve --yes %s", ask)
+		for _, s.dcann = range []string{s.old, s.today} {
+			s.prints(`"phone_number"`, "fetch grant -o json --key shop-sign.pem %s %s", ask, back)
+		}
+		err := s.getLink("alice", fmt.Sprintf("--wallet bob --provider %s %s", g.vault, attestor))
+		if err == nil || !strings.Contains(err.Error(), "linked to another passport") {
+			t.Errorf("a second passport asks for her account: %v, expected a refusal", err)
+		}
+	})
+}
+
+func TestOffersAndWishesOpen(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		s.startBenefits()
+		domain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			http.ServeFile(w, r, s.path("dcann-offers"))
+		}))
+		defer domain.Close()
+		address, host := domain.Listener.Addr().String(), s.addressOn("127.0.0.1")
+		company := s.newCompany(address, "--role recipient --use ServicePersonalisation:PurchasesAndSpendingHabit")
+		s.await(func() error {
+			_, err := s.try("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
+				"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri http://%s/back %s", localhost(address), company)
+			return err
+		})
+		s.run("wish add bicycle --until 2099-03")
+		offers, wishes := s.jsonValues(s.run("offer list -o json")), s.jsonValues(s.run("wish list -o json"))
+		s.env = append(s.env, "DCANN_WALLET_URL=http://"+localhost(host)+"/")
+		s.start("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
+		s.awaitText("http://"+localhost(host)+"/v1/offers", company)
+		back := s.run("offer accept --yes bike@%s", localhost(address))
+		line := s.end("host", syscall.SIGKILL)
+
+		s.dcann = s.today
+		s.start("host", "%s", line)
+		s.keeps("offers", offers, s.jsonValues(s.run("offer list -o json")))
+		s.keeps("wishes", wishes, s.jsonValues(s.run("wish list -o json")))
+		s.awaitText("http://"+localhost(host)+"/v1/offers", company)
+		s.prints("bike@", "offer find")
+		s.save("offer.grant", s.run("offer take --key sign.pem %s", back))
+		s.prints("the file kept", "fetch get --key sign.pem offer.grant kept")
+		s.prints("0.50 EUR", "owed")
+		s.run("offer renew --key sign.pem")
+	})
+}
+
+func TestCoalitionOpens(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		s.startBenefits()
+		address := s.addressOn("127.0.0.1")
+		club := s.newCompany(address, "--role recipient --use NonCommercialResearch:AgeRange+FinancialStatus")
+		s.save("savings.json", `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30]},"edges":[0,1000],`+
+			`"texts":{"en":{"title":"Savings","age":"Age","value":"EUR"}}}`)
+		line := fmt.Sprintf("coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
+			"--http %s --refresh 1s --data ", club, address)
+		serve := func(data string) {
+			s.start("coalition", "%s", line+data)
+			s.awaitText("http://"+address+"/readyz", "")
+		}
+		serve("club")
+		s.run("compare answer --yes %s age=34 value=1200", club)
+		s.run("coalition publish --data club --yes")
+		tables := "http://" + address + "/.well-known/dcann-benchmarks"
+		table := s.awaitText(tables, "")
+		s.end("coalition", syscall.SIGKILL)
+
+		s.dcann = s.today
+		serve("club")
+		s.keeps("the table", table, s.awaitText(tables, ""))
+		s.prints("Savings", "compare show %s", club)
+		s.end("coalition", syscall.SIGTERM)
+
+		s.must(os.Remove(s.path("club/coalition.db"))) // the file `published` alone must prevent a second table
+		serve("club")
+		s.refuses("a period has only one", "coalition publish --data club --yes")
+		s.end("coalition", syscall.SIGTERM)
+
+		serve("new") // her grant and her answer still count
+		s.prints(`"counted": 1`, "coalition publish --data new --yes -o json")
+	})
+}
