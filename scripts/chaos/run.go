@@ -180,7 +180,9 @@ func (t *trial) torment(ctx context.Context) error {
 	if err == nil {
 		err = t.fleet.Heal(context.WithoutCancel(ctx))
 	}
-	if err == nil && ctx.Err() == nil {
+	found, _, _ := t.court.found()
+	waited := !t.goOn && slices.ContainsFunc(found, func(v check.Violation) bool { return v.Kind == check.NoRecovery })
+	if err == nil && ctx.Err() == nil && !waited { // a registry that has not recovered gets no second minute
 		well, cancel := context.WithTimeout(ctx, endPatience)
 		if sick := t.fleet.Well(well); sick != nil && ctx.Err() == nil {
 			t.court.add(check.Violation{Kind: check.NoRecovery, Detail: fmt.Sprintf("%v after everything was repaired: %v", endPatience, sick)})
