@@ -31,18 +31,9 @@ import (
 // TestMain makes the test binary act as dcann when a test or script starts it under that name.
 func TestMain(m *testing.M) {
 	syscall.Umask(0o022) // a node warns of a data directory that its group may write to
-	testscript.Main(sideBySide{m}, map[string]func(){"dcann": main})
-}
-
-// sideBySide runs more tests at once than there are processors, because the tests mostly wait for nodes.
-type sideBySide struct{ *testing.M }
-
-func (s sideBySide) Run() int {
-	flag.Parse()
-	if f := flag.Lookup("test.parallel"); f != nil && f.Value.String() == f.DefValue {
-		_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
-	}
-	return s.M.Run()
+	// The tests mostly wait for nodes, so more of them run at once than there are processors, unless -parallel is given.
+	_ = flag.Set("test.parallel", strconv.Itoa(5*runtime.GOMAXPROCS(0)))
+	testscript.Main(m, map[string]func(){"dcann": main})
 }
 
 // patience is how long a script waits for a condition before it fails.

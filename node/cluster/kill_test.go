@@ -32,11 +32,8 @@ func TestMain(m *testing.M) {
 		fmt.Println("error", child(dir))
 		os.Exit(1)
 	}
-	flag.Parse()
-	// The tests wait most of the time, so more of them run at once than there are processors.
-	if f := flag.Lookup("test.parallel"); f != nil && f.Value.String() == f.DefValue {
-		_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
-	}
+	// The tests wait most of the time, so more of them run at once than there are processors, unless -parallel is given.
+	_ = flag.Set("test.parallel", strconv.Itoa(5*runtime.GOMAXPROCS(0)))
 	os.Exit(m.Run())
 }
 
