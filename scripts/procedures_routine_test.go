@@ -2,12 +2,12 @@ package scripts_test
 
 import (
 	"net/http"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
 func procedureFounding(t *testing.T) {
@@ -146,9 +146,8 @@ func procedureRollingRestart(t *testing.T) {
 func procedureRollingUpgrade(t *testing.T) {
 	const release = "v9.9.9"
 	d := found(t)
-	out, err := exec.Command("go", "build", "-ldflags", "-w -X main.version="+release, "-o", filepath.Join(d.dir, "dcann-new"), "../cmd/dcann").CombinedOutput()
-	if err != nil {
-		t.Fatalf("build the next release: %v\n%s", err, out)
+	if err := fleet.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "-ldflags=-w -X main.version="+release); err != nil {
+		t.Fatal(err)
 	}
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Rolling upgrade")

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
 // nextRelease builds a release that knows one more level and two new members of a record. Motto belongs to
@@ -60,12 +60,12 @@ func nextRelease(t *testing.T) (program string) {
 	if err := os.WriteFile(list, overlay, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	program = filepath.Join(dir, "next", "dcann")
+	program = filepath.Join(dir, "dcann")
 	// The change is in package registry, so everything above it is compiled again. Without optimisation that
 	// takes two thirds of the time.
 	const quickly = "-gcflags=github.com/dcann/dcann/...=-N -l"
-	if out, err := exec.Command("go", "build", quickly, "-overlay", list, "-o", program, "../cmd/dcann").CombinedOutput(); err != nil {
-		t.Fatalf("build the next release: %v\n%s", err, out)
+	if err := fleet.Build(t.Context(), program, quickly, "-overlay", list); err != nil {
+		t.Fatal(err)
 	}
 	return program
 }

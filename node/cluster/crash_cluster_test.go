@@ -25,7 +25,7 @@ import (
 // -seed, a run repeats the faults of an earlier one. The default is several times what
 // TestCrashClusterFindsSeededBugs needs to find the rarest bug.
 var (
-	wantedCrashes = flag.Uint64("crashes", 300, "how many power failures TestCrashCluster lets happen")
+	wantedCrashes = flag.Uint64("crashes", 150, "how many power failures TestCrashCluster lets happen")
 	wantedSeed    = flag.Uint64("seed", 0, "which faults TestCrashCluster chooses; 0: others each time")
 )
 

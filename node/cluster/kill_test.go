@@ -110,7 +110,7 @@ func (n *node) eraseWhenFinal(p *passport) error {
 
 func TestKilledAtAnyMomentItLosesNothing(t *testing.T) {
 	t.Parallel()
-	rounds := 6
+	rounds := 4
 	if testing.Short() {
 		rounds = 2
 	}

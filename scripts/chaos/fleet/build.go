@@ -4,14 +4,16 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"slices"
 )
 
-// Build builds dcann from this tree and puts it at path. tags are as for go build. Go caches the linked
+// Build builds dcann from this tree and puts it at path. flags are those of go build. Go caches the linked
 // program of go run, but not that of go build. So Build uses go run: it links dcann once for each set of
-// tags, and copies it for every caller.
-func Build(ctx context.Context, path, tags string) error {
+// flags, and copies it for every caller.
+func Build(ctx context.Context, path string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
-	out, err := exec.CommandContext(ctx, "go", "run", "-ldflags=-w", "-tags", tags, "-exec", "cp", dcann, path).CombinedOutput()
+	args := slices.Concat([]string{"run", "-ldflags=-w"}, flags, []string{"-exec", "cp", dcann, path})
+	out, err := exec.CommandContext(ctx, "go", args...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("build dcann: %w\n%s", err, out)
 	}
