@@ -242,33 +242,50 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 // the disclosures in the form in which they are sent.
 func tables(t *testing.T, s *Store, dir string) string {
 	t.Helper()
-	for { // a table cannot be read while it is written
-		m := s.db.Metrics()
-		if m.Compact.NumInProgress+m.Flush.NumInProgress+m.Table.ObsoleteCount+m.Table.ZombieCount == 0 {
-			break
-		}
+	files := filesAtRest(t, s, dir)
+	for ; files == nil; files = filesAtRest(t, s, dir) {
 		time.Sleep(time.Millisecond)
 	}
 	var all bytes.Buffer
-	files, err := os.ReadDir(dir)
-	must(t, err)
-	for _, f := range files {
-		path := filepath.Join(dir, f.Name())
-		raw, err := os.ReadFile(path)
-		must(t, err)
+	for name, raw := range files {
 		all.Write(raw)
-		if filepath.Ext(path) == ".sst" {
-			tableRows(t, &all, path)
+		if filepath.Ext(name) == ".sst" {
+			tableRows(t, &all, raw)
 		}
 	}
 	return all.String()
 }
 
-func tableRows(t *testing.T, out io.Writer, path string) {
+// filesAtRest reads the files under dir. It returns nil if Pebble, which compacts when it likes, has written or
+// deleted a table meanwhile.
+func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 	t.Helper()
-	f, err := vfs.Default.Open(path)
+	work := func() (going, done int64) {
+		m := s.db.Metrics()
+		return m.Compact.NumInProgress + m.Flush.NumInProgress + m.Table.ObsoleteCount + m.Table.ZombieCount, m.Compact.Count + m.Flush.Count
+	}
+	going, before := work()
+	if going > 0 {
+		return nil
+	}
+	list, err := os.ReadDir(dir)
 	must(t, err)
-	readable, err := sstable.NewSimpleReadable(f)
+	files := map[string][]byte{}
+	for _, f := range list {
+		if files[f.Name()], err = os.ReadFile(filepath.Join(dir, f.Name())); os.IsNotExist(err) {
+			return nil
+		}
+		must(t, err)
+	}
+	if going, after := work(); going > 0 || after != before {
+		return nil
+	}
+	return files
+}
+
+func tableRows(t *testing.T, out io.Writer, table []byte) {
+	t.Helper()
+	readable, err := sstable.NewSimpleReadable(vfs.NewMemFile(table))
 	must(t, err)
 	o := Options{}.withDefaults().pebble(newDisk(vfs.Default, "", func(error) {}))
 	o.EnsureDefaults()
