@@ -64,7 +64,7 @@ func (d *desk) write(addresses ...string) *writer {
 			}
 			w.mu.Unlock()
 			select {
-			case <-time.After(5 * time.Millisecond): // the machine has other work, too
+			case <-time.After(20 * time.Millisecond): // the machine has other work, too
 			case <-ctx.Done():
 			}
 		}

@@ -32,7 +32,7 @@ import (
 func TestMain(m *testing.M) {
 	syscall.Umask(0o022) // a node warns of a data directory that its group may write to
 	// The tests mostly wait for nodes, so more of them run at once than there are processors, unless -parallel is given.
-	_ = flag.Set("test.parallel", strconv.Itoa(5*runtime.GOMAXPROCS(0)))
+	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 	testscript.Main(m, map[string]func(){"dcann": main})
 }
 
