@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/long"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
@@ -132,7 +133,7 @@ func checkReference(t *testing.T, url, id, sample string) {
 // TestBenchmarkReferenceOfThree runs bare Raft in three processes, twice. The second run continues the logs
 // of the first, on other ports.
 func TestBenchmarkReferenceOfThree(t *testing.T) {
-	t.Parallel()
+	long.Test(t)
 	reference, dir := filepath.Join(t.TempDir(), "raft"), t.TempDir()
 	script(t, "", nil, "go", "build", "-o", reference, "./bench/raft")
 	for _, inFlight := range []int{4, 1} {
@@ -158,7 +159,7 @@ func TestBenchmarkReferenceOfThree(t *testing.T) {
 
 // TestBenchmarkToolsOfThree runs the load of the benchmark against three real nodes, and kills the leader.
 func TestBenchmarkToolsOfThree(t *testing.T) {
-	t.Parallel()
+	long.Test(t)
 	dir := filepath.Join(t.TempDir(), "d")
 	args := []string{"cluster", "init", "--dir", dir, "--country", "xz"}
 	names, urls := []string{"n1", "n2", "n3"}, map[string]string{}

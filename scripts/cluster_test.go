@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/long"
 )
 
 var nodeLine = regexp.MustCompile(`^  (n1|n2|n3|r1)  (http://\S+)  \(process (\d+)\)`)
@@ -114,7 +116,7 @@ func basePort(t *testing.T) int {
 // TestClusterScript starts the cluster as a reader of docs/running.md does, stops it, and finds all data again in
 // the next run.
 func TestClusterScript(t *testing.T) {
-	t.Parallel()
+	long.Test(t)
 	dir, err := os.MkdirTemp("", "dcann-cluster-") // a short path: it holds sockets
 	if err != nil {
 		t.Fatal(err)

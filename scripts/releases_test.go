@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/long"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -101,7 +102,7 @@ func (d *desk) submit(address string, op []byte) error {
 // release treated an operation that it could not read as refused, while the other nodes applied it. Their
 // states then differed, and nothing said so.
 func TestTwoReleasesThatDifferInAMember(t *testing.T) {
-	t.Parallel()
+	long.Test(t)
 	next := nextRelease(t) // takes long, so no nodes wait for it
 	d := found(t)
 	old := d.dcann

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/long"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -127,10 +128,7 @@ func holdsAll(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 // process ends, so that it is started again. When the disk works again, the node comes back with everything
 // that was acknowledged.
 func TestStalledDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("that a node ends whose disk hangs is NOT tested: left out by -short")
-	}
-	t.Parallel()
+	long.Test(t)
 	if err := fleet.Possible(); err != nil && os.Getenv("CI") == "true" {
 		t.Fatal(err)
 	} else if err != nil {

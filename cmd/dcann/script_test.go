@@ -25,6 +25,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/long"
 	"github.com/dcann/dcann/node/peer"
 )
 
@@ -57,8 +58,17 @@ const patience = 90 * time.Second
 //	certificate DIR         write a certificate for 127.0.0.1 (cert.pem, key.pem) and its authority's (ca.pem)
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	runScripts(t, "testdata/script")
+}
+
+func TestLongScripts(t *testing.T) {
+	long.Test(t)
+	runScripts(t, "testdata/long")
+}
+
+func runScripts(t *testing.T, dir string) {
 	testscript.Run(t, testscript.Params{
-		Dir:      "testdata/script",
+		Dir:      dir,
 		Deadline: time.Now().Add(15 * patience), // a command that hangs fails, and shows where
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("HOME", filepath.Join(env.WorkDir, "home"))

@@ -27,6 +27,9 @@ func filesWith(t *testing.T, dir string, needle []byte) (found []string) {
 		if bytes.Contains(data, needle) {
 			found = append(found, path)
 		}
+		if errors.Is(err, fs.ErrNotExist) { // the running node has removed it
+			return nil
+		}
 		return err
 	})
 	if err != nil {

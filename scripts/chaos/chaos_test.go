@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/long"
 	"github.com/dcann/dcann/scripts/chaos/check"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
 )
@@ -16,7 +17,7 @@ import (
 // TestShortRun does in small what scripts/chaos.sh does, from the build to the summary, on loopback and
 // without root.
 func TestShortRun(t *testing.T) {
-	t.Parallel()
+	long.Test(t)
 	var out, told bytes.Buffer
 	code := 1
 	for d := 12 * time.Second; d < 2*time.Minute; d *= 2 { // with a slow disk, three faults take longer
@@ -43,10 +44,10 @@ func TestShortRun(t *testing.T) {
 //   - Without the Raft log's fsync, a node whose power is cut comes back without entries that it had
 //     acknowledged. It refuses to go on, or acknowledged writes are gone.
 func TestSeededBug(t *testing.T) {
+	long.Test(t)
 	if os.Getenv("CI") != "true" {
-		t.Skip("takes minutes and root: run with CI=true, or scripts/chaos.sh -guards-off confirm -expect-violation")
+		t.Skip("needs root: run with CI=true, or scripts/chaos.sh -guards-off confirm -expect-violation")
 	}
-	t.Parallel()
 	// Either of two checks can see an old answer.
 	oldAnswer := []check.Fault{check.StaleRead, check.Staler}
 	for guard, tc := range map[string]struct {
