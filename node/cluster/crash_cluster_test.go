@@ -22,7 +22,7 @@ import (
 )
 
 // A long run is go test ./node/cluster -run CrashCluster -crashes 20000; .ci/run makes one of 600. With
-// -seed, a run repeats the faults of an earlier one. The default is several times what
+// -seed, a run repeats the faults of an earlier one. 600 is several times what
 // TestCrashClusterFindsSeededBugs needs to find the rarest bug.
 var (
 	wantedCrashes = flag.Uint64("crashes", 150, "how many power failures TestCrashCluster lets happen")

@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -92,13 +91,17 @@ func newUser(t *testing.T, program string, seen facts) *user {
 
 var stepLine = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
 
-// place returns how many releases came before this one. Any other name is that of this tree.
-func place(release string) int {
-	all := released.All()
-	if i := slices.IndexFunc(all, func(r released.Release) bool { return r.String() == release }); i >= 0 {
-		return i
+// older reports whether release came before the release first. A name that is no release means this tree.
+func (u *user) older(release, first string) bool {
+	seen := false
+	for _, r := range released.All() {
+		if r.String() == first {
+			return seen
+		}
+		seen = seen || r.String() == release
 	}
-	return len(all)
+	u.t.Fatalf("%q is no release", first)
+	return false
 }
 
 // follow does the steps of a script that are for this release.
@@ -106,7 +109,7 @@ func (u *user) follow(script, release string) {
 	skip := false
 	for i, line := range strings.Split(script, "\n") {
 		first, since := strings.CutPrefix(line, "since ")
-		skip = line != "" && (skip || line == "without "+release || since && place(release) < place(first))
+		skip = line != "" && (skip || line == "without "+release || since && u.older(release, first))
 		if skip || since || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
 			continue
 		}

@@ -13,7 +13,7 @@ var addresses sync.Map
 // those of outgoing connections, so a server finds it free at its start and at each restart.
 func FreeAddress(host string) (string, error) {
 	for range 1000 {
-		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(20000))
+		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(10000))
 		if _, taken := addresses.LoadOrStore(address, true); taken {
 			continue
 		}

@@ -135,17 +135,31 @@ func TestCoalitionOpens(t *testing.T) {
 		s.save("savings.json", `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30]},"edges":[0,1000],`+
 			`"texts":{"en":{"title":"Savings","age":"Age","value":"EUR"}}}`)
 		line := fmt.Sprintf("coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
-			"--http %s --refresh 1s --data ", club, address)
+			"--http %s --refresh 1s --poll 1s --data ", club, address)
 		serve := func(data string) {
 			s.start("coalition", "%s", line+data)
 			s.awaitText("http://"+address+"/readyz", "")
 		}
+		kill := func(copyTo string) {
+			s.end("coalition", syscall.SIGKILL)
+			s.must(os.Remove(s.path("club/admin.sock")))
+			s.must(os.CopyFS(s.path(copyTo), os.DirFS(s.path("club"))))
+		}
 		serve("club")
 		s.run("compare answer --yes %s age=34 value=1200", club)
+		s.await(func() error {
+			if status := s.run("coalition status --data club -o json"); !strings.Contains(status, `"members": 1`) {
+				return fmt.Errorf("the coalition has no member: %s", status)
+			}
+			return nil
+		})
+		kill("unpublished")
+		serve("club")
 		s.run("coalition publish --data club --yes")
 		tables := "http://" + address + "/.well-known/dcann-benchmarks"
 		table := s.awaitText(tables, "")
-		s.end("coalition", syscall.SIGKILL)
+		kill("marker")
+		s.must(os.Remove(s.path("marker/coalition.db")))
 
 		s.dcann = s.today
 		serve("club")
@@ -153,12 +167,11 @@ func TestCoalitionOpens(t *testing.T) {
 		s.prints("Savings", "compare show %s", club)
 		s.end("coalition", syscall.SIGTERM)
 
-		s.must(os.Remove(s.path("club/coalition.db"))) // the file `published` alone must prevent a second table
-		serve("club")
-		s.refuses("a period has only one", "coalition publish --data club --yes")
+		serve("marker") // the file `published` alone must prevent a second table
+		s.refuses("a period has only one", "coalition publish --data marker --yes")
 		s.end("coalition", syscall.SIGTERM)
 
-		serve("new") // her grant and her answer still count
-		s.prints(`"counted": 1`, "coalition publish --data new --yes -o json")
+		serve("unpublished")
+		s.prints(`"counted": 1`, "coalition publish --data unpublished --yes -o json")
 	})
 }
