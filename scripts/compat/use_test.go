@@ -29,8 +29,8 @@ const patience = 2 * time.Minute
 //	sh COMMAND                  run a line of shell, whose output counts for nothing
 //	start ARGUMENTS             start dcann, and let it run to the end of the script
 //	files ADDRESS               serve the directory as a web site, to the end of the script
-//	GET URL                     expect status 200
-//	POST URL TYPE BODY          the same
+//	GET URL [WORD...]           expect status 200, and these words in the answer
+//	POST URL TYPE BODY          expect status 200
 //	eventually STEP             repeat a step until it succeeds
 //	NAME=MEMBER STEP            keep a member of the step's output as $NAME
 //	without RELEASE             this release skips the steps up to the next empty line
@@ -165,6 +165,11 @@ func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
 		return nil, err
 	case http.MethodGet, http.MethodPost:
 		text, err := request(ctx, verb, args)
+		for _, word := range args[1:] {
+			if verb == http.MethodGet && err == nil && !strings.Contains(text, word) {
+				err = fmt.Errorf("the answer lacks %s", word)
+			}
+		}
 		u.seen.addMetrics(text)
 		return u.seen.addJSON(verb+" "+routeName.FindStringSubmatch(rest)[1], text), err
 	}
