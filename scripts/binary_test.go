@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 	})
 	built.chaos = sync.OnceValues(func() (string, error) {
 		path := filepath.Join(dir, "dcann-chaos")
-		return path, fleet.Build(context.Background(), path, "-tags=chaos")
+		return path, fleet.Build(context.Background(), path, "chaos")
 	})
 	// This applies to everything that the tests build, the commands of the README included. Linking takes
 	// half the time.

@@ -65,7 +65,7 @@ func nextRelease(t *testing.T) (program string) {
 	// The change is in package registry, so everything above it is compiled again. Without optimisation that
 	// takes two thirds of the time.
 	const quickly = "-gcflags=github.com/dcann/dcann/...=-N -l"
-	if err := fleet.Build(t.Context(), program, quickly, "-overlay", list); err != nil {
+	if err := fleet.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
 		t.Fatal(err)
 	}
 	return program

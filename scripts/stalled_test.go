@@ -56,7 +56,7 @@ func realNodes(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 			t.Error(err)
 		}
 	})
-	if err := fleet.Build(ctx, binary, "-tags=chaos"); err != nil {
+	if err := fleet.Build(ctx, binary, "chaos"); err != nil {
 		t.Fatal(err)
 	}
 	f, err := fleet.New(ctx, fleet.Config{Binary: binary, Dir: dir, Disks: true, Env: env, Log: slog.New(slog.DiscardHandler)})

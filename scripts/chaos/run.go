@@ -88,7 +88,7 @@ func (t *trial) build(ctx context.Context) error {
 		return nil
 	}
 	t.binary = filepath.Join(t.dir, "dcann")
-	return fleet.Build(ctx, t.binary, "-tags=chaos")
+	return fleet.Build(ctx, t.binary, "chaos")
 }
 
 func (t *trial) env() []string {

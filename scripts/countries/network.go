@@ -78,7 +78,7 @@ func withNetwork(ctx context.Context, netns bool, binary string, play func(*netw
 	n.ctx, n.fail = context.WithCancelCause(ctx)
 	n.work.Go(func() {
 		if binary == "" {
-			n.must(fleet.Build(ctx, n.path("dcann")))
+			n.must(fleet.Build(ctx, n.path("dcann"), ""))
 		} else {
 			n.must(os.Symlink(rogue.Must(filepath.Abs(binary)), n.path("dcann")))
 		}

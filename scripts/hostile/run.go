@@ -35,7 +35,7 @@ func trial(ctx context.Context, o options) (err error) {
 	}()
 	if o.binary == "" {
 		o.binary = filepath.Join(dir, "dcann")
-		if err := fleet.Build(ctx, o.binary); err != nil {
+		if err := fleet.Build(ctx, o.binary, ""); err != nil {
 			return err
 		}
 	}

@@ -103,7 +103,8 @@ func TestOffersAndWishesOpen(t *testing.T) {
 		company := s.newCompany(address, "--role recipient --use ServicePersonalisation:PurchasesAndSpendingHabit")
 		s.await(func() error {
 			_, err := s.try("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
-				"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri http://%s/back %s", localhost(address), company)
+				"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri http://%s/back %s",
+				localhost(address), company)
 			return err
 		})
 		s.run("wish add bicycle --until 2099-03")

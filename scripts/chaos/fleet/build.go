@@ -7,12 +7,12 @@ import (
 	"slices"
 )
 
-// Build builds dcann from this tree and puts it at path. flags are those of go build. Go caches the linked
+// Build builds dcann from this tree and puts it at path. tags and flags are as for go build. Go caches the linked
 // program of go run, but not that of go build. So Build uses go run: it links dcann once for each set of
-// flags, and copies it for every caller.
-func Build(ctx context.Context, path string, flags ...string) error {
+// these, and copies it for every caller.
+func Build(ctx context.Context, path, tags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
-	args := slices.Concat([]string{"run", "-ldflags=-w"}, flags, []string{"-exec", "cp", dcann, path})
+	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})
 	out, err := exec.CommandContext(ctx, "go", args...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("build dcann: %w\n%s", err, out)
