@@ -42,7 +42,8 @@ for variable in $(compgen -e DCANN_ || true); do unset "$variable"; done
 say() { printf '%s\n' "$*"; }
 pid_n1='' pid_n2='' pid_n3='' pid_r1='' # process ids of the nodes that this script started
 pid() { eval "printf '%s' \"\$pid_$1\""; }
-alive() { [ -n "$(pid "$1")" ] && kill -0 "$(pid "$1")" 2>/dev/null; }
+# No $(…) here: the last loop calls this, and bash can lose an interrupt while it waits for one.
+alive() { local p=pid_$1; [ -n "${!p}" ] && kill -0 "${!p}" 2>/dev/null; }
 
 finish() {
   trap - EXIT

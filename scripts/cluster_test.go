@@ -34,6 +34,7 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 	t.Helper()
 	cmd := exec.Command("bash", "cluster.sh", "-d", dir, "--base-port", strconv.Itoa(port))
 	cmd.Env = append(os.Environ(), "DCANN_HTTP=127.0.0.1:1") // must not apply to these nodes
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	stdout, err := cmd.StdoutPipe()
@@ -56,7 +57,8 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 		if !ended {
 			ended = true
 			_ = cmd.Process.Signal(syscall.SIGINT)
-			overdue := time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() })
+			// The nodes hold the script's output open, so they are killed with it.
+			overdue := time.AfterFunc(time.Minute, func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) })
 			defer overdue.Stop()
 			for range said { // it ends only if its output is read
 			}
