@@ -9,9 +9,9 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func mldsaCosigner(name string) (federation.Cosigner, note.Signer) {

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // decide publishes a decision about the registry's country. The follower is not told.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/scripts/lies/rogue"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
 func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestHostsOfStaticFiles(t *testing.T) {

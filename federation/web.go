@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry/wire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 
-	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
 // clientTLS returns the settings for connections to the zone's hosts and to witnesses. The error's kind is Invalid.

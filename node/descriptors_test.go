@@ -3,7 +3,7 @@ package node
 import (
 	"testing"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
 // TestDescriptorsAreShared checks that clients and strangers cannot take all file descriptors, whatever the

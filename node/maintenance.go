@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
 // diskEvery is how often the free space is checked for the log.

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dcann/dcann/internal/pemfile/pemtest"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
 // Reload checks the files at once, and does not wait for the next regular check.

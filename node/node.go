@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/notary"

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/pemfile/pemtest"
+	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"

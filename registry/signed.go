@@ -3,7 +3,7 @@ package registry
 import (
 	"strings"
 
-	"github.com/dcann/dcann/internal/newer"
+	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/registry/jws"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/merkle"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestUpdatesAreAtomic(t *testing.T) {

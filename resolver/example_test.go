@@ -7,8 +7,8 @@ import (
 	"log"
 	"os"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // exampleRegistry starts a registry for the examples. A company gets the trust file from the operator.

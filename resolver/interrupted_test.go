@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // journal is a Cache that keeps all writes, so that a test can end a process after any of them.

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // UsualPassport has two rotation keys, a key for grants, and one strand among eight digests.

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // afterLeaving is a federation that xa has left, and in which xb cannot be asked.

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // world is a registry that may cheat, one of its nodes, and a company with a clock that the test puts

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/long"
+	"github.com/dcann/dcann/internal/testkit/long"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 

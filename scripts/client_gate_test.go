@@ -9,11 +9,11 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/scripts/gatetest"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // TestJavaScriptClientReadsGrants checks requests, grants and receipts against the vectors in FORMAT.md.

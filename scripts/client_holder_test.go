@@ -100,12 +100,12 @@ func passkeyVector(t *testing.T) map[string]string {
 func TestWalletTexts(t *testing.T) {
 	t.Parallel()
 	needNode(t)
-	script(t, "../internal/webwallet/test", nil, "node", "texts.mjs")
+	script(t, "../internal/apps/webwallet/test", nil, "node", "texts.mjs")
 }
 
 // TestWalletOffers holds the browser's matching and statement to the vectors that the Go code has.
 func TestWalletOffers(t *testing.T) {
 	t.Parallel()
 	needNode(t)
-	script(t, "../internal/webwallet/test", nil, "node", "offers.mjs")
+	script(t, "../internal/apps/webwallet/test", nil, "node", "offers.mjs")
 }

@@ -49,11 +49,11 @@ func TestJavaScriptClientReadsHistories(t *testing.T) {
 	script(t, "../registry/client/js/test", nil, "node", "histories.mjs", "../../..")
 }
 
-// TestJavaScriptClientCompares holds the package against the vectors of internal/compare.
+// TestJavaScriptClientCompares holds the package against the vectors of internal/protocols/compare.
 func TestJavaScriptClientCompares(t *testing.T) {
 	t.Parallel()
 	needNode(t)
-	script(t, "../registry/client/js/test", nil, "node", "compare.mjs", "../../../../internal/compare/testdata/vectors.json")
+	script(t, "../registry/client/js/test", nil, "node", "compare.mjs", "../../../../internal/protocols/compare/testdata/vectors.json")
 }
 
 // TestJavaScriptClientWaits checks the time-outs of the JavaScript client. If the registry is silent, a call

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/long"
+	"github.com/dcann/dcann/internal/testkit/long"
 )
 
 var nodeLine = regexp.MustCompile(`^  (n1|n2|n3|r1)  (http://\S+)  \(process (\d+)\)`)

@@ -9,7 +9,7 @@ import (
 func TestOnlyNodesImportRaft(t *testing.T) {
 	t.Parallel()
 	packages := readHouse(t, "..")
-	for _, root := range []string{"internal/service", "cmd/dcann/internal/watchers", "cmd/dcann/internal/zone",
+	for _, root := range []string{"internal/plumbing/service", "cmd/dcann/internal/watchers", "cmd/dcann/internal/zone",
 		"cmd/dcann/internal/gatecmd"} {
 		if packages[root] == nil {
 			t.Fatalf("there is no package %s", root)

@@ -16,7 +16,7 @@ func (a *app) addKeys(r *registry.Record, use registry.Use, args []string) error
 		if !named {
 			id, key = "", arg
 		}
-		public, _, err := a.PublicKey(key)
+		public, _, err := a.Keyring().PublicKey(key)
 		if err != nil {
 			return err
 		}

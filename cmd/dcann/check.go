@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -81,7 +81,7 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 }
 
 func (k *checker) check(ctx context.Context) error {
-	c, err := k.ClientThatReads(wire.Linearizable)
+	c, err := k.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return err
 	}

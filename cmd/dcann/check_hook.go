@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -50,7 +50,7 @@ func (a *app) keyNamed(value string) string {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return value // a pipe cannot be read twice
 	}
-	public, _, err := a.PublicKey(file)
+	public, _, err := a.Keyring().PublicKey(file)
 	if err != nil {
 		return value
 	}

@@ -66,9 +66,9 @@ func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _
 	if err != nil {
 		return err
 	}
-	newTransport := a.GuardedTransport
+	newTransport := a.Network().GuardedTransport
 	if a.private {
-		newTransport = a.Transport
+		newTransport = a.Network().Transport
 	}
 	transport, err := newTransport()
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/compare"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/protocols/compare"
 )
 
 // standing is the result of dcann compare show.

@@ -3,7 +3,7 @@ package main
 import (
 	"golang.org/x/text/currency"
 
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry/grant"
 )
 

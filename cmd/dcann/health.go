@@ -50,7 +50,7 @@ It is the health check for a container, whose image has neither a shell nor curl
 
 // awaitHealth asks until the server is ready, for as long as --retry says. It returns the server's text.
 func (a *app) awaitHealth(ctx context.Context, u *url.URL) (string, error) {
-	transport, err := a.Transport()
+	transport, err := a.Network().Transport()
 	if err != nil {
 		return "", err
 	}

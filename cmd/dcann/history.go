@@ -38,7 +38,7 @@ are verified on this machine.`,
 			if err != nil {
 				return err
 			}
-			reg, err := a.ClientThatReads(wire.Linearizable)
+			reg, err := a.Network().ClientThatReads(wire.Linearizable)
 			if err != nil {
 				return err
 			}

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -82,10 +82,10 @@ func newKeyShowCommand(a *app) *cobra.Command {
 		Example: `  dcann key show alice.pem`,
 		Args:    cli.Exactly("KEY"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			file, _ := a.KeyPath(args[0])
+			file, _ := a.Keyring().KeyPath(args[0])
 			key, err := cli.PeekKey(file)
 			if err == nil && key.Public.Multikey() == "" {
-				key, err = a.Unsealed(key)
+				key, err = a.Keyring().Unsealed(key)
 			}
 			if err != nil {
 				return cli.Usage(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -36,7 +36,7 @@ Nobody can open the key without the passphrase. Older copies of the file stay as
 		if err != nil {
 			return cli.Usage(err)
 		}
-		passphrase, err := a.NewPassphrase(newFile, sealed)
+		passphrase, err := a.Keyring().NewPassphrase(newFile, sealed)
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func newKeyUnsealCommand(a *app) *cobra.Command {
 // openToRewrite opens all keys before any is changed. sealed reports whether one of them has a passphrase.
 func (a *app) openToRewrite(names []string) (keys []cli.KeyFile, sealed bool, _ error) {
 	for _, name := range names {
-		file, _ := a.KeyPath(name)
+		file, _ := a.Keyring().KeyPath(name)
 		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 			return nil, false, fmt.Errorf("%s is not a regular file", file)
 		}
@@ -79,7 +79,7 @@ func (a *app) openToRewrite(names []string) (keys []cli.KeyFile, sealed bool, _ 
 		if err == nil && k.Sealed && k.Public.Multikey() != "" {
 			return nil, false, fmt.Errorf("%s has a passphrase of OpenSSH: change it with ssh-keygen -p", file)
 		} else if err == nil {
-			k, err = a.Unsealed(k)
+			k, err = a.Keyring().Unsealed(k)
 		}
 		if err != nil {
 			return nil, false, err
@@ -137,7 +137,7 @@ func (a *app) createSealed(out, name string, key jws.PrivateKey) (file string, e
 	if _, err := os.Lstat(file); err == nil {
 		return "", exists // before the question
 	}
-	passphrase, err := a.NewPassphrase("", false)
+	passphrase, err := a.Keyring().NewPassphrase("", false)
 	if err != nil {
 		return "", err
 	}

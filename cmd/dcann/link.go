@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/attest"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry/grant"
 )
 

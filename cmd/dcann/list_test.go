@@ -53,7 +53,7 @@ func TestListsOfAProviderAndACompany(t *testing.T) {
 			"--visibility", "public", "--class", purchases, id)
 	}
 	anns, bobs := add("owner", ann), add("grant", bob)
-	key, err := (&cli.Session{}).Key(p.file("grant"))
+	key, err := (&cli.Session{}).Keyring().Key(p.file("grant"))
 	m.check(err)
 	list := p.saves("customers.csv",
 		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",

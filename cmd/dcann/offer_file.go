@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/offers"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
@@ -247,7 +247,7 @@ func (a *app) servedOffers(ctx context.Context, id registry.ID, path string, pri
 	if party.Record == nil || party.Record.Domain == "" {
 		return party, nil, registry.Errorf(registry.NotFound, "%s has no domain, so no host looks for its offers", id)
 	}
-	transport, err := a.GateTransport(id, id, private)
+	transport, err := a.Network().GateTransport(id, id, private)
 	if err != nil {
 		return party, nil, err
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/offers"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -36,7 +36,7 @@ func (a *app) listedOffers(ctx context.Context) ([]offers.Listed, error) {
 	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
 		return nil, cli.Usagef("--wallet-url: expected https://host/")
 	}
-	transport, err := a.Transport()
+	transport, err := a.Network().Transport()
 	if err != nil {
 		return nil, err
 	}

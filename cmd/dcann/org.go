@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/names"
 	"github.com/dcann/dcann/registry/wallet"
@@ -178,7 +178,7 @@ After --stolen, or --remove of a key that is not retired, its strands must be ac
 		if !slices.ContainsFunc(changes, f.Changed) {
 			return cli.Usagef("nothing to change: expected one of --%s", strings.Join(changes, ", --"))
 		}
-		keys, _, err := a.Rotation(rotate)
+		keys, _, err := a.Keyring().Rotation(rotate)
 		if err != nil {
 			return err
 		}

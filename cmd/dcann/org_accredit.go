@@ -84,7 +84,7 @@ type application struct {
 }
 
 func (a *app) fetchApplication(ctx context.Context, id registry.ID) (*application, error) {
-	c, err := a.ClientThatReads(wire.Linearizable)
+	c, err := a.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return nil, err
 	}

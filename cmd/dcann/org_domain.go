@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -47,7 +47,7 @@ func (a *app) checkDomain(ctx context.Context, id registry.ID, domain string) er
 		return nil
 	}
 	url := domainFileURL(domain)
-	own, err := a.TLS()
+	own, err := a.Network().TLS()
 	if err != nil {
 		return err
 	}

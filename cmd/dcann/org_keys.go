@@ -75,7 +75,7 @@ func (s signKeys) acceptAgain() string {
 // list adds [ID=]KEY. The default id is one that the organisation has never used.
 func (s signKeys) list(arg string) error {
 	if !strings.Contains(arg, "=") {
-		key, _, err := s.PublicKey(arg)
+		key, _, err := s.Keyring().PublicKey(arg)
 		if err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func (s signKeys) replace(arg string) error {
 	if !named {
 		old, file = "", arg
 	}
-	key, _, err := s.PublicKey(file)
+	key, _, err := s.Keyring().PublicKey(file)
 	if err != nil {
 		return err
 	}

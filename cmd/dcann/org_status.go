@@ -199,7 +199,7 @@ at its end says how to go on.`,
 		case status != "" && !slices.Contains(append(statuses, string(registry.OrgPending)), status):
 			return cli.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
 		}
-		reg, err := a.Client()
+		reg, err := a.Network().Client()
 		if err != nil {
 			return err
 		}

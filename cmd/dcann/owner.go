@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
@@ -66,9 +66,9 @@ func (a *app) own(defaults ownDefaults, c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// Key is cli.Session.Key. The key that own has filled in counts as one of the wallet directory.
+// Key is cli.Keyring.Key. The key that own has filled in counts as one of the wallet directory.
 func (a *app) Key(name string) (cli.Signer, error) {
-	key, err := a.Session.Key(name)
+	key, err := a.Session.Keyring().Key(name)
 	key.Kept = key.Kept || name == a.ownKey
 	return key, err
 }
@@ -112,7 +112,7 @@ func (a *app) withHolder(ctx context.Context, run func(*holder.Holder) error) (e
 			return err
 		}
 	}
-	h := &holder.Holder{Wallet: a.wallet(), Send: a.send, ReadKey: a.ReadKey, Patience: a.Timeout, StallLimit: a.Timeout}
+	h := &holder.Holder{Wallet: a.wallet(), Send: a.send, ReadKey: a.Keyring().ReadKey, Patience: a.Timeout, StallLimit: a.Timeout}
 	if a.Timeout == defaultTimeout { // a gate may need longer to store a large file
 		h.StallLimit = time.Minute
 	}
@@ -120,14 +120,14 @@ func (a *app) withHolder(ctx context.Context, run func(*holder.Holder) error) (e
 	h.Attended = a.yes || a.Interactive()
 	h.Preview = func(e holder.Effects) error { return a.approve(ctx, e) }
 	h.Transport = func(provider registry.ID) (http.RoundTripper, error) {
-		return a.GateTransport(h.Owner.Passport, provider, a.allowPrivate)
+		return a.Network().GateTransport(h.Owner.Passport, provider, a.allowPrivate)
 	}
 	if h.Owner, err = holder.ReadOwner(a.Wallet); err != nil {
 		return cli.ConfigError(err)
 	}
 	a.useRegistryOf(h.Owner)
 	h.Owner.Registry = a.Registry
-	if h.Client, err = a.ClientThatReads(wire.Linearizable); err != nil {
+	if h.Client, err = a.Network().ClientThatReads(wire.Linearizable); err != nil {
 		return err
 	}
 	defer h.Client.Close()

@@ -85,7 +85,7 @@ given with it (--id, --provider, …: see dcann strand add).`,
 // uses the registry's country. An organisation without a jurisdiction gets the same country.
 func (a *app) create(ctx context.Context, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
-	keys, strongest, err := a.Rotation(rotate)
+	keys, strongest, err := a.Keyring().Rotation(rotate)
 	if err != nil {
 		return client.Result{}, err
 	}

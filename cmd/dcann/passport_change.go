@@ -107,7 +107,7 @@ If somebody has changed the passport with the device, use dcann passport recover
 	f.StringSliceVar(&grant, "grant-key", nil, "keys to list for signing permissions: [ID=]FILE or [ID=]MULTIKEY")
 	f.StringSliceVar(&auth, "auth-key", nil, "keys to list for proving who asks: [ID=]FILE or [ID=]MULTIKEY")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		keys, _, err := a.Rotation(rotate)
+		keys, _, err := a.Keyring().Rotation(rotate)
 		if err != nil {
 			return err
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -207,7 +207,7 @@ func (a *app) withRecord(ctx context.Context, arg string, how wire.Consistency,
 	if err != nil {
 		return err
 	}
-	c, err := a.ClientThatReads(how)
+	c, err := a.Network().ClientThatReads(how)
 	if err != nil {
 		return err
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -72,7 +72,7 @@ exit code is 3. A passport can move four times.`,
 		if m.signer, err = a.Key(m.keyFile); err != nil {
 			return err
 		}
-		if m.donor, err = a.ClientThatReads(wire.Linearizable); err != nil {
+		if m.donor, err = a.Network().ClientThatReads(wire.Linearizable); err != nil {
 			return err
 		}
 		defer m.donor.Close()
@@ -146,7 +146,7 @@ func (m *mover) findRecipient(ctx context.Context) (err error) {
 func (a *app) registryOf(ctx context.Context, c *client.Client, country registry.Country, url, flag string) (*client.Client,
 	error) {
 	if url != "" {
-		return a.ClientAt(url, flag, client.Options{Timeout: a.Timeout, Retry: a.Retry, Consistency: wire.Linearizable})
+		return a.Network().ClientAt(url, flag, client.Options{Timeout: a.Timeout, Retry: a.Retry, Consistency: wire.Linearizable})
 	}
 	_, err := c.History(ctx, registry.NewID(country, registry.OpIDOf([32]byte{1})), nil, 1) // nobody has this one
 	if next := c.Follow(err); next != nil {

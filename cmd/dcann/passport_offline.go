@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/jws"
@@ -52,7 +52,7 @@ func (a *app) signing(c *cobra.Command) *cobra.Command {
 
 // prepare is operate for --unsigned.
 func (a *app) prepare(ctx context.Context, id registry.ID, next makeNext) error {
-	c, err := a.ClientThatReads(wire.Linearizable)
+	c, err := a.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return err
 	}

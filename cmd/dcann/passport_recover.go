@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -53,7 +53,7 @@ signed stop. The command says which listed keys stay.`,
 }
 
 func (a *app) takeBack(ctx context.Context, arg, keyFile string, undo registry.OpID, rotate []string, listed keyEdit) error {
-	keys, _, err := a.Rotation(rotate)
+	keys, _, err := a.Keyring().Rotation(rotate)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func (a *app) showRecord(ctx context.Context, arg string) error {
 	if err != nil {
 		return err
 	}
-	c, err := a.Client()
+	c, err := a.Network().Client()
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -105,7 +105,7 @@ may find more.`,
 		case one:
 			return a.showRecord(c.Context(), args[0])
 		}
-		node, err := a.Client()
+		node, err := a.Network().Client()
 		if err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func (a *app) resolveDocument(ctx context.Context, did string) error {
 	if id, err := input.ID(did); err == nil { // the node judges all others, such as DID URLs
 		did = string(id)
 	}
-	c, err := a.Client()
+	c, err := a.Network().Client()
 	if err != nil {
 		return err
 	}

@@ -73,7 +73,7 @@ func (a *app) provingWith(ctx context.Context, backoff bool) (p *proving, err er
 		return nil, err
 	}
 	o := resolver.Options{Refresh: -1, Backoff: backoff, Timeout: a.Timeout, Now: a.Now}
-	if o.Transport, err = a.Transport(); err != nil {
+	if o.Transport, err = a.Network().Transport(); err != nil {
 		return nil, err
 	}
 	if p.dir != "" {
@@ -92,7 +92,7 @@ func (p *proving) awaitSeal(ctx context.Context, country registry.Country) bool 
 		ctx, cancel := context.WithTimeout(ctx, sealWait)
 		defer cancel()
 		home, _ := p.trust.Registry(ctx, country)
-		transport, _ := p.Transport()
+		transport, _ := p.Network().Transport()
 		if c, err := client.New(strings.Join(home.Nodes, ","),
 			client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}); err == nil {
 			defer c.Close()

@@ -25,7 +25,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/long"
+	"github.com/dcann/dcann/internal/testkit/long"
 	"github.com/dcann/dcann/node/peer"
 )
 

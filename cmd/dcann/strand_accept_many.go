@@ -64,7 +64,7 @@ func (a *app) acceptMany(ctx context.Context, args []string, flags listFlags, sa
 	if err := s.findColumn(l, column); err != nil {
 		return err
 	}
-	if s.client, err = a.ClientThatReads(wire.Linearizable); err != nil {
+	if s.client, err = a.Network().ClientThatReads(wire.Linearizable); err != nil {
 		return err
 	}
 	defer s.client.Close()

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -68,7 +68,7 @@ func (a *app) readSigned(ctx context.Context, file string) (*registry.Operation,
 }
 
 func (a *app) submit(ctx context.Context, op *registry.Operation) error {
-	c, err := a.ClientThatReads(wire.Linearizable)
+	c, err := a.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return err
 	}

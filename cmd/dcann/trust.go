@@ -56,7 +56,7 @@ func (a *app) logKey(ctx context.Context, keyArg, origin string) (string, error)
 		return "", cli.Usagef("dcann trust needs both --key and --origin, or neither")
 	}
 	if keyArg != "" {
-		text, _, err := a.PublicKey(keyArg)
+		text, _, err := a.Keyring().PublicKey(keyArg)
 		if err != nil {
 			return "", err
 		}
@@ -67,7 +67,7 @@ func (a *app) logKey(ctx context.Context, keyArg, origin string) (string, error)
 		key, err := notary.VerifierKey(origin, public)
 		return key, cli.ConfigError(err)
 	}
-	c, err := a.Client()
+	c, err := a.Network().Client()
 	if err != nil {
 		return "", err
 	}

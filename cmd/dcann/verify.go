@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -40,7 +40,7 @@ pages, one a line. This command checks nothing: dcann verify does.`,
 				return cli.Usagef("--version: %w", err)
 			}
 		}
-		reg, err := a.ClientThatReads(wire.Linearizable)
+		reg, err := a.Network().ClientThatReads(wire.Linearizable)
 		if err != nil {
 			return err
 		}

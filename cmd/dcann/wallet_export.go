@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -63,7 +63,7 @@ The file is a tar.gz that is sealed with age, so other tools open it too.`,
 }
 
 func (a *app) seal(content []byte) ([]byte, error) {
-	passphrase, err := a.NewPassphrase("", false)
+	passphrase, err := a.Keyring().NewPassphrase("", false)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (a *app) importWallet(file string) (v exported, err error) {
 	_, sealed := keyfile.Parse(archive[:min(len(archive), keyfile.MaxBytes)])
 	v = exported{File: file, Wallet: string(a.Wallet), Sealed: errors.Is(sealed, keyfile.ErrSealed)}
 	if v.Sealed {
-		if archive, err = a.Unseal(file, archive); err != nil {
+		if archive, err = a.Keyring().Unseal(file, archive); err != nil {
 			return v, cli.Usage(fmt.Errorf("%s: %w", file, err))
 		}
 	}

@@ -63,7 +63,7 @@ cursor may be of another registry. If not, forget everything and begin with --af
 		if err != nil {
 			return cli.Usagef("--after %v", err)
 		}
-		reg, err := a.Client()
+		reg, err := a.Network().Client()
 		if err != nil {
 			return err
 		}

@@ -92,7 +92,7 @@ func (a *app) watchAnswers(ctx context.Context, args []string, flags watchFlags,
 	case !flags.unverified:
 		return fmt.Errorf("%w, and so does --unverified", err)
 	default:
-		node, err := a.Client()
+		node, err := a.Network().Client()
 		if err != nil {
 			return err
 		}

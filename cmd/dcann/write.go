@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -64,7 +64,7 @@ func (a *app) write(ctx context.Context, e errand) (wallet.Letter, client.Result
 		}
 	}
 	// The new object must build on the newest record, even if an earlier command wrote to another node.
-	c, err := a.ClientThatReads(wire.Linearizable)
+	c, err := a.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}

@@ -1,4 +1,4 @@
-// Example-shop serves the shop of internal/shop, for a company that the registry has accredited (docs/companies.md).
+// Example-shop serves the shop of internal/apps/shop, for a company that the registry has accredited (docs/companies.md).
 package main
 
 import (
@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/shop"
+	"github.com/dcann/dcann/internal/apps/shop"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/wallet"

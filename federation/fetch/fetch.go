@@ -12,7 +12,7 @@ import (
 
 	"code.dny.dev/ssrf"
 
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
 // NewTransport returns a transport that speaks only HTTPS, uses no proxy, and connects only to public

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"syscall"
 
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
 // WithLocalhost returns a transport that reaches http://localhost:PORT itself, and leaves all other addresses to

@@ -13,7 +13,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
 // tunnelTimeout is for the lookup, and for the proxy's connection to one of the addresses.

@@ -10,7 +10,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/plumbing/limit"
 )
 
 // Long answers are compressed for clients that ask for it (RFC 9110, section 12.5.3): batches, histories,

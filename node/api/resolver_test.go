@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -20,7 +21,6 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // border is two registries that trust each other, and a resolver for both.

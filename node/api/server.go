@@ -10,7 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	listener "github.com/dcann/dcann/internal/service"
+	listener "github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/newer"
+	"github.com/dcann/dcann/internal/plumbing/newer"
 )
 
 // The limits of the format, for writers and readers.

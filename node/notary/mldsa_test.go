@@ -12,8 +12,8 @@ import (
 	formats "github.com/transparency-dev/formats/note"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // The witness has no monitoring page, and signs with the library that other witnesses use.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/dcann/dcann/internal/newer"
+	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 )

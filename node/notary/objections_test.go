@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {

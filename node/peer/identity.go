@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
 // identity is a node's certificate and the authorities that it trusts. It never changes.

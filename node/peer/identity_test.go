@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
 func TestOpenRefuses(t *testing.T) {

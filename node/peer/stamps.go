@@ -3,7 +3,7 @@ package peer
 import (
 	"crypto/tls"
 
-	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
 // Stamps remembers the contents of some files, to tell when one changes. Not safe for concurrent use.

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/explorer"
-	"github.com/dcann/dcann/internal/limit"
+	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"

@@ -27,7 +27,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/zonewatch"
+	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"

@@ -16,8 +16,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/resolver"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestOnlyOldAnswersAreSweptAndAFullDiskTakesNothing(t *testing.T) {

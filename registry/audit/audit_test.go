@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func trustIn(r *rogue.Registry) *proof.Trust {

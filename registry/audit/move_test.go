@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/merkle"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestWhatLeavesShowOfAMove(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // FuzzDetach reads what anybody can post to a registry.

@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/company"
-	"github.com/dcann/dcann/scripts/gatetest"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestAskReadAppendAndBeRevoked(t *testing.T) {

@@ -4,13 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
-	"github.com/dcann/dcann/scripts/gatetest"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestLinks(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {

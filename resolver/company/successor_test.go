@@ -10,12 +10,12 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/company"
-	"github.com/dcann/dcann/scripts/gatetest"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestTheShopReadsOnAfterAChangeOfVault(t *testing.T) {

@@ -22,13 +22,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 	"github.com/dcann/dcann/resolver/gate/upstream"
-	"github.com/dcann/dcann/scripts/gatetest"
 )
 
 // These benchmarks count for themselves: run them with -benchtime 1x. docs/performance.md has their results.

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -17,8 +19,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/scripts/gatetest"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // auditedWay is the way from a gate to the registry. It adds an auditor's cosignature to each bundle. Once it has a

@@ -13,13 +13,13 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
-	"github.com/dcann/dcann/scripts/gatetest"
 )
 
 func TestAPlaceFromWaitingToDeleted(t *testing.T) {

@@ -20,11 +20,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/scripts/gatetest"
 )
 
 // rule is a case of testdata/rules.json: what differs from a good deposit, assertion or request, and the answer

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/scripts/gatetest"
 )
 
 // scene is a vault, a shop, and Alice with her purchases in that vault.

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
-	"github.com/dcann/dcann/internal/storagetest"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/long"
+	"github.com/dcann/dcann/internal/testkit/long"
 	"github.com/dcann/dcann/scripts/chaos/check"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
 )

@@ -58,8 +58,10 @@ func exports(t *testing.T, file string) []string {
 
 // reopenWishes seals wishes with the page and the client of one tree, and opens them with those of another.
 const reopenWishes = `
+import { existsSync } from 'node:fs';
+const walletOf = (tree) => ['/internal/apps/webwallet', '/internal/webwallet'].map((dir) => tree + dir).find(existsSync);
 const [old, now] = await Promise.all(process.argv.slice(1).map(async (tree) => ({
-  ...await import(tree + '/internal/webwallet/page/model/wishes.js'),
+  ...await import(walletOf(tree) + '/page/model/wishes.js'),
   ...await (await import(tree + '/registry/client/js/index.js')).deriveDeviceKeys(new Uint8Array(32).fill(7)),
 })));
 console.log(JSON.stringify(await now.unseal(now.decoys, await old.seal(old.decoys, [{ text: 'a bicycle' }]))));`

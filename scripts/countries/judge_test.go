@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 func TestTheJudgeFindsEachSortOfWrongAnswer(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	tlogproof "github.com/transparency-dev/formats/proof"
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // liar stands in front of the nodes of a country, and has the key of its log.

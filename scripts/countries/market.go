@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
@@ -20,7 +21,6 @@ import (
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/company"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 const (

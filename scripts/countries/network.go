@@ -17,11 +17,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // network is the directory, the cables and the processes of a run. Each process has a place of its own in the

@@ -10,12 +10,12 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // This file has the routine events. Each is done with the commands of the runbook.

@@ -3,7 +3,7 @@ package main
 import (
 	"time"
 
-	"github.com/dcann/dcann/scripts/lies/rogue"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
 // lie is one drill.

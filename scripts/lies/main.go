@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dcann/dcann/scripts/lies/rogue"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
 func main() {

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/scripts/lies/rogue"
 )
 
 // stage is one drill's world: the rogue's node, and the real programs of all others.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
-	"github.com/dcann/dcann/internal/storagetest"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
 var must = storagetest.Must

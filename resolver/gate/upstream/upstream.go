@@ -19,7 +19,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 

@@ -15,7 +15,7 @@ const mediaTypes = { '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.
  */
 function fileOf(path) {
   if (path.startsWith('/registry/client/js/')) return join(repository, path);
-  if (path.startsWith('/page/')) return join(repository, 'internal/webwallet', path);
+  if (path.startsWith('/page/')) return join(repository, 'internal/apps/webwallet', path);
   if (path === '/') return fileOf('/page/index.html');
 }
 

@@ -20,10 +20,10 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/internal/attest"
-	"github.com/dcann/dcann/internal/attestor"
-	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/apps/attestor"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -172,7 +172,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 }
 
 func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
-	transport, err := env.Session.Transport()
+	transport, err := env.Session.Network().Transport()
 	if err != nil {
 		return nil, err
 	}

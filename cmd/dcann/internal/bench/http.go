@@ -31,7 +31,7 @@ func parseHost(a *cli.Session, base string) (host, error) {
 	}
 	t := host{address: u.Host, host: u.Host}
 	if u.Scheme == "https" {
-		if t.tls, err = a.TLS(); err != nil {
+		if t.tls, err = a.Network().TLS(); err != nil {
 			return host{}, err
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/compare"
+	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -70,11 +70,11 @@ type members struct {
 }
 
 func newMembers(ctx context.Context, a *cli.Session, coalition string, providers []string) (*members, error) {
-	c, err := a.Client()
+	c, err := a.Network().Client()
 	if err != nil {
 		return nil, err
 	}
-	about, err := a.Describe(ctx)
+	about, err := a.Network().Describe(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +91,7 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 		if err != nil {
 			return nil, err
 		}
-		transport, err := a.GateTransport(id, id, false)
+		transport, err := a.Network().GateTransport(id, id, false)
 		if err != nil {
 			return nil, err
 		}

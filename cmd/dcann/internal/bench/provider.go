@@ -44,7 +44,7 @@ func (f *peopleFlags) people(ctx context.Context, a *cli.Session, t host) (*popu
 	if f.provider != "" && f.country != "" {
 		return p, nil // the target may be a reference server, which could not answer
 	}
-	c, err := a.ClientWith(client.Options{})
+	c, err := a.Network().ClientWith(client.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (f *peopleFlags) accredit(ctx context.Context, a *cli.Session, c *client.Cl
 	if f.accreditation == "" || active {
 		return nil
 	}
-	key, err := a.Key(f.accreditation)
+	key, err := a.Keyring().Key(f.accreditation)
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	c, err := f.app.ClientWith(client.Options{Retry: time.Minute})
+	c, err := f.app.Network().ClientWith(client.Options{Retry: time.Minute})
 	if err != nil {
 		return 0, err
 	}

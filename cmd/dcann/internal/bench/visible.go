@@ -102,7 +102,7 @@ provider accepted, until it shows the endpoint no more, or again.`,
 			if v.nodes, err = newTargets(a, nodes); err != nil {
 				return err
 			}
-			if v.key, err = a.Key(key); err != nil {
+			if v.key, err = a.Keyring().Key(key); err != nil {
 				return err
 			}
 			known, err := readBenchIDs(ids)
@@ -139,7 +139,7 @@ func (v *visibility) find(ctx context.Context, a *cli.Session, key string) error
 	if err != nil {
 		return err
 	}
-	if v.sender, err = a.ClientWith(client.Options{}); err != nil {
+	if v.sender, err = a.Network().ClientWith(client.Options{}); err != nil {
 		return err
 	}
 	record, err := v.sender.Record(ctx, people.provider)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
 // Interactive reports whether standard input is a terminal, where a person can be asked.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -49,25 +49,25 @@ func PeekKey(path string) (KeyFile, error) {
 }
 
 // OpenKey is PeekKey that also unseals. A run unseals each key once. It is not safe for concurrent use.
-func (s *Session) OpenKey(path string) (KeyFile, error) {
+func (ring *Keyring) OpenKey(path string) (KeyFile, error) {
 	k, err := PeekKey(path)
 	if err != nil {
 		return k, err
 	}
-	return s.Unsealed(k)
+	return ring.Unsealed(k)
 }
 
 // Unsealed is the second half of OpenKey.
-func (s *Session) Unsealed(k KeyFile) (KeyFile, error) {
+func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 	if k.Plain != nil {
 		return k, nil
 	}
-	opened, known := s.unsealed[string(k.saved)]
+	opened, known := ring.unsealed[string(k.saved)]
 	if !known {
-		if opened.plain, opened.err = s.Unseal(k.Path, k.saved); s.unsealed == nil {
-			s.unsealed = map[string]unsealing{}
+		if opened.plain, opened.err = ring.Unseal(k.Path, k.saved); ring.unsealed == nil {
+			ring.unsealed = map[string]unsealing{}
 		}
-		s.unsealed[string(k.saved)] = opened
+		ring.unsealed[string(k.saved)] = opened
 	}
 	err := opened.err
 	if k.Plain = opened.plain; err == nil {
@@ -86,8 +86,8 @@ type unsealing struct {
 }
 
 // ReadKey is OpenKey for a key that is to sign.
-func (s *Session) ReadKey(path string) (jws.PrivateKey, error) {
-	k, err := s.OpenKey(path)
+func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
+	k, err := ring.OpenKey(path)
 	switch {
 	case err != nil:
 		return jws.PrivateKey{}, err

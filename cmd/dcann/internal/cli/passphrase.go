@@ -13,8 +13,8 @@ import (
 	"golang.org/x/term"
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/keyfile"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
 )
 
 // PassphraseVariable holds the passphrase of sealed keys. No flag does: other users can see a command line.
@@ -27,26 +27,26 @@ var errNoPassphrase = errors.New("there is no terminal to ask for the passphrase
 	PassphraseVariable)
 
 // Unseal is keyfile.Unseal for the file at path. It tries the passphrase that is known, and asks only if none was given.
-func (s *Session) Unseal(path string, file []byte) (plain []byte, err error) {
-	given, err := s.givenPassphrase()
+func (ring *Keyring) Unseal(path string, file []byte) (plain []byte, err error) {
+	given, err := ring.givenPassphrase()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", keyfile.ErrSealed, err)
 	}
-	if s.passphrase != "" {
-		if plain, err = unsealTyped(file, s.passphrase); given || !errors.Is(err, keyfile.ErrPassphrase) {
+	if ring.passphrase != "" {
+		if plain, err = unsealTyped(file, ring.passphrase); given || !errors.Is(err, keyfile.ErrPassphrase) {
 			return plain, err
 		}
 	}
 	for tries := 3; ; tries-- {
-		typed, err := s.askSecret("Passphrase of " + path)
+		typed, err := ring.askSecret("Passphrase of " + path)
 		if err != nil {
 			return nil, fmt.Errorf("%w, and %w", keyfile.ErrSealed, err)
 		}
 		if plain, err = unsealTyped(file, typed); tries == 1 || !errors.Is(err, keyfile.ErrPassphrase) {
-			s.passphrase = typed
+			ring.passphrase = typed
 			return plain, err
 		}
-		s.Say("%v", err)
+		ring.session.Say("%v", err)
 	}
 }
 
@@ -62,13 +62,13 @@ func unsealTyped(file []byte, passphrase string) ([]byte, error) {
 }
 
 // givenPassphrase takes the passphrase from --passphrase-file or the environment, if there is one.
-func (s *Session) givenPassphrase() (given bool, err error) {
-	if s.passphrase == "" && s.PassphraseFile != "" {
-		s.passphrase, err = readPassphrase(s.PassphraseFile)
-	} else if s.passphrase == "" {
-		s.passphrase = s.Env[PassphraseVariable]
+func (ring *Keyring) givenPassphrase() (given bool, err error) {
+	if ring.passphrase == "" && ring.session.PassphraseFile != "" {
+		ring.passphrase, err = readPassphrase(ring.session.PassphraseFile)
+	} else if ring.passphrase == "" {
+		ring.passphrase = ring.session.Env[PassphraseVariable]
 	}
-	return s.PassphraseFile != "" || s.Env[PassphraseVariable] != "", err
+	return ring.session.PassphraseFile != "" || ring.session.Env[PassphraseVariable] != "", err
 }
 
 // readPassphrase returns the first line of a file. Its spaces count.
@@ -91,14 +91,14 @@ func readPassphrase(path string) (string, error) {
 
 // NewPassphrase returns the passphrase to seal a key with: that of file if it is not empty, else the given one unless
 // ask is set, else one that is typed twice. Its errors are usage errors.
-func (s *Session) NewPassphrase(file string, ask bool) (passphrase string, err error) {
+func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, err error) {
 	given := false
 	if file != "" {
 		passphrase, err = readPassphrase(file)
-	} else if given, err = s.givenPassphrase(); given && !ask {
-		passphrase = s.passphrase
+	} else if given, err = ring.givenPassphrase(); given && !ask {
+		passphrase = ring.passphrase
 	} else if err == nil {
-		passphrase, err = s.askTwice()
+		passphrase, err = ring.askTwice()
 	}
 	if ask && errors.Is(err, errNoPassphrase) {
 		err = errors.New("it is sealed already: to change its passphrase, give --new-passphrase-file")
@@ -109,15 +109,15 @@ func (s *Session) NewPassphrase(file string, ask bool) (passphrase string, err e
 	return passphrase, nil
 }
 
-func (s *Session) askTwice() (string, error) {
-	first, err := s.askSecret("New passphrase")
+func (ring *Keyring) askTwice() (string, error) {
+	first, err := ring.askSecret("New passphrase")
 	if err != nil {
 		return "", err
 	}
 	if first == "" {
 		return "", errors.New("the passphrase is empty: nothing was done")
 	}
-	second, err := s.askSecret("The same again")
+	second, err := ring.askSecret("The same again")
 	if err == nil && second != first {
 		err = errors.New("the two passphrases differ: nothing was done")
 	}
@@ -133,11 +133,11 @@ func openTerminal() (*os.File, error) {
 
 // askSecret reads a line from the terminal without showing it. If standard input is a pipe, a person who sees standard
 // error is asked all the same.
-func (s *Session) askSecret(prompt string) (string, error) {
-	terminal, _ := s.Stdin.(*os.File)
-	if !s.Interactive() {
+func (ring *Keyring) askSecret(prompt string) (string, error) {
+	terminal, _ := ring.session.Stdin.(*os.File)
+	if !ring.session.Interactive() {
 		var err error
-		if !isTerminal(s.Stderr) {
+		if !isTerminal(ring.session.Stderr) {
 			return "", errNoPassphrase
 		} else if terminal, err = openTerminal(); err != nil {
 			return "", errNoPassphrase
@@ -151,9 +151,9 @@ func (s *Session) askSecret(prompt string) (string, error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	fmt.Fprintf(s.Stderr, "%s: ", Visible(prompt))
+	fmt.Fprintf(ring.session.Stderr, "%s: ", Visible(prompt))
 	typed, err := unlessDone(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
-	fmt.Fprintln(s.Stderr)
+	fmt.Fprintln(ring.session.Stderr)
 	if err != nil {
 		_ = term.Restore(fd, before) // an interrupted read has left the echo off
 		return "", errors.New("no passphrase was typed")

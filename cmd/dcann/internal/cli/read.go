@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
 // ReadText reads a text file that a person may have saved, as input.ReadFile does. Its errors are usage errors.

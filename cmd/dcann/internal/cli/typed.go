@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
 // Set sets a flag to a value as a person has typed it: on the command line, in the environment or in a file. The

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -51,7 +51,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	c.Sources, c.Now, c.Timeout = z.places, s.Now, min(s.Timeout, federation.DefaultTimeout)
 	c.ProxyAll = s.ProxyAll
 	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err == nil {
-		c.TLS, err = s.TLS()
+		c.TLS, err = s.Network().TLS()
 	}
 	return c, err
 }

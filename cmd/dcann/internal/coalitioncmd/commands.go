@@ -15,8 +15,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
-	"github.com/dcann/dcann/internal/coalition"
-	"github.com/dcann/dcann/internal/compare"
+	"github.com/dcann/dcann/internal/apps/coalition"
+	"github.com/dcann/dcann/internal/protocols/compare"
 )
 
 // The calls at the operator's socket.

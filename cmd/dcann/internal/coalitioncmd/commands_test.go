@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/coalition"
+	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/registry"
 )
 

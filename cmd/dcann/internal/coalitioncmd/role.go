@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/internal/coalition"
-	"github.com/dcann/dcann/internal/compare"
-	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/newer"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/apps/coalition"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -121,9 +121,9 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 }
 
 func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
-	transport, err := env.Session.Transport()
+	transport, err := env.Session.Network().Transport()
 	if !r.private { // package company adds localhost, where both parties are of test countries
-		transport, err = env.Session.GuardedTransport()
+		transport, err = env.Session.Network().GuardedTransport()
 	}
 	if err != nil {
 		return nil, err

@@ -56,7 +56,7 @@ const maxAnswer = 1 << 20
 // newStory begins a story in a new directory under data, where earlier stories may have theirs.
 func newStory(session *cli.Session, nodes *fleet, data string) (*story, error) {
 	s := &story{out: session.Stdout, fleet: nodes, country: node.DefaultDevCountry, now: session.Now, keys: map[string]jws.PrivateKey{}, http: http.Client{Timeout: 10 * time.Second}}
-	accreditation, err := session.Key(filepath.Join(nodes.dir, node.AccreditationFile))
+	accreditation, err := session.Keyring().Key(filepath.Join(nodes.dir, node.AccreditationFile))
 	if err != nil {
 		return nil, err
 	}

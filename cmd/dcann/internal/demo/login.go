@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/attest"
+	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry/jws"
 )
 

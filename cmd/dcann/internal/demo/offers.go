@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dcann/dcann/internal/shop"
+	"github.com/dcann/dcann/internal/apps/shop"
 )
 
 // aliceAcceptsOffer waits for the offer, because the wallet's host collects it in its own time.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/shop"
+	"github.com/dcann/dcann/internal/apps/shop"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"

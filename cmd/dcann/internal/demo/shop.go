@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/shop"
+	"github.com/dcann/dcann/internal/apps/shop"
 	"github.com/dcann/dcann/registry/grant"
 )
 

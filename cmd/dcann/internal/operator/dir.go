@@ -16,10 +16,10 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
-	"github.com/dcann/dcann/internal/input"
-	"github.com/dcann/dcann/internal/keyfile"
-	"github.com/dcann/dcann/internal/outbound"
-	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/files"
@@ -170,7 +170,7 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 		return d, nil, err
 	}
 	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrSealed) {
-		if key, err = a.Unseal(authorityKeyFile, key); err != nil {
+		if key, err = a.Keyring().Unseal(authorityKeyFile, key); err != nil {
 			return d, nil, cli.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/proof"

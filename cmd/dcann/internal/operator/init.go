@@ -136,7 +136,7 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 		a.Say("%d nodes that vote go on without %d of them, as %d would: an odd number is better", n, n/2-1, n-1)
 	}
 	err := d.found(a, i.country, i.policyFile, func(p *registry.Policy) error {
-		more, _, err := a.Rotation(i.parts.accreditation)
+		more, _, err := a.Keyring().Rotation(i.parts.accreditation)
 		if err != nil {
 			return err
 		}

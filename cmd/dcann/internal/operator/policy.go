@@ -61,7 +61,7 @@ func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet
 		}
 	}
 	if f.Changed("service") {
-		keys, _, err := a.Rotation(o.service)
+		keys, _, err := a.Keyring().Rotation(o.service)
 		if err != nil {
 			return err
 		}
@@ -123,11 +123,11 @@ key away from the nodes: its holder decides which organisations can be trusted.`
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	parts.add(f)
 	c.RunE = func(*cobra.Command, []string) error {
-		key, err := a.Key(keyFile)
+		key, err := a.Keyring().Key(keyFile)
 		if err != nil {
 			return err
 		}
-		more, _, err := a.Rotation(parts.accreditation)
+		more, _, err := a.Keyring().Rotation(parts.accreditation)
 		if err != nil {
 			return err
 		}
@@ -163,11 +163,11 @@ place of all accreditation keys: name the keys that stay, too.`,
 	parts.add(f)
 	f.Lookup("accreditation").Usage = "all accreditation keys from now on: key files or Multikeys"
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		key, err := a.Key(keyFile)
+		key, err := a.Keyring().Key(keyFile)
 		if err != nil {
 			return err
 		}
-		who, err := a.Describe(c.Context())
+		who, err := a.Network().Describe(c.Context())
 		if err != nil {
 			return err
 		}
@@ -179,7 +179,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 		}
 		p.Version++
 		if f.Changed("accreditation") {
-			if p.Accreditation, _, err = a.Rotation(parts.accreditation); err != nil {
+			if p.Accreditation, _, err = a.Keyring().Rotation(parts.accreditation); err != nil {
 				return err
 			}
 		}

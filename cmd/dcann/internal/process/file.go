@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
 // Configure sets the flags that the command line did not set: first from the environment, then from the YAML

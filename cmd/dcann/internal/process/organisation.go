@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -45,7 +45,7 @@ func ReadSignKey(a *cli.Session, setting string) (id string, key jws.PrivateKey,
 	if !named {
 		id, file = "", setting
 	}
-	if key, err = a.ReadKey(file); err != nil {
+	if key, err = a.Keyring().ReadKey(file); err != nil {
 		err = cli.Usage(fmt.Errorf("--sign-key: %w", err))
 	}
 	return id, key, err

@@ -17,7 +17,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/zonewatch"
+	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
@@ -83,7 +83,7 @@ func (s *RegistrySettings) Open(a *cli.Session, data string, metrics prometheus.
 	if err != nil {
 		return nil, err
 	}
-	transport, err := a.Transport()
+	transport, err := a.Network().Transport()
 	if err != nil {
 		return nil, err
 	}

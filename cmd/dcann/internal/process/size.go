@@ -3,7 +3,7 @@ package process
 import (
 	"strconv"
 
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
 // Size is the value of a flag that takes a number of bytes, such as 512MiB.

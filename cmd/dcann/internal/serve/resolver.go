@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry/proof"
@@ -115,7 +115,7 @@ func (s *resolverSettings) readTrust(a *cli.Session) (err error) {
 		return cli.Usagef("--trust and --registry: %w", err)
 	}
 	c.Zone.Now = a.Now
-	c.Zone.TLS, err = a.TLS()
+	c.Zone.TLS, err = a.Network().TLS()
 	return err
 }
 

@@ -135,7 +135,7 @@ func prepare(ctx context.Context, a *cli.Session, c *node.Config) error {
 // readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.
 func readCheckpointKey(a *cli.Session, c *node.Config) (err error) {
 	if c.CheckpointKey != "" {
-		if c.CheckpointSigner, err = a.ReadKey(c.CheckpointKey); err != nil {
+		if c.CheckpointSigner, err = a.Keyring().ReadKey(c.CheckpointKey); err != nil {
 			return cli.Usagef("checkpoint-key: %w", err)
 		}
 	}

@@ -22,8 +22,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/internal/offers"
-	"github.com/dcann/dcann/internal/webwallet"
+	"github.com/dcann/dcann/internal/apps/webwallet"
+	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/node/resolving"
 )
 
@@ -99,7 +99,7 @@ Settings come from flags, then from DCANN_* variables, then from the YAML file o
 func (s *walletSettings) serve(ctx context.Context, a *cli.Session) error {
 	signal.Ignore(syscall.SIGHUP) // operators send it after a new certificate, which the server notices by itself
 	var host *webwallet.Host
-	guarded, err := a.GuardedTransport()
+	guarded, err := a.Network().GuardedTransport()
 	if err != nil {
 		return err
 	}

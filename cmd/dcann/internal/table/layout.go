@@ -13,7 +13,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 )
 
 // sampler has the beginning of a file.

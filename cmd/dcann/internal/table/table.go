@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 )
 

@@ -113,7 +113,7 @@ func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*cli
 }
 
 func (a *auditing) run(parent context.Context, trust *proof.Trust, urls string) error {
-	transport, err := a.Transport()
+	transport, err := a.Network().Transport()
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/internal/service"
+	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -52,7 +52,7 @@ func (p *post) addFlags(f *pflag.FlagSet, address string) {
 }
 
 func (p *post) cosigner() (*witness.Cosigner, error) {
-	key, err := p.Key(p.key)
+	key, err := p.Keyring().Key(p.key)
 	if err != nil {
 		return nil, err
 	}

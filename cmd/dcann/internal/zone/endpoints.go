@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/fetch"
-	"github.com/dcann/dcann/internal/pemfile"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -60,7 +60,7 @@ const tryWait = 3 * time.Second
 
 // tryEndpoints asks each endpoint whose it is, and says what is wrong. It refuses nothing: the nodes may start later.
 func tryEndpoints(ctx context.Context, s *cli.Session, entry federation.Country) error {
-	if _, err := s.TLS(); err != nil {
+	if _, err := s.Network().TLS(); err != nil {
 		return err
 	}
 	errs := make([]error, len(entry.Endpoints))
@@ -120,7 +120,7 @@ func isGuarded(ctx context.Context, url string) bool {
 }
 
 func describe(ctx context.Context, s *cli.Session, url string) (wire.Registry, error) {
-	c, err := s.ClientAt(url, "--endpoint", client.Options{Timeout: tryWait})
+	c, err := s.Network().ClientAt(url, "--endpoint", client.Options{Timeout: tryWait})
 	if err != nil {
 		return wire.Registry{}, err
 	}

@@ -113,8 +113,8 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 		}
 		entry.Code, entry.Accreditation = policy.Country, policy.Accreditation
 	} else {
-		who, err := s.Describe(ctx)
-		key, _, wrong := s.PublicKey(successor)
+		who, err := s.Network().Describe(ctx)
+		key, _, wrong := s.Keyring().PublicKey(successor)
 		if err = cmp.Or(wrong, err); err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 		}
 		entry.Code, entry.Accreditation, log.Successor, epoch = who.Country, []jws.Multikey{key}, key, who.Incarnation.Number
 	}
-	signer, err := s.Key(voter.CheckpointKey)
+	signer, err := s.Keyring().Key(voter.CheckpointKey)
 	if err == nil {
 		log.Key, err = notary.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/service"
-	"github.com/dcann/dcann/internal/zonewatch"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -72,7 +72,7 @@ older backup, it signs nothing, and says so. With --http it serves the zone at /
 }
 
 func (k *keeper) run(ctx context.Context) error {
-	key, err := k.Key(k.key)
+	key, err := k.Keyring().Key(k.key)
 	for _, path := range []*string{&k.dir, &k.service.Data, &key.File} {
 		if err == nil {
 			*path, err = filepath.Abs(*path)

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/input"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -156,7 +156,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 	}
 	for _, member := range c.members {
 		name, key, _ := strings.Cut(member, "=")
-		if p.Board.Members[name], _, err = c.PublicKey(key); err != nil {
+		if p.Board.Members[name], _, err = c.Keyring().PublicKey(key); err != nil {
 			return fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
 		}
 	}
@@ -164,7 +164,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 		p.Board.Threshold = c.threshold
 	}
 	if c.online != "" {
-		p.Board.Online, _, err = c.PublicKey(c.online)
+		p.Board.Online, _, err = c.Keyring().PublicKey(c.online)
 	}
 	return err
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/outbound"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
 )
@@ -155,7 +155,7 @@ place of --zone. It asks no registry and remembers nothing, so it cannot see a r
 		if err != nil {
 			return err
 		}
-		transport, _ := s.Transport() // Config has read the same settings
+		transport, _ := s.Network().Transport() // Config has read the same settings
 		ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(s.Timeout, time.Minute))
 		defer cancel()
 		var all []*federation.Zone

@@ -123,7 +123,7 @@ func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 }
 
 func sign(s *cli.Session, p *board.Proposal, base *federation.Zone, keyName, path string, instead bool) error {
-	key, err := s.Key(keyName)
+	key, err := s.Keyring().Key(keyName)
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ it again. If the proposal has a new online key, give that one, and restart dcann
 		if err != nil {
 			return err
 		}
-		online, err := s.Key(key)
+		online, err := s.Keyring().Key(key)
 		if err != nil {
 			return err
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/dcann/dcann/internal/storagetest"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 

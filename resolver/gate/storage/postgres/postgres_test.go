@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dcann/dcann/internal/storagetest"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 

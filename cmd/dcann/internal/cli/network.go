@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Network makes the clients and transports of one run, as --registry, --ca, --insecure and --proxy-all say.
+type Network struct {
+	session *Session
+	tls     *tls.Config // the result of TLS; nil before its first call
+}
+
+// Client makes a client of the registry that --registry names.
+func (n *Network) Client() (*client.Client, error) { return n.ClientThatReads("") }
+
+// ClientThatReads makes a client whose reads have this consistency. An empty one means the registry's
+// default.
+func (n *Network) ClientThatReads(how wire.Consistency) (*client.Client, error) {
+	return n.ClientWith(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how})
+}
+
+// ClientWith makes a client with these options. It adds the transport and the user agent.
+func (n *Network) ClientWith(o client.Options) (*client.Client, error) {
+	return n.ClientAt(n.session.Registry, "--registry", o)
+}
+
+// ClientAt is ClientWith for the URL in another flag. The client follows a registry to other countries. Only
+// a registry on this machine may refer to an address that is not public, or not https.
+func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client, error) {
+	t, err := n.Transport()
+	if err != nil {
+		return nil, err
+	}
+	o.Transport, o.UserAgent = t, "dcann/"+n.session.Version
+	if o.Abroad = t; slices.ContainsFunc(strings.Split(base, ","), isRemote) {
+		if o.Abroad, err = n.GuardedTransport(); err != nil {
+			return nil, err
+		}
+	}
+	c, err := client.New(base, o)
+	if err != nil {
+		return nil, Usage(fmt.Errorf("%s: %w", flag, err))
+	}
+	return c, nil
+}
+
+func isRemote(base string) bool {
+	u, err := url.Parse(base)
+	return err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
+}
+
+// Describe fetches the registry's description of itself: its country, its policy, and what else is in force.
+func (n *Network) Describe(ctx context.Context) (wire.Registry, error) {
+	c, err := n.Client()
+	if err != nil {
+		return wire.Registry{}, err
+	}
+	defer c.Close()
+	return c.Registry(ctx)
+}

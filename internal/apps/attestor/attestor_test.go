@@ -1,0 +1,296 @@
+package attestor_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/internal/apps/attestor"
+	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver"
+)
+
+func TestALoginOnLoopback(t *testing.T) {
+	s := newScene(t)
+	a, err := s.client.LogIn(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
+		back := s.open(address)
+		s.open(strings.Replace(back, "state=", "state=x", 1)) // does not end the wait
+		s.open(back)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	telecom := resolver.Party(s.Resolver().Find(t.Context(), string(s.telecom.ID), resolver.Query{RecordOnly: true}))
+	want := grant.Attested{Iss: s.telecom.ID, Sub: s.alice.ID, Kind: grant.LinkMobile, Assurance: grant.AssuranceHigh, Iat: a.Iat,
+		Exp: a.Iat + 30*86400, Claims: map[string]any{"phone_number": "+33612345678"}}
+	if err := a.Verify(telecom, s.alice.ID, s.Now()); err != nil || !reflect.DeepEqual(a.Attested, want) {
+		t.Errorf("%+v: %v", a.Attested, err)
+	}
+	l := s.client.Begin(s.alice.ID, grant.LinkMobile, wallet)
+	for _, name := range []string{"iss", "state"} {
+		answer := query(s.open(l.URL))
+		answer.Set(name, "https://other.example/")
+		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, registry.Forbidden) {
+			t.Errorf("the wallet takes an answer with another %s: %v", name, err)
+		}
+	}
+	if _, err := attest.Discover(t.Context(), s.alice.ID, s.telecom.Domain, s.Transport); !errors.Is(err, registry.NotFound) {
+		t.Errorf("another has registered the attestor's domain: %v", err)
+	}
+	s.telecom.Accredit(registry.OrgSuspended, 1)
+	s.server.Refresh(t.Context())
+	if back := s.open(l.URL); back != "" || s.server.NotReady() == nil {
+		t.Errorf("a suspended attestor sends her to %s", back)
+	}
+}
+
+func TestWrongRequestsOfAWallet(t *testing.T) {
+	s := newScene(t)
+	for change, want := range map[string]string{
+		"redirect_uri=https://evil.example/":                           "",
+		"redirect_uri=https://wallet.example/x":                        "",
+		"redirect_uri=https://wallet.example.evil.example/":            "",
+		"redirect_uri=http://localhost.evil.example/":                  "",
+		"redirect_uri=http://localhost@evil.example/":                  "",
+		"redirect_uri=http://evil.example%5C.localhost/":               "",
+		"redirect_uri=http://127.0.0.1:1/%23x":                         "",
+		"redirect_uri=" + wallet + "&redirect_uri=http://127.0.0.1:1/": "",
+		"state=":                                   "",
+		"state=%0A":                                "",
+		"redirect_uri=http://w.localhost:1/?a=b":   "http://w.localhost:1/?a=b&code=",
+		"response_mode=fragment":                   wallet + "#code=",
+		"response_mode=form_post":                  wallet + "?error=invalid_request",
+		"response_type=token":                      wallet + "?error=unsupported_response_type",
+		"code_challenge=":                          wallet + "?error=invalid_request",
+		"code_challenge_method=plain":              wallet + "?error=invalid_request",
+		"client_id=alice":                          wallet + "?error=invalid_request",
+		"scope=urn:dcann:link:bank":                wallet + "?error=invalid_scope",
+		"scope=urn:dcann:link:mobile&scope=openid": wallet + "?error=invalid_request",
+	} {
+		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
+		maps.Copy(q, rogue.Must(url.ParseQuery(change)))
+		got := s.open(s.origin + attest.PathAuthorize + "?" + q.Encode())
+		if !strings.HasPrefix(got, want) || want == "" && got != "" {
+			t.Errorf("%s: she is sent to %q, expected %q", change, got, want)
+		}
+	}
+}
+
+func TestWrongAnswersOfTheProvider(t *testing.T) {
+	s := newScene(t)
+	begin := func() string { return s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL }
+	for _, c := range []struct {
+		claims map[string]any
+		answer url.Values
+		want   string // the error, or "" for a page
+	}{
+		{answer: url.Values{"state": {"other"}}},
+		{answer: url.Values{"iss": {"https://other.example"}}, want: "server_error"},
+		{answer: url.Values{"error": {"access_denied"}}, want: "access_denied"},
+		{claims: map[string]any{"nonce": "other"}, want: "server_error"},
+		{claims: map[string]any{"iss": "https://other.example"}, want: "server_error"},
+		{claims: map[string]any{"aud": "other"}, want: "server_error"},
+		{claims: map[string]any{"exp": 1}, want: "server_error"},
+		{claims: map[string]any{"sub": ""}, want: "server_error"},
+		{claims: map[string]any{"auth_time": nil}, want: "server_error"},
+		{claims: map[string]any{"auth_time": s.Now().Unix() - 120}, want: "server_error"},
+		{claims: map[string]any{"msisdn_verified": false}, want: "invalid_scope"},
+		{claims: map[string]any{"phone_number_verified": "false"}, want: "invalid_scope"},
+		{claims: map[string]any{"acr": "weak"}, want: "access_denied"},
+		{claims: map[string]any{"msisdn": "none"}, want: "invalid_scope"},
+	} {
+		s.provider.set(c.claims, c.answer)
+		if got := query(s.open(begin())); got.Get("error") != c.want || got.Has("code") {
+			t.Errorf("%v %v: the wallet gets %v", c.claims, c.answer, got)
+		}
+	}
+	s.provider.set(map[string]any{"phone_number": "+33639980123", "phone_number_verified": false}, nil)
+	if got := query(s.open(begin())); !got.Has("code") {
+		t.Errorf("another number is unverified, and the wallet gets %v", got)
+	}
+	s.provider.set(nil, nil)
+
+	// Somebody logs in as far as the callback, and sends that link to another browser, or opens it too late.
+	his := s.browser()
+	his.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
+		if strings.HasPrefix(r.URL.String(), s.provider.issuer) {
+			return nil
+		}
+		return http.ErrUseLastResponse
+	}
+	sentTo := func(address string) string {
+		answer := rogue.Must(his.Get(address))
+		answer.Body.Close()
+		return answer.Header.Get("Location")
+	}
+	callback := sentTo(begin())
+	if got := s.open(callback); got != "" || !strings.Contains(callback, attest.PathCallback) {
+		t.Errorf("%s sends another browser to %s", callback, got)
+	}
+	s.pass(16 * time.Minute)
+	if got := sentTo(callback); got != "" {
+		t.Errorf("an old login goes on to %s", got)
+	}
+	s.provider.mu.Lock()
+	s.provider.key = newKey()
+	s.provider.mu.Unlock()
+	if got := query(s.open(begin())); got.Get("error") != "server_error" {
+		t.Errorf("after an ID token of another key, the wallet gets %v", got)
+	}
+}
+
+func TestWrongCallsForTheAttestation(t *testing.T) {
+	s := newScene(t)
+	bob, verifier, issuer := s.Passport(), oauth2.GenerateVerifier(), s.origin+attest.PathIssuer
+	assertion := func(by grant.Signer, aud string) string { return rogue.Must(grant.Assert(by, aud, s.Now())) }
+	login := func() url.Values {
+		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
+		q.Set("code_challenge", oauth2.S256ChallengeFromVerifier(verifier))
+		return url.Values{"code": query(s.open(s.origin + attest.PathAuthorize + "?" + q.Encode()))["code"],
+			"grant_type": {"authorization_code"}, "redirect_uri": {wallet}, "code_verifier": {verifier},
+			"client_assertion_type": {vault.AssertionType}, "client_assertion": {assertion(s.alice.Auth, issuer)}}
+	}
+	expect := func(form url.Values, want string) {
+		t.Helper()
+		answer := rogue.Must(s.browser().PostForm(s.origin+attest.PathToken, form))
+		defer answer.Body.Close()
+		got := fmt.Sprint(answer.StatusCode, " ", string(rogue.Must(io.ReadAll(answer.Body))))
+		if !strings.Contains(got, want) || answer.Header.Get("Access-Control-Allow-Origin") != "*" {
+			t.Errorf("got %s, expected %s", got, want)
+		}
+	}
+	const used = "the code is unknown, used or too old"
+	first := login()
+	expect(first, `200 {"attestation":"ey`)
+	expect(first, used)
+	forged := s.alice.Auth
+	forged.Key = bob.Auth.Key
+	for _, c := range [][3]string{
+		{"code_verifier", oauth2.GenerateVerifier(), "code_verifier is not"},
+		{"code_verifier", "", "code_verifier is not"},
+		{"redirect_uri", "http://127.0.0.1:1/", "redirect_uri is not"},
+		{"client_assertion", assertion(bob.Auth, issuer), "another passport"},
+		{"client_assertion", assertion(forged, issuer), `401 {"error":"invalid_client"`},
+		{"client_assertion", assertion(s.alice.Grant, issuer), "lists no auth key"},
+		{"client_assertion", assertion(s.alice.Auth, "https://vault.example/"), "expected the issuer"},
+		{"client_assertion", first.Get("client_assertion"), "used before"},
+	} {
+		form := login()
+		wrong := maps.Clone(form)
+		wrong.Set(c[0], c[1])
+		expect(wrong, c[2])
+		expect(form, used)
+	}
+	expect(url.Values{"code": {strings.Repeat("x", 20_000)}}, "at most 16 KiB")
+	earlier, late := login(), login()
+	expect(earlier, used)
+	s.pass(6 * time.Minute)
+	expect(late, used)
+}
+
+func TestACodeOutlastsAnOutage(t *testing.T) {
+	s := newScene(t)
+	l := s.client.Begin(s.alice.ID, grant.LinkMobile, wallet)
+	answer := query(s.open(l.URL))
+	expect := func(when string, want error) {
+		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, expected %v", when, err, want)
+		}
+	}
+	var once sync.Once
+	s.Fail(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
+		once.Do(func() { expect("during another call", registry.Forbidden) })
+		gatetest.Down(w, r)
+	})
+	expect("in the outage", registry.Unavailable)
+	s.Fail(s.alice.ID, nil)
+	expect("after the outage", nil)
+	expect("after its use", registry.Forbidden)
+}
+
+func TestOneLivePassportForEachAccount(t *testing.T) {
+	s := newScene(t)
+	expect := func(p gatetest.Passport, want error) {
+		t.Helper()
+		if a, err := s.link(p); !errors.Is(err, want) || (a == nil) == (want == nil) {
+			t.Fatalf("got %v, expected %v", err, want)
+		}
+	}
+	second, third := s.Passport(), s.Passport()
+	expect(s.alice, nil)
+	expect(s.alice, nil)
+	expect(second, attest.AccountLinked)
+	s.provider.set(map[string]any{"sub": "customer-2"}, nil)
+	expect(second, nil)
+	s.provider.set(nil, nil)
+
+	s.server.Accounts.Close()
+	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
+	s.Fail(s.alice.ID, gatetest.Lying) // says without a proof that her passport is gone
+	expect(second, attest.AccountLinked)
+	s.Fail(s.alice.ID, nil)
+	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, rogue.NewKey().Public().Multikey()) // stronger than the key that signs
+	s.alice.Update()
+	s.alice.Deactivate()
+	s.pass(registry.DefaultRecoveryWindow - time.Hour)
+	if _, err := s.link(second); !errors.Is(err, attest.AccountLinked) || !strings.Contains(err.Error(), "Log in again after") {
+		t.Fatalf("while a recover can undo the deactivation: %v", err)
+	}
+	s.pass(2 * time.Hour)
+	expect(second, nil)
+
+	expect(third, attest.AccountLinked)
+	for who, want := range map[string]int{"customer-3": 0, "customer-1": 1} {
+		if links := rogue.Must(s.server.Accounts.Release(who)); len(links) != want {
+			t.Errorf("%s is released from %v", who, links)
+		}
+	}
+	expect(third, nil)
+	if links := rogue.Must(s.server.Accounts.Release(string(second.ID))); len(links) != 1 {
+		t.Errorf("the passport is released from %v", links)
+	}
+	s.pass(29 * 24 * time.Hour)
+	expect(second, attest.AccountLinked)
+	s.pass(25 * time.Hour)
+	expect(second, nil)
+	second.Deactivate() // by its strongest key, which is final at once
+	expect(third, nil)
+}
+
+func TestTheFileOfANewerRelease(t *testing.T) {
+	path := t.TempDir() + "/accounts.db"
+	rogue.Must(attestor.OpenAccounts(path)).Close()
+	db := rogue.Must(bolt.Open(path, 0o600, nil))
+	err := db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte("meta")).Put([]byte("format"), []byte("2")) })
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := attestor.OpenAccounts(path); !strings.Contains(fmt.Sprint(err), "newer release") {
+		t.Error(err)
+	}
+}
+
+func TestALinkThatCannotBeStoredCountsAsTheServersError(t *testing.T) {
+	s := newScene(t)
+	s.server.Accounts.Close()
+	if _, err := s.link(s.alice); err == nil || s.result.Load() != "server_error" {
+		t.Errorf("%v, counted as %v: expected an error that counts as server_error", err, s.result.Load())
+	}
+}

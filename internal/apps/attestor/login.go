@@ -1,0 +1,176 @@
+package attestor
+
+import (
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+const (
+	loginLife  = 15 * time.Minute
+	cookieName = "dcann-attestor-login"
+)
+
+// pending is a login under way. It is sealed in a cookie, so strangers cannot fill the server with logins, and the
+// provider's answer counts only in the browser that has begun.
+type pending struct {
+	// From the wallet.
+	Passport                   registry.ID
+	Kind                       grant.LinkKind
+	Redirect, State, Challenge string
+	Fragment                   bool
+
+	// For the provider.
+	OwnState, Nonce, Verifier string
+	Until                     int64
+}
+
+// authorize checks a wallet's request, and sends the browser to the provider.
+func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	p := pending{Redirect: q.Get("redirect_uri"), State: q.Get("state"), Challenge: q.Get("code_challenge"),
+		Fragment: q.Get("response_mode") == "fragment", OwnState: rand.Text(), Nonce: rand.Text(),
+		Verifier: oauth2.GenerateVerifier(), Until: a.Now().Add(loginLife).Unix()}
+	switch {
+	case len(q["redirect_uri"]) != 1 || !slices.Contains(a.Wallets, p.Redirect) && !attest.OnLoopback(p.Redirect):
+		a.OnLogin("unlisted_wallet")
+		http.Error(w, "This attestor does not know your wallet, so it does not log you in. Use a wallet that it lists, "+
+			"or dcann link get.", http.StatusBadRequest)
+		return
+	case p.State == "" || len(p.State) > grant.MaxNonce ||
+		strings.ContainsFunc(p.State, func(c rune) bool { return c < ' ' || c > '~' }):
+		a.OnLogin("invalid_request")
+		http.Error(w, "Your wallet has sent a wrong state: expected 1 to 256 printable ASCII characters.", http.StatusBadRequest)
+		return
+	}
+	if no := a.complete(&p, q); no != nil {
+		a.back(w, r, p, "", no)
+		return
+	}
+	s := a.state.Load()
+	plain, _ := json.Marshal(p) // all its texts are ASCII
+	a.setCookie(w, jws.EncodeBase64(a.cookies.Seal(nil, nil, plain, nil)), int(loginLife/time.Second))
+	http.Redirect(w, r, s.login.address(s.origin, p), http.StatusSeeOther)
+}
+
+// complete checks the parameters whose faults the wallet is told, and sets the passport and the kind.
+func (a *Attestor) complete(p *pending, q url.Values) *refusal {
+	passport, badID := registry.ParseID(q.Get("client_id"))
+	kind := slices.IndexFunc(a.Kinds, func(k grant.LinkKind) bool { return k.VCT() == q.Get("scope") })
+	challenge, _ := jws.DecodeBase64(p.Challenge)
+	switch {
+	case repeated(q):
+		return refuse("invalid_request", "a parameter stands twice")
+	case q.Get("response_type") != "code":
+		return refuse("unsupported_response_type", "response_type: expected code")
+	case !slices.Contains([]string{"", "query", "fragment"}, q.Get("response_mode")):
+		return refuse("invalid_request", "response_mode: expected query or fragment")
+	case badID != nil:
+		return refuse("invalid_request", "client_id: expected the identifier of a passport")
+	case kind < 0:
+		return refuse("invalid_scope", "scope: expected one of the kinds in scopes_supported")
+	case len(challenge) != 32 || q.Get("code_challenge_method") != "S256":
+		return refuse("invalid_request", "expected a code_challenge of the method S256")
+	}
+	p.Passport, p.Kind = passport, a.Kinds[kind]
+	return nil
+}
+
+func repeated(values url.Values) bool {
+	for _, v := range values {
+		if len(v) > 1 {
+			return true
+		}
+	}
+	return false
+}
+
+func (a *Attestor) setCookie(w http.ResponseWriter, value string, seconds int) {
+	http.SetCookie(w, &http.Cookie{Name: a.cookieName(), Value: value, Path: "/", MaxAge: seconds, HttpOnly: true,
+		SameSite: http.SameSiteLaxMode, Secure: a.secure()})
+}
+
+func (a *Attestor) secure() bool { return strings.HasPrefix(a.state.Load().origin, "https:") }
+
+// cookieName has the prefix that keeps other hosts of the domain from setting the cookie.
+func (a *Attestor) cookieName() string {
+	if a.secure() {
+		return "__Host-" + cookieName
+	}
+	return cookieName
+}
+
+// pendingOf returns the login that this browser has begun, if the provider's answer is to that one.
+func (a *Attestor) pendingOf(r *http.Request) (p pending, ok bool) {
+	cookie, err := r.Cookie(a.cookieName())
+	if err != nil {
+		return p, false
+	}
+	sealed, _ := jws.DecodeBase64(cookie.Value)
+	plain, err := a.cookies.Open(nil, nil, sealed, nil)
+	ok = err == nil && json.Unmarshal(plain, &p) == nil && p.OwnState == r.URL.Query().Get("state") && a.Now().Unix() < p.Until
+	return p, ok
+}
+
+// callback takes the provider's answer, and sends the browser back to the wallet with a code.
+func (a *Attestor) callback(w http.ResponseWriter, r *http.Request) {
+	p, ok := a.pendingOf(r)
+	if !ok {
+		a.OnLogin("unknown_login")
+		http.Error(w, "This login is too old, or was not begun in this browser. Allow cookies, and begin again in your wallet.",
+			http.StatusBadRequest)
+		return
+	}
+	a.setCookie(w, "", -1)
+	s := a.state.Load()
+	person, err := s.login.finish(r.Context(), s.origin, p, r.URL.Query(), a.Now)
+	if err != nil {
+		no, hers := errors.AsType[*refusal](err)
+		if !hers {
+			a.Log.Warn("the provider's answer was refused", "error", err)
+			no = refuse("server_error", "the attestor could not verify your login: try again, or tell its staff")
+		}
+		a.back(w, r, p, "", no)
+		return
+	}
+	claims, wrong := attest.Claims(p.Kind, person.claims, a.Now())
+	if wrong != nil {
+		a.Log.Warn("the provider gave claims of a wrong form, which are left out", "error", wrong)
+	}
+	if len(claims) == 0 {
+		a.back(w, r, p, "", refuse("invalid_scope", "your account has nothing to confirm for a link of the kind %s", p.Kind))
+		return
+	}
+	code, no := a.codes.add(issued{pending: p, account: person.account, claims: claims, until: a.Now().Add(codeLife)})
+	a.back(w, r, p, code, no)
+}
+
+// back sends the browser to the wallet, with a code or a refusal.
+func (a *Attestor) back(w http.ResponseWriter, r *http.Request, p pending, code string, no *refusal) {
+	answer := url.Values{"state": {p.State}, "iss": {a.state.Load().origin + attest.PathIssuer}}
+	if no != nil {
+		a.OnLogin(no.code)
+		answer["error"], answer["error_description"] = []string{no.code}, []string{no.text}
+	} else {
+		answer.Set("code", code)
+	}
+	separator := "?"
+	if p.Fragment {
+		separator = "#"
+	} else if strings.Contains(p.Redirect, "?") {
+		separator = "&"
+	}
+	http.Redirect(w, r, p.Redirect+separator+answer.Encode(), http.StatusSeeOther)
+}

@@ -1,0 +1,156 @@
+package attestor_test
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/cookiejar"
+	"net/http/httptest"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/coreos/go-oidc/v3/oidc/oidctest"
+	"github.com/go-json-experiment/json"
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/internal/apps/attestor"
+	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+const wallet = "https://wallet.example/"
+
+// provider is an OpenID Connect provider that logs in at once, and can give wrong answers. scripts/interop has a real one.
+type provider struct {
+	issuer string
+
+	mu     sync.Mutex
+	key    *ecdsa.PrivateKey
+	claims map[string]any // in place of those of an honest ID token
+	answer url.Values     // in place of those of an honest redirect
+	asked  url.Values
+}
+
+func newKey() *ecdsa.PrivateKey { return rogue.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
+
+func newProvider(t *testing.T, now func() time.Time) *provider {
+	p, mux := &provider{key: newKey()}, http.NewServeMux()
+	keys := &oidctest.Server{Algorithms: []string{oidc.ES256},
+		PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: "k", Algorithm: oidc.ES256}}}
+	mux.Handle("/", keys)
+	mux.HandleFunc("/auth", func(w http.ResponseWriter, r *http.Request) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.asked = r.URL.Query()
+		answer := url.Values{"code": {"c"}, "state": p.asked["state"], "iss": {p.issuer}}
+		maps.Copy(answer, p.answer)
+		http.Redirect(w, r, p.asked.Get("redirect_uri")+"?"+answer.Encode(), http.StatusSeeOther)
+	})
+	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) != p.asked.Get("code_challenge") {
+			t.Error("the attestor has sent a wrong verifier")
+		}
+		claims := map[string]any{"iss": p.issuer, "aud": "client", "sub": "customer-1", "nonce": p.asked.Get("nonce"),
+			"exp": 1 << 33, "acr": "strong", "msisdn": "+33 6 12 34 56 78", "given_name": "Alice", "email": "a@example.org"}
+		if p.asked.Get("max_age") == "0" && p.asked.Get("prompt") == "login" {
+			claims["auth_time"] = now().Unix() - 20 // its clock is behind
+		}
+		maps.Copy(claims, p.claims)
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.MarshalWrite(w, map[string]string{"access_token": "t",
+			"id_token": oidctest.SignIDToken(p.key, "k", oidc.ES256, string(rogue.Must(json.Marshal(claims))))})
+	})
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	p.issuer = server.URL
+	keys.SetIssuer(p.issuer)
+	return p
+}
+
+func (p *provider) set(claims map[string]any, answer url.Values) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.claims, p.answer = claims, answer
+}
+
+// scene is an attestor of mobile numbers before that provider.
+type scene struct {
+	*gatetest.World
+	t        *testing.T
+	provider *provider
+	telecom  gatetest.Organisation
+	alice    gatetest.Passport
+	server   *attestor.Attestor
+	client   *attest.Attestor
+	origin   string
+	file     string
+	result   atomic.Value // of the last login
+}
+
+func newScene(t *testing.T) *scene {
+	t.Parallel()
+	s := &scene{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
+	s.provider = newProvider(t, s.Now)
+	site := httptest.NewUnstartedServer(nil)
+	domain := strings.Replace(site.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
+	s.telecom, s.alice, s.origin = s.Attestor(domain), s.Passport(), attest.Origin(domain)
+	s.server = rogue.Must(attestor.New(attestor.Config{Signer: s.telecom.Signer, Kinds: []grant.LinkKind{grant.LinkMobile},
+		Assurance: grant.AssuranceHigh, Life: 30, Wallets: []string{wallet}, Accounts: rogue.Must(attestor.OpenAccounts(s.file)),
+		Provider: attestor.Provider{Issuer: s.provider.issuer, ClientID: "client", Client: &http.Client{Transport: s.Transport},
+			Levels: []string{"strong"}, Names: map[string]string{"phone_number": "msisdn"}},
+		Resolver: s.Resolver(), Log: slog.New(slog.DiscardHandler), Now: s.Now, OnLogin: func(result string) { s.result.Store(result) }}))
+	t.Cleanup(func() { s.server.Accounts.Close() })
+	site.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat))
+		s.server.ServeHTTP(w, r)
+	})
+	site.Start()
+	t.Cleanup(site.Close)
+	s.pass(0)
+	return s
+}
+
+// pass lets time pass, and finds the attestor anew.
+func (s *scene) pass(d time.Duration) {
+	s.Pass(d)
+	s.server.Refresh(s.t.Context())
+	s.client = rogue.Must(attest.Discover(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
+}
+
+// browser follows redirects to the attestor and its provider, and to nowhere else.
+func (s *scene) browser() *http.Client {
+	return &http.Client{Transport: s.Transport, Jar: rogue.Must(cookiejar.New(nil)),
+		CheckRedirect: func(r *http.Request, _ []*http.Request) error {
+			if at := "http://" + r.URL.Host; at != s.origin && at != s.provider.issuer {
+				return http.ErrUseLastResponse
+			}
+			return nil
+		}}
+}
+
+// open returns where a new browser is sent in the end, or "" if it is shown a page.
+func (s *scene) open(address string) string {
+	answer := rogue.Must(s.browser().Get(address))
+	answer.Body.Close()
+	return answer.Header.Get("Location")
+}
+
+func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
+
+func (s *scene) link(p gatetest.Passport) (*grant.Attestation, error) {
+	l := s.client.Begin(p.ID, grant.LinkMobile, wallet)
+	return l.Finish(s.t.Context(), query(s.open(l.URL)), p.Auth)
+}

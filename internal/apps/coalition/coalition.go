@@ -1,0 +1,191 @@
+// Package coalition is the server of a comparison with peers (DESIGN 16.3). It serves an offer and its questions, learns
+// who has accepted, reads their answers through the gates once a period, and publishes the counts with noise.
+//
+// It stores the names of grants and the newest table. Answers, passports and exact counts are in memory during a
+// count, and nowhere else. Start reading at publish.go.
+package coalition
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Config has the settings of a Coalition. All are required.
+type Config struct {
+	Signer    grant.Signer
+	Company   *company.Company // with that signer
+	Resolver  *resolver.Resolver
+	Rows      storage.Rows
+	Marker    string // path of the file that says which periods are published; it is never restored from a backup
+	Questions *compare.Questions
+
+	// Listing is the offer. Its id, title, actions, terms and redirect URI are set here.
+	Listing grant.Listing
+
+	// Providers lists the providers whose gates may have members. With an error come those that could be listed.
+	Providers func(context.Context) ([]registry.ID, error)
+
+	Poll       time.Duration // how often gates are asked for their receipts
+	Wait       time.Duration // how long unread answers hold up a table, from the first attempt
+	MaxMembers int           // at one gate
+	Log        *slog.Logger
+	Now        func() time.Time
+}
+
+// Coalition is safe for concurrent use.
+type Coalition struct {
+	Config
+	store     store
+	founded   time.Time // when the store was made
+	questions []byte
+	offer     atomic.Pointer[offer]   // nil until the coalition's record has been proved
+	table     atomic.Pointer[release] // the newest that is on disk, or nil
+	marker    atomic.Pointer[marker]
+
+	work     chan struct{} // holds a value during a poll or a count, and so guards the next three
+	trying   string        // the period that Step last tried to publish
+	tryingAt time.Time     // since when
+	unread   []reading     // some that the last count could not read
+
+	mu     sync.Mutex
+	status Status
+}
+
+type offer struct {
+	domain string
+	*company.Offers
+}
+
+// Status is for the operator alone: its numbers have no noise.
+type Status struct {
+	Benchmark string               `json:"benchmark"`
+	Problem   string               `json:"problem,omitzero"` // why the coalition cannot work
+	Failure   string               `json:"failure,omitzero"` // of the last poll or count
+	Gates     map[registry.ID]Gate `json:"gates"`            // that have members or are away
+	Polled    time.Time            `json:"polled,omitzero"`  // when Gates were last asked
+	Published string               `json:"published,omitzero"`
+	Next      string               `json:"next"`
+	Due       time.Time            `json:"due"`
+	Count     *Count               `json:"count,omitzero"` // the last one since the start
+}
+
+// Gate is what is known of one provider's gate.
+type Gate struct {
+	Members int    `json:"members"`          // grants that are not known to have ended
+	Problem string `json:"problem,omitzero"` // of the last poll
+}
+
+// New opens the coalition's store. It asks nobody.
+func New(ctx context.Context, config Config) (*Coalition, error) {
+	c := &Coalition{Config: config, store: store{config.Rows}, work: make(chan struct{}, 1)}
+	var err error
+	if c.questions, err = c.Questions.Canonical(); err != nil {
+		return nil, err
+	}
+	if c.Questions, err = compare.ParseQuestions(c.questions); err != nil {
+		return nil, err
+	}
+	if c.founded, err = c.store.open(ctx, c.Signer.ID, c.Now()); err != nil {
+		return nil, err
+	}
+	m, err := openMarker(c.Marker, c.Now())
+	if err != nil {
+		return nil, err
+	}
+	c.marker.Store(m)
+	if len(c.Listing.Links) > 0 && c.Questions.Every != "month" {
+		c.Log.Warn("a period can be longer than an identity link lives, so members who answer early in it will not count: "+
+			"publish every month", "every", c.Questions.Every, "link_days", int(grant.MaxAttestationLife))
+	}
+	c.status.Problem = "the coalition is starting"
+	return c, c.load(ctx)
+}
+
+// CheckOffer checks the form of Config.Listing, which needs neither the coalition's key nor its record.
+func CheckOffer(l grant.Listing, q *compare.Questions) error {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err == nil {
+		anybody := grant.Signer{ID: registry.NewID("xz", registry.OpIDOf([32]byte{})), KeyID: "sign-1", Key: key}
+		_, err = complete(l, q, "coalition.example").Sign(anybody, time.Now(), time.Hour)
+	}
+	return err
+}
+
+// complete returns the offer of a coalition with this accredited domain.
+func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listing {
+	l.ID, l.Title, l.Actions = q.ID, q.Texts["en"]["title"], []grant.Action{grant.Read}
+	l.Terms = &grant.Terms{URI: compare.URL(domain, compare.PathQuestions), S256: q.Digest}
+	l.RedirectURI = compare.URL(domain, pathJoined)
+	return l
+}
+
+// prepare checks that the coalition's proved record allows its offer, and signs that. Without this check, a suspended
+// coalition would find all its grants refused, and spend a period on an empty table.
+func (c *Coalition) prepare(ctx context.Context) (err error) {
+	defer func() { c.note(func(s *Status) { s.Problem = textOf(err) }) }()
+	self := resolver.Party(c.Resolver.Find(ctx, string(c.Signer.ID), resolver.Query{RecordOnly: true, Fresh: true}))
+	switch {
+	case self.Unproved != nil:
+		return registry.Errorf(registry.Unavailable, "the coalition's own record: %v", self.Unproved)
+	case self.Record == nil || self.Record.Domain == "":
+		return fmt.Errorf("%s is no active organisation with a domain", c.Signer.ID)
+	}
+	listing := complete(c.Listing, c.Questions, self.Record.Domain)
+	if _, err := c.Company.Offer(ctx, listing, time.Hour); err != nil {
+		return fmt.Errorf("the coalition's offer: %w", err)
+	}
+	if old := c.offer.Load(); old == nil || old.domain != self.Record.Domain {
+		offers, err := c.Company.Publish(listing)
+		if err != nil {
+			return err
+		}
+		c.offer.Store(&offer{self.Record.Domain, offers})
+	}
+	return nil
+}
+
+// Status returns what the last poll has found.
+func (c *Coalition) Status() Status {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s, next := c.status, c.next()
+	s.Benchmark, s.Published, s.Next, s.Due = c.Questions.ID, c.marker.Load().Period, next.Name, next.End
+	return s
+}
+
+// note changes the status. A map or a Count in it is replaced, and never modified.
+func (c *Coalition) note(change func(*Status)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change(&c.status)
+}
+
+// alone calls do while no other poll or count runs.
+func (c *Coalition) alone(ctx context.Context, do func() error) error {
+	select {
+	case c.work <- struct{}{}:
+		defer func() { <-c.work }()
+		return do()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func textOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

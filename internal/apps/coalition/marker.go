@@ -1,0 +1,63 @@
+package coalition
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// marker says which periods may have a table. It is a file beside the store, and no part of a backup, so it still knows
+// when the store has gone back in time. No table is served before the marker covers it.
+type marker struct {
+	V      int       `json:"v"`
+	Since  time.Time `json:"since"`           // when the file was made: of tables before that, it knows nothing
+	Period string    `json:"period,omitzero"` // the last one that was published
+	End    time.Time `json:"end,omitzero"`    // of that period
+}
+
+// openMarker reads the file, or makes it.
+func openMarker(path string, now time.Time) (*marker, error) {
+	m := &marker{V: format, Since: now}
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return m, m.write(path)
+	}
+	if err == nil {
+		err = newer.CheckJSON("the coalition's marker", text, format)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(text, m); err != nil {
+		return nil, fmt.Errorf("%s is damaged, so delete it: %w", path, err)
+	}
+	return m, nil
+}
+
+func (m *marker) write(path string) error {
+	text, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return durable.Replace(path, text, 0o600)
+}
+
+// serve makes a stored table public, once the marker covers it.
+func (c *Coalition) serve(r *release) error {
+	if m := *c.marker.Load(); r.End.After(m.End) {
+		m.Period, m.End = r.Period, r.End
+		if err := m.write(c.Marker); err != nil {
+			return errors.Join(errStore, err)
+		}
+		c.marker.Store(&m)
+	}
+	c.table.Store(r)
+	return nil
+}

@@ -1,0 +1,169 @@
+package coalition
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
+	s := newScene(t)
+	backup := rogue.Must(os.ReadFile(s.file))
+	restore := func() {
+		s.must(s.config.Rows.Close())
+		s.must(os.WriteFile(s.file, backup, 0o600))
+		s.must(s.restart(nil))
+	}
+	s.nextPeriod(nil)
+	restore()
+	if s.must(s.Step(t.Context())); s.served() != "" || s.Status().Next != "2027-02" {
+		t.Fatalf("January has a second table: %+v", s.Status())
+	}
+
+	s.now = s.now.AddDate(0, 0, 10)
+	rogue.Must(s.Publish(t.Context(), false)) // February, early
+	s.must(os.Remove(s.Marker))
+	backup = nil
+	restore()
+	s.now = s.Status().Due
+	for range 2 {
+		if s.Step(t.Context()) == nil || s.served() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
+			t.Fatalf("an empty directory publishes February unasked: %+v", s.Status())
+		}
+		s.now = s.now.Add(s.Wait)
+		s.must(s.restart(nil))
+	}
+	rogue.Must(s.Publish(t.Context(), false))
+	s.nextPeriod(nil)
+}
+
+func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
+	s := newScene(t)
+	s.Marker += "/in no directory"
+	if _, err := s.Publish(t.Context(), false); err == nil || s.served() != "" {
+		t.Fatalf("got %v and the table %q", err, s.served())
+	}
+	if s.must(s.restart(nil)); s.served() == "" || s.Status().Published != "2027-01" {
+		t.Errorf("got %+v", s.Status())
+	}
+}
+
+// countReads counts the answers that the scene's vault is asked for.
+func (s *scene) countReads() *atomic.Int32 {
+	reads := new(atomic.Int32)
+	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
+			reads.Add(1)
+		}
+		s.vault.Gate.ServeHTTP(w, r)
+	}))
+	return reads
+}
+
+// list sets the providers that are listed beside the scene's vault.
+func (s *scene) list(err error, more ...registry.ID) {
+	s.Providers = func(context.Context) ([]registry.ID, error) {
+		return slices.Concat(more, []registry.ID{s.vault.ID}), err
+	}
+}
+
+func TestUnknownMembersHoldUpATableAlsoAfterDowntime(t *testing.T) {
+	s := newScene(t)
+	s.member(s.vault, answer(0, 0))
+	away := s.world.Vault(nil)
+	away.Serve(http.HandlerFunc(gatetest.Down))
+	for _, fault := range []func(){func() { s.list(nil, away.ID) }, func() { s.list(errors.New("no node answers")) }} {
+		fault()
+		reads := s.countReads()
+		s.now = s.Status().Due.Add(3 * s.Wait)
+		_, err := s.Publish(t.Context(), false)
+		if !errors.Is(err, registry.Unavailable) || s.Step(t.Context()) == nil || reads.Load() != 0 {
+			t.Fatalf("got %v after %d reads: %+v", err, reads.Load(), s.Status())
+		}
+		s.now = s.now.Add(s.Wait)
+		s.must(s.Step(t.Context()))
+		s.expect(map[Outcome]int{Counted: 1})
+	}
+}
+
+func TestOneMemberWhoCannotBeRead(t *testing.T) {
+	s := newScene(t)
+	other, reason := s.world.Vault(nil), atomic.Value{}
+	s.list(nil, other.ID)
+	s.member(s.vault, answer(0, 0))
+	s.member(other, answer(0, 0))
+	other.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
+			other.Gate.ServeHTTP(w, r)
+			return
+		}
+		w.WriteHeader(http.StatusServiceUnavailable)
+		_, _ = w.Write([]byte(`{"reason":"` + reason.Load().(grant.Reason) + `"}`))
+	}))
+	reason.Store(grant.CountryUnreachable)
+	reads := s.countReads()
+	for range 3 {
+		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
+			t.Fatalf("got %v, and the other member was read %d times", err, reads.Load())
+		}
+	}
+	reason.Store(grant.Paused)
+	rogue.Must(s.Publish(t.Context(), false))
+	s.expect(map[Outcome]int{Counted: 1, Refused: 1})
+}
+
+func TestGrantThatFoundNoRoomIsTakenLater(t *testing.T) {
+	s := newScene(t)
+	s.MaxMembers = 1
+	p := s.world.Passport()
+	wrong := s.yes(p, s.vault, "answer", answer(0, 0))
+	wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
+	p.Give(s.vault, wrong)
+	first, g := s.member(s.vault, answer(0, 1))
+	s.member(s.vault, answer(0, 2))
+	s.nextPeriod(map[Outcome]int{WrongTerms: 1})
+	s.nextPeriod(map[Outcome]int{Counted: 1})
+	rogue.Must(first.At(s.vault).Revoke(t.Context(), g.Name))
+	s.nextPeriod(map[Outcome]int{Counted: 1})
+	if got, gate := s.exact(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
+		t.Errorf("got the cells %v and %+v", got, gate)
+	}
+}
+
+func TestMoveToAFullGateLosesNobody(t *testing.T) {
+	s := newScene(t)
+	s.MaxMembers = 1
+	full := s.world.Vault(nil)
+	s.list(nil, full.ID)
+	s.member(full, answer(0, 0))
+	alice, old := s.member(s.vault, answer(0, 1))
+	moved := old.Successor(s.world.Now())
+	moved.Aud, moved.Paths = full.ID, s.yes(alice, full, "moved", answer(1, 1)).Paths
+	rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
+	s.nextPeriod(map[Outcome]int{Counted: 2})
+	s.nextPeriod(map[Outcome]int{Counted: 2})
+}
+
+func TestPeriodThatOutlastsLinksIsWarnedOf(t *testing.T) {
+	s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
+	for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
+		var log bytes.Buffer
+		s.config.Questions.Every, s.config.Log = every, slog.New(slog.NewTextHandler(&log, nil))
+		if s.must(s.restart(nil)); strings.Contains(log.String(), "identity link") != want {
+			t.Errorf("%s: got the log %q", every, &log)
+		}
+	}
+}

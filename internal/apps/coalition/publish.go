@@ -1,0 +1,200 @@
+package coalition
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// recountAfter is the pause after a count that was not published. Each count is an access that members see.
+const recountAfter = time.Hour
+
+// Count is the result of reading all members once.
+type Count struct {
+	Period    string          `json:"period"`
+	Published bool            `json:"published"`
+	Ended     time.Time       `json:"ended"`
+	Seconds   float64         `json:"seconds"`
+	Outcomes  map[Outcome]int `json:"outcomes"`
+}
+
+// Run polls the gates, and publishes at the end of each period, until ctx is done.
+func (c *Coalition) Run(ctx context.Context) {
+	for retry := 250 * time.Millisecond; ; {
+		err := c.Step(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			c.Log.Warn("the coalition cannot do all its work", "why", err)
+		}
+		wait := c.Poll
+		if s := c.Status(); s.Problem != "" {
+			wait, retry = min(wait, retry), min(2*retry, time.Minute)
+		} else if left := s.Due.Sub(c.Now()); left > 0 {
+			wait = min(wait, left)
+		}
+		if !pause(ctx, wait) {
+			return
+		}
+	}
+}
+
+// Step polls the gates once, and publishes a period that has ended. While answers cannot be read, that waits for up to
+// Config.Wait. Then the table is published without them, and no earlier answer stands in: its grant may be revoked.
+// A period that began before the marker was made may have a table already, and is left to Publish.
+func (c *Coalition) Step(ctx context.Context) error {
+	return c.alone(ctx, func() (err error) {
+		if err := c.prepare(ctx); err != nil {
+			return err
+		}
+		defer func() { c.note(func(s *Status) { s.Failure = textOf(err) }) }()
+		n, err := c.poll(ctx)
+		if err = cmp.Or(err, c.load(ctx)); err != nil {
+			return err
+		}
+		period, now, last := c.next(), c.Now(), c.Status().Count
+		if now.Before(period.End) {
+			return nil
+		}
+		if c.trying != period.Name {
+			c.trying, c.tryingAt = period.Name, now
+		}
+		switch {
+		case period.Start.Before(c.marker.Load().Since):
+			return fmt.Errorf("the table of %s waits for the operator: the data directory is newer than the period, which may "+
+				"have a table already. If it has none, run dcann coalition publish", period.Name)
+		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
+			return fmt.Errorf("the table of %s waits for another count", period.Name)
+		}
+		_, err = c.publish(ctx, period, n, !now.Before(c.tryingAt.Add(c.Wait)))
+		return err
+	})
+}
+
+// Publish publishes the next table now, also before its period has ended. Unless partial is set, it publishes nothing
+// while answers cannot be read, and the error's kind is Unavailable. It is Conflict if the present period has its table.
+func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ error) {
+	err := c.alone(ctx, func() error {
+		if err := cmp.Or(c.prepare(ctx), c.load(ctx)); err != nil {
+			return err
+		}
+		period := c.next()
+		if period.Start.After(c.Now()) {
+			return registry.Errorf(registry.Conflict, "the table of %s is published, and a period has only one: the next can be "+
+				"published from %s on", c.marker.Load().Period, period.Start.Format(time.DateOnly))
+		}
+		n, err := c.poll(ctx)
+		if err == nil {
+			count, err = c.publish(ctx, period, n, partial)
+		}
+		return err
+	})
+	return count, err
+}
+
+// next returns the period to publish next. It begins after the last published one, whatever the clock says and also if
+// periods have another length now. Of several that have ended, it is the last: the answers are those of today.
+func (c *Coalition) next() compare.Period {
+	q := c.Questions
+	p := q.PeriodAt(c.founded)
+	if last := c.marker.Load(); last.Period != "" {
+		if p = q.PeriodAt(last.End); p.Start.Before(last.End) {
+			p = q.PeriodAt(p.End)
+		}
+	}
+	if ended := q.PeriodAt(q.PeriodAt(c.Now()).Start.Add(-time.Second)); ended.Start.After(p.Start) {
+		return ended
+	}
+	return p
+}
+
+// whole returns why a table would lack members now, or nil.
+func whole(period compare.Period, n news, unread int) error {
+	var why string
+	switch {
+	case n.away > 0:
+		why = fmt.Sprintf("%d vaults are away, which dcann coalition status names", n.away)
+	case n.unlisted != nil:
+		why = fmt.Sprintf("not all vaults can be listed: %v", n.unlisted)
+	case unread > 0:
+		why = "some answers cannot be read"
+	default:
+		return nil
+	}
+	return registry.Errorf(registry.Unavailable, "the table of %s is not published yet: %s", period.Name, why)
+}
+
+// publish counts, draws the noise, and stores the table. n is from the poll just before. Members see each count, so none
+// begins that is known to fail.
+func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, partial bool) (*Count, error) {
+	if !partial {
+		if err := whole(period, n, 0); err != nil {
+			return nil, err
+		}
+		if err := whole(period, n, c.readRest(ctx, c.unread)); err != nil {
+			return nil, err
+		}
+	}
+	began, table := time.Now(), &compare.Table{Questions: c.Questions, Period: period.Name, Iat: c.Now().Unix()}
+	all, err := c.readAll(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.unread = nil
+	for _, r := range all {
+		if r.outcome == Unread && len(c.unread) < readsAtOnce {
+			c.unread = append(c.unread, reading{at: r.from})
+		}
+	}
+	n, err = c.poll(ctx) // whoever has revoked during the count is left out
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	count := &Count{Period: period.Name}
+	defer func() {
+		count.Ended, count.Seconds = c.Now(), time.Since(began).Seconds()
+		c.note(func(s *Status) { s.Count = count })
+	}()
+	table.Counts, count.Outcomes = c.tally(all, n.revoked)
+	if err := whole(period, n, count.Outcomes[Unread]); err != nil && !partial {
+		return nil, err
+	}
+	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {
+		return nil, err
+	}
+	text, err := table.Sign(c.Signer)
+	if err != nil {
+		return nil, err
+	}
+	r := release{period.Name, period.End, c.Questions.Digest, text}
+	if err := c.store.release(ctx, period.Start, r); err != nil {
+		return nil, errors.Join(errStore, err)
+	}
+	if err := c.serve(&r); err != nil {
+		return nil, err
+	}
+	count.Published, c.unread = true, nil
+	c.Log.Info("published", "period", period.Name) // logs travel, so they get no exact numbers
+	return count, nil
+}
+
+// load reads the newest table from the store. After a failed commit, only the store knows whether there is one.
+func (c *Coalition) load(ctx context.Context) error {
+	return c.Rows.View(ctx, func(rows storage.Reader) error {
+		var r release
+		found, err := get(rows, keyNewest, &r)
+		if found {
+			return c.serve(&r)
+		}
+		return err
+	})
+}

@@ -1,0 +1,201 @@
+package coalition
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// The keys of the rows. Their values are JSON.
+const (
+	keyHead      = "coalition" // head
+	keyNewest    = "newest"    // release
+	prefixGate   = "gate/"     // + provider: gateRow
+	prefixMember = "member/"   // + provider/grant: when it was learned, in seconds since 1970
+
+	format = 1
+)
+
+type head struct {
+	V         int         `json:"v"`
+	Coalition registry.ID `json:"coalition"`
+	Founded   time.Time   `json:"founded"`
+}
+
+// release is a published table.
+type release struct {
+	Period    string          `json:"period"`
+	End       time.Time       `json:"end"`
+	Questions registry.Digest `json:"questions"`
+	Text      string          `json:"text"`
+}
+
+type gateRow struct {
+	Cursor  string  `json:"cursor"` // of the last receipt that was read
+	Members int     `json:"members"`
+	Dropped *string `json:"dropped,omitzero"` // the cursor before the first grant that found no room
+}
+
+// member is a grant to the coalition. Nothing of it is verified until it is read.
+type member struct {
+	provider registry.ID
+	grant    grant.Name
+}
+
+func (m member) key() string { return prefixMember + string(m.provider) + "/" + string(m.grant) }
+
+// change says that a grant has begun or ended.
+type change struct {
+	member
+	live  bool
+	after string // if a receipt says so: the cursor before that
+	swap  bool   // it takes the room of a member at the same gate, which is removed next
+}
+
+type store struct{ rows storage.Rows }
+
+// get leaves v as it is if there is no such row.
+func get(r storage.Reader, key string, v any) (found bool, err error) {
+	text, err := r.Get(key)
+	if errors.Is(err, storage.ErrNotFound) {
+		return false, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, v)
+	}
+	return err == nil, err
+}
+
+func put(t storage.Tx, key string, v any) error {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return t.Put(key, text)
+}
+
+// open checks the format and the owner of the store, or makes it. It returns when the store was made.
+func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Time, error) {
+	h, found := head{format, id, now}, false
+	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
+		text, _ := r.Get(keyHead) // get reports the error
+		if err := newer.CheckJSON("the coalition's data", text, format); err != nil {
+			return err
+		}
+		found, err = get(r, keyHead, &h)
+		return err
+	})
+	switch {
+	case err == nil && h.Coalition != id:
+		err = registry.Errorf(registry.Invalid, "the data is that of the coalition %s: name another directory", h.Coalition)
+	case err == nil && !found:
+		err = s.rows.Update(ctx, func(t storage.Tx) error { return put(t, keyHead, h) })
+	}
+	return h.Founded, err
+}
+
+// release stores a table, unless one is stored for a time after start. This commit is the only way by which noise leaves
+// memory, and nothing is served before it. So no crash leads to two tables of one period.
+func (s store) release(ctx context.Context, start time.Time, r release) error {
+	return s.rows.Update(ctx, func(t storage.Tx) error {
+		var last release
+		if _, err := get(t, keyNewest, &last); err != nil {
+			return err
+		}
+		if last.End.After(start) {
+			return fmt.Errorf("the table of %s is published already", last.Period)
+		}
+		return put(t, keyNewest, r)
+	})
+}
+
+// gates returns the rows of all gates that have had members.
+func (s store) gates(ctx context.Context) (map[registry.ID]gateRow, error) {
+	all := map[registry.ID]gateRow{}
+	return all, scan(ctx, s, prefixGate, func(provider string, row gateRow) { all[registry.ID(provider)] = row })
+}
+
+func scan[T any](ctx context.Context, s store, prefix string, each func(key string, value T)) error {
+	return s.rows.View(ctx, func(r storage.Reader) (bad error) {
+		err := r.Scan(prefix, "", func(key string, text []byte) bool {
+			var v T
+			if bad = json.Unmarshal(text, &v); bad == nil {
+				each(strings.TrimPrefix(key, prefix), v)
+			}
+			return bad == nil
+		})
+		return errors.Join(err, bad)
+	})
+}
+
+// rewind puts a gate's cursor back to the first grant that found no room, and returns it. It returns nil if there is no
+// such grant, or still no room.
+func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*string, error) {
+	var row gateRow
+	read := func(r storage.Reader) error { _, err := get(r, prefixGate+string(provider), &row); return err }
+	if err := s.rows.View(ctx, read); err != nil || row.Dropped == nil || row.Members >= most {
+		return nil, err
+	}
+	cursor := *row.Dropped
+	return &cursor, s.rows.Update(ctx, func(t storage.Tx) error {
+		if err := read(t); err != nil { // somebody may have joined
+			return err
+		}
+		return put(t, prefixGate+string(provider), gateRow{Cursor: cursor, Members: row.Members})
+	})
+}
+
+// has reports whether a grant is a member.
+func (s store) has(ctx context.Context, m member) (found bool, _ error) {
+	err := s.rows.View(ctx, func(r storage.Reader) (err error) { found, err = get(r, m.key(), new(int64)); return err })
+	return found, err
+}
+
+// errCrowded says that a gate has more members than are taken.
+var errCrowded = errors.New("it has more members than --max-members allows")
+
+// apply makes changes to the members of one gate, and moves its cursor unless that is empty. A gate with most members
+// gets no more: the other changes are made, and the error is errCrowded.
+func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, most int, now time.Time) error {
+	var crowded error
+	err := s.rows.Update(ctx, func(t storage.Tx) error {
+		var row gateRow
+		if _, err := get(t, prefixGate+string(provider), &row); err != nil {
+			return err
+		}
+		for _, c := range changes {
+			known, err := get(t, c.key(), new(int64))
+			switch {
+			case err != nil || known == c.live:
+			case known:
+				row.Members, err = row.Members-1, t.Delete(c.key())
+			case row.Members >= most && !c.swap:
+				if crowded = errCrowded; cursor != "" && row.Dropped == nil {
+					row.Dropped = &c.after
+				}
+			default:
+				row.Members, err = row.Members+1, put(t, c.key(), now.Unix())
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if cursor != "" {
+			row.Cursor = cursor
+		}
+		return put(t, prefixGate+string(provider), row)
+	})
+	if err != nil {
+		return err
+	}
+	return crowded
+}

@@ -1,0 +1,75 @@
+package shop
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// An answer counts only in the browser that has asked, and only with the state of its request.
+func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := company.New(grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf(nil))), KeyID: "sign-1", Key: key}, nil, company.Options{})
+	defer c.Close()
+	s := &Shop{URL: "https://shop.example", Company: c, Show: ShowHTML}
+	site := s.Handler()
+	s.visits = map[string]visit{
+		"alice": {request: &grant.Request{Ask: grant.Ask{State: "hers"}}},
+		"bob":   {request: &grant.Request{Ask: grant.Ask{State: "his"}}},
+	}
+	for cookie, want := range map[string]grant.Reason{
+		"": company.WrongAnswer, "unknown": company.WrongAnswer, "bob": company.WrongAnswer, "alice": company.Denied,
+	} {
+		request, answer := httptest.NewRequest(http.MethodGet, "/back?state=hers&error=access_denied", nil), httptest.NewRecorder()
+		if cookie != "" {
+			request.AddCookie(&http.Cookie{Name: cookieName, Value: cookie})
+		}
+		site.ServeHTTP(answer, request)
+		if answer.Code != http.StatusForbidden || !strings.Contains(answer.Body.String(), messages[want]) {
+			t.Errorf("cookie %q: got %d %s, expected 403 %s", cookie, answer.Code, answer.Body, want)
+		}
+	}
+}
+
+func TestPageAddsUpAndKeepsTextAsText(t *testing.T) {
+	answer := httptest.NewRecorder()
+	ShowHTML(answer, nil, Page{Vault: "<i>Vault", Files: []File{
+		{"a", []byte(`{"<script>tea":2.5,"shoes":38}`)}, {"b", []byte("\ufeff{\"shoes\":2}\r\n")}, {"c", []byte("no JSON")},
+	}})
+	page := answer.Body.String()
+	for _, want := range []string{"€42.50, most of it on shoes", "&lt;script&gt;tea", "&lt;i&gt;Vault", "as purchases: 1."} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q:\n%s", want, page)
+		}
+	}
+}
+
+func TestManualShowsThisCode(t *testing.T) {
+	manual, first := os.ReadFile("../../../docs/companies.md")
+	source, second := os.ReadFile("shop.go")
+	if err := errors.Join(first, second); err != nil {
+		t.Fatal(err)
+	}
+	_, section, _ := strings.Cut(string(manual), "### An example shop")
+	section, _, _ = strings.Cut(section, "\n#")
+	blocks := strings.Split(section, "```go\n")[1:]
+	if len(blocks) == 0 {
+		t.Fatal("the manual shows no code of the shop")
+	}
+	for _, block := range blocks {
+		if code, _, _ := strings.Cut(block, "```"); !strings.Contains(string(source), code) {
+			t.Errorf("the manual shows code that shop.go does not have:\n%s", code)
+		}
+	}
+}

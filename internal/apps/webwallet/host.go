@@ -1,0 +1,124 @@
+// Package webwallet is the host of the wallet in a browser (docs/wallet.md). It serves the files of page/ and of the
+// JavaScript client, and the answers of a verifying resolver. It holds no key and no account: the page talks to
+// registries and gates itself. Start reading at host.go.
+package webwallet
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/node/resolving"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// LocalName is the wallet's name on its holder's own machine. Passkeys belong to a name, whatever the port. So under
+// plain localhost, every page of that machine could ask for hers.
+const LocalName = "dcann-wallet.localhost"
+
+// Host answers the requests of browsers. It is safe for concurrent use.
+type Host struct {
+	name      string
+	resolver  *resolving.Server
+	files     map[string]*File // by path
+	attestors providerLists
+	providers providerLists
+	offers    atomic.Pointer[File] // the list at offers.Path
+}
+
+// New adds the wallet's routes to a resolver, which must not serve yet. name is the host name in the wallet's URL, in
+// lower case.
+func New(name string, resolver *resolving.Server) (*Host, error) {
+	files, err := Files()
+	if err != nil {
+		return nil, err
+	}
+	h := &Host{name: name, resolver: resolver, files: map[string]*File{}}
+	h.attestors.list = resolver.Attestors
+	h.providers.list = resolver.Providers
+	h.publishOffers(offers.List{V: 1})
+	for _, f := range files {
+		h.files[f.Path] = f
+	}
+	for path, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
+		"/": h.file, pathPage + "*": h.file, pathClient + "*": h.file, pathWords: h.file, pathVocabulary: h.file,
+		pathFacts: h.facts, pathProviders: h.listProviders, pathKeyrings + "*": h.keyring,
+		offers.Path: h.listOffers,
+	} {
+		resolver.API().Handle(path, handle)
+	}
+	resolver.API().Handle(pathAttestors, h.listAttestors)
+	return h, nil
+}
+
+// ServeHTTP passes on only what the page and monitors need. A script in any other page of this origin could use her keys.
+func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	anyTest, onlyTest := h.testCountries(r.Context())
+	w = safeWriter{w, anyTest}
+	name, port := splitHost(r.Host)
+	switch path := r.URL.Path; {
+	case path == wire.PathLive || path == wire.PathReady || path == wire.PathMetrics: // monitors ask by address
+	case name != h.name && (name != "localhost" || h.name != LocalName || !onlyTest):
+		http.Error(w, fmt.Sprintf("This wallet answers only under the name %s, because passkeys belong to one name.\n"+
+			"Open %s%s instead.", h.name, h.name, port), http.StatusMisdirectedRequest)
+		return
+	case h.files[path] == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
+		path != offers.Path && !strings.HasPrefix(path, pathKeyrings) && !strings.HasPrefix(path, wire.PathRecords):
+		http.Error(w, "There is no such page. The wallet is at /.", http.StatusNotFound)
+		return
+	case name == LocalName: // or the resolver would take the browser for a proxy, and warn
+		r = r.WithContext(r.Context())
+		r.Host = "localhost" + port
+	}
+	h.resolver.ServeHTTP(w, r)
+}
+
+// splitHost returns the name in a Host header in lower case, and the port with its colon, or "".
+func splitHost(host string) (name, port string) {
+	if name, port, err := net.SplitHostPort(host); err == nil {
+		return strings.ToLower(name), ":" + port
+	}
+	return strings.ToLower(host), ""
+}
+
+// testCountries reports whether there is a test country, and whether there is no other.
+func (h *Host) testCountries(ctx context.Context) (some, only bool) {
+	all := h.resolver.Countries(ctx)
+	some = slices.ContainsFunc(all, func(c resolving.Country) bool { return c.Code.UserAssigned() })
+	return some, some && !slices.ContainsFunc(all, func(c resolving.Country) bool { return !c.Code.UserAssigned() })
+}
+
+// policy lets the page run only the host's files. It ends with the sources that the page may connect to: any provider
+// can run a gate at any address.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; manifest-src 'self'; " +
+	"object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
+	"require-trusted-types-for 'script'; trusted-types 'none'; connect-src 'self' https:"
+
+// safeWriter sets the safety headers last, because the resolver begins an error's answer with no headers.
+type safeWriter struct {
+	http.ResponseWriter
+	testCountries bool
+}
+
+func (w safeWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+func (w safeWriter) WriteHeader(status int) {
+	h := w.Header()
+	if w.testCountries { // their registries and gates need no certificate
+		h.Set("Content-Security-Policy", policy+" http:")
+	} else {
+		h.Set("Content-Security-Policy", policy)
+	}
+	h.Set("Cross-Origin-Opener-Policy", "same-origin") // the company's page keeps no handle on the wallet's window
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Strict-Transport-Security", "max-age=31536000") // browsers heed it only over HTTPS
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("X-Frame-Options", "DENY")
+	w.ResponseWriter.WriteHeader(status)
+}

@@ -1,0 +1,80 @@
+package webwallet
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// CollectOffers keeps the list at offers.Path up to date, until ctx is done. Without it, the list is empty. guarded
+// reaches the domains of companies: see package fetch. Call it once.
+func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
+	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
+	offers.NewCollector(source, refresh, h.resolver.Metrics(), log).Run(ctx, h.publishOffers)
+}
+
+func (h *Host) publishOffers(list offers.List) {
+	text, _ := json.Marshal(list) // all of it was read from JSON
+	h.offers.Store(newFile(offers.Path, mediaTypes[".json"], text))
+}
+
+// listOffers gives every visitor the same answer. It refuses a query, so that no client comes to send one.
+func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
+	if r.URL.RawQuery != "" {
+		return registry.Errorf(registry.Invalid, "%s takes no query: fetch the whole list, and match it yourself", offers.Path)
+	}
+	h.offers.Load().serve(patientWriter{w}, r)
+	return nil
+}
+
+// patientWriter gives a reader new time for each part of an answer. A long list takes minutes on a slow line.
+type patientWriter struct{ http.ResponseWriter }
+
+func (w patientWriter) Write(p []byte) (int, error) {
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // a recorder has none
+	return w.ResponseWriter.Write(p)
+}
+
+// companies implements offers.Source.
+type companies struct {
+	host           *Host
+	guarded, local http.RoundTripper
+}
+
+func (c companies) Countries(ctx context.Context) (codes []registry.Country) {
+	for _, country := range c.host.resolver.Countries(ctx) {
+		codes = append(codes, country.Code)
+	}
+	return codes
+}
+
+func (c companies) Recipients(ctx context.Context, code registry.Country) ([]registry.ID, error) {
+	for _, country := range c.host.resolver.Countries(ctx) {
+		if country.Code == code {
+			return c.host.resolver.Recipients(ctx, country)
+		}
+	}
+	return nil, nil
+}
+
+func (c companies) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+	return c.host.resolver.Prove(ctx, id)
+}
+
+// Transport reaches localhost only if all countries are test countries. Otherwise a company of one could make a public
+// host call the ports of its own machine.
+func (c companies) Transport(ctx context.Context) http.RoundTripper {
+	if _, only := c.host.testCountries(ctx); only {
+		return c.local
+	}
+	return c.guarded
+}

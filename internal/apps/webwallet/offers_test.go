@@ -1,0 +1,58 @@
+package webwallet
+
+import (
+	"errors"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/registry"
+)
+
+func TestTheListOfOffersIsTheSameForAll(t *testing.T) {
+	h := newHost(t, LocalName, "xz")
+	empty := get(h, LocalName+offers.Path)
+	if empty.Body.String() != `{"v":1,"companies":[]}` || get(h, LocalName+offers.Path+"?tag=bicycle").Code != 400 {
+		t.Errorf("got %s, or a query is answered", empty.Body)
+	}
+	company := offers.Company{Record: []byte("{}"), Offers: []string{strings.Repeat("x", 5000)}}
+	h.publishOffers(offers.List{V: 1, Companies: []offers.Company{company}})
+	packed := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", empty.Header().Get("Etag"))
+	if packed.Code != 200 || packed.Header().Get("Content-Encoding") != "gzip" || packed.Body.Len() > 1000 {
+		t.Errorf("a new list: got %d with %d bytes", packed.Code, packed.Body.Len())
+	}
+	again := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", packed.Header().Get("Etag"))
+	if again.Code != 304 {
+		t.Errorf("the same list: got %d", again.Code)
+	}
+}
+
+// The private address is that of the test's own server, which counts connections.
+func TestADomainAtAPrivateAddressIsNotDialled(t *testing.T) {
+	var dialled atomic.Int32
+	private := httptest.NewUnstartedServer(http.NotFoundHandler())
+	private.Config.ConnState = func(net.Conn, http.ConnState) { dialled.Add(1) }
+	private.Start()
+	defer private.Close()
+	address := private.Listener.Addr().String()
+	_, port, _ := net.SplitHostPort(address)
+	guarded := fetch.NewTransport(nil)
+	fetchAt := func(h *Host, domain string) error {
+		_, err := offers.Fetch(t.Context(), companies{h, guarded, fetch.WithLocalhost(guarded)}.Transport(t.Context()), domain)
+		return err
+	}
+	test, mixed := newHost(t, LocalName, "xz"), newHost(t, LocalName, "xz", "fr")
+	for _, err := range []error{fetchAt(test, address), fetchAt(mixed, address), fetchAt(mixed, "localhost:"+port)} {
+		if !errors.Is(err, registry.Unavailable) || dialled.Load() > 0 {
+			t.Fatalf("got %v, and the server was dialled: %v", err, dialled.Load() > 0)
+		}
+	}
+	if err := fetchAt(test, "localhost:"+port); !errors.Is(err, registry.NotFound) {
+		t.Errorf("a host of test countries does not reach localhost: %v", err)
+	}
+}

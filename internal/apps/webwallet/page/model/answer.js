@@ -1,0 +1,100 @@
+// Her answer to a company's request, and a folder that she opens to everyone.
+import { covers, isOpen } from '../../../../../registry/client/js/index.js'
+import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
+import { checkLink, inLinkWords, linkStrand } from './links.js'
+import { activeGateOf, currentParty } from './parties.js'
+import { allGrants, day, give, grantsAt } from './permissions.js'
+import { Problem } from './problem.js'
+import { editStrand, revokeGrantsOf, samePlace } from './vaults.js'
+
+/** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { LinkChoice } from '../../../../../registry/client/js/request.js' */
+/** @import { Permit } from './permissions.js' */
+/** @import { Session, Signer } from './session.js' */
+
+/** The company that has signed a request, if the request may be shown. @param {Session} session @param {GrantRequest} request */
+export async function checkRequest(session, request) {
+  const company = await currentParty(session, request.company)
+  await request.check(company, session.now())
+  return /** @type {Required<typeof company>} */ (company)
+}
+
+/** The strands that a request may get. @param {Session} session @param {GrantRequest} request */
+export const fitting = (session, request) =>
+  session.strands.map((d) => d.strand).filter((s) => covers(request.permission, s.class))
+
+// The browser notes at which vault a yes was begun, under a part of the request's signature.
+const noteOf = (/** @type {GrantRequest} */ request) => request.text.slice(-22)
+
+/** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
+export const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsWith('/.well-known/dcann-questions'))
+
+/** Whether a grant is in force, and accepts an offer. @param {Permit} grant @param {string} company @param {string} id */
+export const accepts = ({ ended, end, status, content }, company, id) =>
+  !ended && !end && status !== 'strand-gone' && content.grantee.id === company && offerIdOf(content) === id
+
+/**
+ * The grant that has answered a request already: before a reload, in another tab, or at a provider that the caller names.
+ * An offer has a new nonce each time, and may have been accepted on another device, so all her vaults are asked for it.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {string} [provider]
+ */
+export async function earlierYes(session, request, provider) {
+  const noted = new Map(session.store.get('answers')).get(noteOf(request))
+  if (request instanceof Offer) {
+    const { grants, unreached } = await allGrants(session)
+    // New questions of a coalition need a new grant, also under the same id.
+    const found = grants.find((grant) => accepts(grant, request.company, request.id) &&
+      (!hasQuestions(request) || grant.content.terms?.s256 === request.permission.terms?.s256))
+    const silent = unreached.find((vault) => [noted, provider].includes(vault.provider))
+    if (!found && silent) throw silent.error
+    return found
+  }
+  for (const at of new Set([noted, provider].filter(Boolean))) {
+    const found = (await grantsAt(session, at)).find(({ ended, content }) =>
+      !ended && content.grantee.id === request.company && content.nonce === request.nonce)
+    if (found) return found
+  }
+  return undefined
+}
+
+/**
+ * Says yes, and returns the grant. A request gets one grant, however often she answers it: then earlier is set.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {{ signer: Signer, strands: Strand[], days: number, links?: LinkChoice[] }} choice the strands are of one vault, and
+ *   none for links alone
+ */
+export const sayYes = (session, request, { signer, strands, days, links = [] }) =>
+  session.exclusive('grant', async () => {
+    const provider = (strands[0] ?? linkStrand(session))?.provider
+    if (!provider) throw new Problem('error.folder.changed')
+    const earlier = await earlierYes(session, request, provider)
+    if (earlier) return { grant: earlier, earlier }
+    if (!strands.every((s) => fitting(session, request).some((f) => samePlace(f, s)))) throw new Problem('error.folder.changed')
+    const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
+    for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
+    const paths = strands.map((strand) => strand.path)
+    session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
+    const draft = request.approve({ provider, paths, days, links, epoch: company.organisation.epoch, now: gate.now() })
+    return { grant: await give(session, signer, draft) }
+  })
+
+/**
+ * Makes a strand public, and lets anyone read it under a licence, which replaces any earlier one. It can be repeated.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {{ signer: Signer, licence: string, days: number }} choice
+ */
+export const publish = (session, strand, { signer, licence, days }) =>
+  session.exclusive('grant', async () => {
+    const { gate } = await activeGateOf(session, strand.provider)
+    await revokeGrantsOf(session, strand, isOpen)
+    await editStrand(session, { ...strand, visibility: 'public' })
+    const iat = Math.floor(gate.now())
+    await give(session, signer, {
+      aud: strand.provider, grantee: { id: 'anyone' }, iat, exp: iat + days * day, paths: [strand.path],
+      actions: ['read'], class: strand.class ?? [], terms: { uri: licence },
+    })
+  })

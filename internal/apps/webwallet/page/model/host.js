@@ -1,0 +1,104 @@
+// What the server of this page tells: the countries, and proved records.
+import { Registry } from '../../../../../registry/client/js/index.js'
+import { Problem } from './problem.js'
+
+/** @typedef {{ code: string, operator?: string, test?: boolean, registries: string[] }} Country */
+
+export class Host {
+  #origin
+  #ahead
+  /** @type {Map<string, Registry>} */
+  #registries = new Map()
+  /** @type {Map<string, Promise<any>>} */
+  #files = new Map()
+  #turn = 0
+
+  /** @param {string} origin */
+  static async load(origin) {
+    return new Host(origin, await fetchJSON(`${origin}/wallet.json`, { cache: 'no-store' }))
+  }
+
+  /**
+   * @param {string} origin
+   * @param {{ time: number, countries: Country[] }} facts
+   */
+  constructor(origin, { time, countries }) {
+    this.#origin = origin
+    this.#ahead = time - Date.now()
+    const { hostname } = new URL(origin)
+    /** Whether other programs on her machine can serve a page that may ask for her passkey. */
+    this.local = /(^|\.)localhost$/.test(hostname)
+    /** Every program that serves at plain localhost may ask for its passkeys, so no real passport goes there. */
+    this.testOnly = hostname === 'localhost'
+    this.countries = (countries ?? []).filter((country) => country.test || !this.testOnly)
+    /** Only record works: the answers are proved. */
+    this.resolver = new Registry(origin)
+  }
+
+  /**
+   * A node of a country's registry.
+   * @param {string} code
+   */
+  registry = (code) => {
+    const addresses = this.countries.find((country) => country.code === code)?.registries ?? []
+    if (addresses.length === 0)
+      throw new Problem(this.testOnly ? 'error.testOnly' : 'error.country', { code: code.toUpperCase() })
+    const address = addresses[this.#turn % addresses.length]
+    const registry = this.#registries.get(address) ?? new Registry(address, { ahead: this.#ahead })
+    this.#registries.set(address, registry)
+    return registry
+  }
+
+  /**
+   * Runs a task again with the next node of each country, for as long as again says so and there are more nodes.
+   * @template T
+   * @param {() => Promise<T>} task
+   * @param {(error: unknown) => boolean} again
+   */
+  async withEachNode(task, again) {
+    for (let left = Math.max(...this.countries.map((country) => country.registries.length)) - 1; ; left--) {
+      try {
+        return await task()
+      } catch (error) {
+        if (left <= 0 || !again(error)) throw error
+        this.#turn++
+      }
+    }
+  }
+
+  /**
+   * A file of the host, such as words.json. It is fetched once, unless that fails.
+   * @param {string} name
+   */
+  file(name) {
+    const file = this.#files.get(name) ?? fetchJSON(`${this.#origin}/${name}`)
+    this.#files.set(name, file)
+    file.catch(() => this.#files.delete(name))
+    return file
+  }
+
+  /** The accredited attestors by name, and the countries whose list is not whole.
+   * @returns {Promise<{ attestors: { id: string, name: string, country: string, domain?: string }[], unreachable: string[] }>} */
+  attestors() {
+    return fetchJSON(`${this.#origin}/attestors.json`)
+  }
+
+  /** @returns {Promise<string[]>} the words of recovery sheets */
+  words() {
+    return this.file('words.json')
+  }
+}
+
+/**
+ * @param {string} address
+ * @param {RequestInit} [options]
+ */
+async function fetchJSON(address, options) {
+  try {
+    const response = await fetch(address, { ...options, signal: AbortSignal.timeout(20_000) })
+    if (!response.ok) throw new Error(`status ${response.status}`)
+    return await response.json()
+  } catch (cause) {
+    throw new Problem('error.host', {}, { cause })
+  }
+}

@@ -1,0 +1,88 @@
+// The grants that her vaults list. To verify a thousand takes a second, so a screen verifies first those that it shows.
+import { atEachVault, gateOf } from './parties.js'
+import { link, permitOf } from './permissions.js'
+
+/** @import { Held } from '../../../../../registry/client/js/session.js' */
+/** @import { Unreached } from './parties.js' */
+/** @import { Permit } from './permissions.js' */
+/** @import { Session } from './session.js' */
+
+/** @typedef {Held & { provider: string, iat: number, exp: number, replaces?: string }} Listed Nothing in it is verified. */
+
+const atOnce = 50
+
+/** What a grant says of itself. It serves only to choose which to verify. @param {string} text */
+function peek(text) {
+  try {
+    const { iat, exp, replaces } = JSON.parse(atob(text.split('.')[1].replaceAll('-', '+').replaceAll('_', '/')))
+    return { iat: Number(iat), exp: Number(exp), replaces }
+  } catch {
+    return { iat: 0, exp: 0 }
+  }
+}
+
+/** Each method returns all grants that are verified by then, newest first, and a grant is always the same object. */
+export class Listing {
+  #session
+  #listed
+  #noted
+  /** @type {Map<Listed, Promise<Permit | undefined>>} */
+  #permits = new Map()
+
+  /** @param {Session} session */
+  static async open(session) {
+    const { results, unreached } = await atEachVault(session, async (provider) =>
+      (await (await gateOf(session, provider)).holder()).grants.map((held) => ({ ...held, ...peek(held.grant), provider })))
+    return new Listing(session, results.flat().sort((a, b) => b.iat - a.iat), unreached)
+  }
+
+  /** @param {Session} session @param {Listed[]} listed @param {Unreached[]} unreached */
+  constructor(session, listed, unreached) {
+    this.#session = session
+    this.#listed = listed
+    this.#noted = session.store.get('ends') ?? {}
+    this.unreached = unreached
+  }
+
+  /** Whether all are verified in a moment. */
+  get short() {
+    return this.#listed.length <= 2 * atOnce
+  }
+
+  /** Verifies these grants, with all that they have replaced and all that have replaced them. @param {string[]} names */
+  named(names) {
+    const kin = new Set(names)
+    const successors = this.#listed.filter((held) => held.replaces)
+    for (const name of kin)
+      for (const held of successors)
+        if (held.name === name || held.replaces === name) kin.add(held.name).add(String(held.replaces))
+    return this.#verify(this.#listed.filter((held) => kin.has(held.name)))
+  }
+
+  /** Verifies the newest grants of each status. @param {number} count */
+  newest(count) {
+    const now = this.#session.now()
+    const status = (/** @type {Listed} */ held) => (held.exp <= now || held.receipt ? 'ended' : held.status === 'live')
+    return this.named(['ended', true, false].flatMap((wanted) =>
+      this.#listed.filter((held) => status(held) === wanted).slice(0, count).map((held) => held.name)))
+  }
+
+  /** Verifies all, a few at a time, so that the page keeps answering. @param {AbortSignal} signal ends that early */
+  async all(signal) {
+    for (let at = atOnce; at < this.#listed.length && !signal.aborted; at += atOnce)
+      await Promise.all(this.#listed.slice(at - atOnce, at).map((held) => this.#permit(held)))
+    return this.#verify(signal.aborted ? [] : this.#listed)
+  }
+
+  /** @param {Listed} held */
+  #permit(held) {
+    if (!this.#permits.has(held)) this.#permits.set(held, permitOf(this.#session, held.provider, held, this.#noted))
+    return this.#permits.get(held)
+  }
+
+  /** @param {Listed[]} some */
+  async #verify(some) {
+    await Promise.all(some.map((held) => this.#permit(held)))
+    return link((await Promise.all(this.#permits.values())).filter((grant) => grant !== undefined))
+  }
+}

@@ -1,0 +1,144 @@
+// Companies and providers as the host's resolver proves them, and her sessions at their gates.
+import { Gate, GateSession, isActive, Refusal, verifyReceipt } from '../../../../../registry/client/js/index.js'
+import { Problem } from './problem.js'
+
+/** @import { Party } from '../../../../../registry/client/js/permission.js' */
+/** @import { KeySpan, Receipt } from '../../../../../registry/client/js/receipts.js' */
+/** @import { Session } from './session.js' */
+
+const minute = 60_000
+const patience = 15_000 // a silent vault must not hide the others for long
+
+/** @type {WeakMap<Session, Map<string, { until: number, value: Promise<any> }>>} */
+const caches = new WeakMap()
+
+/**
+ * Shares the result of a task within a session, for some ms. A failure is not kept.
+ * @template T
+ * @param {Session} session
+ * @param {string} key
+ * @param {number} life
+ * @param {() => Promise<T>} task
+ * @returns {Promise<T>}
+ */
+export function remember(session, key, life, task) {
+  const cache = caches.get(session) ?? new Map()
+  caches.set(session, cache)
+  if (cache.get(key)?.until > Date.now()) return cache.get(key).value
+  const value = task()
+  cache.set(key, { until: Date.now() + life, value })
+  value.catch(() => cache.delete(key))
+  return value
+}
+
+/**
+ * An organisation. It has no record if it is proved to be absent or closed. With stale, its country was not reached.
+ * @param {Session} session
+ * @param {string} id
+ * @returns {Promise<Party & { stale?: boolean }>}
+ */
+export const party = (session, id) =>
+  remember(session, `party ${id}`, minute / 6, async () => {
+    try {
+      const shown = /** @type {any} */ (await session.host.resolver.record(id))
+      return shown.kind === 'organisation' ? { ...shown, stale: shown.proof?.stale } : { id }
+    } catch (error) {
+      if ([404, 410].includes(/** @type {any} */ (error).status)) return { id }
+      throw error
+    }
+  })
+
+/**
+ * As party, for one that is to get something new. An old proof is not enough for that.
+ * @param {Session} session
+ * @param {string} id
+ */
+export async function currentParty(session, id) {
+  const found = await party(session, id)
+  if (found.stale) throw new Refusal('country-unreachable', `${id} cannot be proved now`)
+  return found
+}
+
+/**
+ * The name that the registry has for an organisation, or else its identifier.
+ * @param {Session} session
+ * @param {string} id
+ */
+export const nameOf = async (session, id) => (await party(session, id).catch(() => undefined))?.record?.name ?? id
+
+/**
+ * Her session at a provider's gate. The provider need not be active.
+ * @param {Session} session
+ * @param {string} provider
+ */
+export const gateOf = (session, provider) =>
+  remember(session, `gate ${provider}`, 5 * minute, async () => {
+    const gate = await Gate.discover(await party(session, provider), { now: () => session.now(), patience })
+    return new GateSession(gate, session.authSigner())
+  })
+
+/**
+ * As gateOf, for a provider that is to get something new.
+ * @param {Session} session
+ * @param {string} provider
+ */
+export async function activeGateOf(session, provider) {
+  if (!isActive(await currentParty(session, provider), 'provider'))
+    throw new Refusal('provider-inactive', `${provider} is not an active, accredited provider`)
+  return gateOf(session, provider)
+}
+
+/**
+ * Whether a provider has signed a receipt. It may have taken up a new key since the host last looked.
+ * @param {Session} session
+ * @param {string} provider
+ * @param {Receipt} receipt
+ */
+export async function isSignedBy(session, provider, receipt) {
+  for (const fresh of [false, true]) {
+    const keys = await keyringOf(session, provider, fresh)
+    if (await verifyReceipt(receipt, provider, keys).then(() => true, () => false)) return true
+  }
+  return false
+}
+
+/** All keys that an organisation has and had. With fresh, the host proves them anew, and there are none if it cannot.
+ * @param {Session} session @param {string} id @param {boolean} fresh */
+export function keyringOf(session, id, fresh) {
+  const address = `/keyrings/${id}${fresh ? '?fresh=true' : ''}`
+  const keyring = remember(session, address, minute, () => fetchKeyring(address))
+  return fresh ? keyring.catch(() => []) : keyring
+}
+
+/** @param {string} address @returns {Promise<KeySpan[]>} */
+async function fetchKeyring(address) {
+  const response = await fetch(address, { signal: AbortSignal.timeout(patience) })
+  if (!response.ok) throw new Problem('error.gate.country-unreachable')
+  return (await response.json()).keyring ?? []
+}
+
+/** @typedef {{ provider: string, name: string, error: unknown }} Unreached */
+
+/**
+ * Runs a task for each of her vaults, and for those that she has left. One that she has left may be gone for good, so
+ * it gets little time, and its failure counts only in former.
+ * @template T
+ * @param {Session} session
+ * @param {(provider: string) => Promise<T>} task
+ */
+export async function atEachVault(session, task) {
+  const present = new Set(session.strands.map((d) => d.strand.provider))
+  /** @type {{ results: T[], unreached: Unreached[], former: Unreached[] }} */
+  const all = { results: [], unreached: [], former: [] }
+  await Promise.all([...new Set(session.known.map((d) => d.strand.provider))].map(async (provider) => {
+    try {
+      all.results.push(await (present.has(provider) ? task(provider) : Promise.race([task(provider), giveUp(3000)])))
+    } catch (error) {
+      all[present.has(provider) ? 'unreached' : 'former'].push({ provider, name: await nameOf(session, provider), error })
+    }
+  }))
+  return all
+}
+
+/** @param {number} ms @returns {Promise<never>} */
+const giveUp = (ms) => new Promise((_, reject) => setTimeout(() => reject(new Refusal('unreachable', 'no answer in time')), ms))

@@ -1,0 +1,138 @@
+// Reads a passport, and sends its operations.
+import { RegistryError, findPassport } from '../../../../../registry/client/js/index.js'
+import { Problem, isOutage } from './problem.js'
+import { Store } from './store.js'
+
+/** @import { Change, Operation, Passport as PassportRecord, Proved } from '../../../../../registry/client/js/index.js' */
+/** @import { Host } from './host.js' */
+
+/** @typedef {Proved & { record: PassportRecord, closed: boolean, recoveryWindowSeconds: number }} Passport */
+
+const patience = 12_000 // for one node, in ms
+const proofPatience = 60_000
+
+/** @type {(error: unknown, ...kinds: string[]) => boolean} */
+export const refused = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
+
+/**
+ * What the host's resolver has proved of a passport, or undefined if it cannot tell now.
+ * @param {Host} host
+ * @param {string} id
+ * @param {boolean} [fresh] passes its cache
+ */
+export async function provedRecord(host, id, fresh) {
+  try {
+    return await host.resolver.record(id, { consistency: fresh ? 'linearizable' : undefined, signal: AbortSignal.timeout(5000) })
+  } catch (error) {
+    if (refused(error, 'unverifiable')) throw new Problem('error.unverifiable', {}, { cause: error })
+    return undefined
+  }
+}
+
+/**
+ * The passport, computed here from its signed history. That history must have what the public log proves.
+ * @param {Host} host
+ * @param {string} id
+ * @returns {Promise<Passport>}
+ */
+export async function readPassport(host, id) {
+  const proved = await provedRecord(host, id)
+  const seen = [proved?.proof?.origin.slice(-2), new Store(id).get('passport')?.country]
+  const country = seen.find((code) => host.countries.some((c) => c.code === code))
+  let passport
+  try {
+    passport = await host.withEachNode(
+      () => findPassport(id, host.registry, { country, signal: AbortSignal.timeout(patience) }),
+      isOutage,
+    )
+  } catch (cause) {
+    if (refused(cause, 'gone')) throw new Problem('error.erased', {}, { cause })
+    if (cause instanceof Problem || cause instanceof RegistryError || isOutage(cause)) throw cause
+    throw new Problem('error.unverifiable', {}, { cause })
+  }
+  const has = (/** @type {typeof proved} */ p) => !p?.head || passport.changes[p.seq]?.name === p.head
+  if (!has(proved) && !has(await provedRecord(host, id, true))) throw new Problem('error.unverifiable')
+  if (passport.kind !== 'passport') throw new Problem('error.sheet.identifier')
+  return /** @type {Passport} */ (passport)
+}
+
+/**
+ * The time in ms until which a change can be undone.
+ * @param {Passport} passport
+ * @param {Change} change
+ */
+export const finalAt = (passport, change) => change.time + passport.recoveryWindowSeconds * 1000
+
+/**
+ * Sends an operation. It is stored first, and stays until the registry has answered, because the answer may get lost.
+ * @param {Host} host
+ * @param {string} country
+ * @param {Operation} operation
+ */
+export async function send(host, country, operation) {
+  const store = new Store(operation.id)
+  store.set('made', [...new Set([...(store.get('made') ?? []), operation.head])].slice(-100))
+  store.set('outbox', { country, operation })
+  try {
+    const submit = () => host.registry(country).submit(operation, { signal: AbortSignal.timeout(patience) })
+    await host.withEachNode(submit, isOutage)
+  } catch (cause) {
+    if (isOutage(cause)) throw new Problem('error.unanswered', {}, { cause })
+    store.remove('outbox')
+    throw cause
+  }
+  store.remove('outbox')
+}
+
+/**
+ * Sends again what was not answered. A registry takes an operation once, and none that is over ten minutes old.
+ * @param {Host} host
+ * @param {string} id
+ */
+export async function resend(host, id) {
+  const left = new Store(id).get('outbox')
+  if (!left) return
+  await send(host, left.country, left.operation).catch((error) => {
+    if (!(error instanceof RegistryError)) throw error
+  })
+}
+
+/**
+ * Sends the one operation that sign makes, and waits until gates can see it. Tabs take turns. sign runs again if
+ * somebody else was faster. It returns nothing if the passport is as it should be, perhaps by an earlier attempt.
+ * @param {Host} host
+ * @param {string} id
+ * @param {(passport: Passport, when: { iat: number }) => Promise<Operation | undefined>} sign
+ * @returns {Promise<Passport>}
+ */
+export const commit = (host, id, sign) =>
+  navigator.locks.request(`${id}/operation`, async () => {
+    await resend(host, id)
+    for (let attempt = 1; ; attempt++) {
+      const passport = await readPassport(host, id)
+      const operation = await sign(passport, { get iat() { return host.registry(passport.country).now() } })
+      try {
+        if (operation) await send(host, passport.country, operation)
+      } catch (error) {
+        if (refused(error, 'conflict') && attempt < 3) continue
+        throw error
+      }
+      await untilProved(host, passport.country, operation ?? passport)
+      return operation ? readPassport(host, id) : passport
+    }
+  })
+
+/**
+ * @param {Host} host
+ * @param {string} country
+ * @param {{ id: string, seq: number }} head
+ */
+async function untilProved(host, country, { id, seq }) {
+  const signal = AbortSignal.timeout(proofPatience)
+  for (let pause = 100; !signal.aborted; pause = Math.min(2 * pause, 3000)) {
+    await host.registry(country).published(id, { consistency: 'linearizable', signal }).catch(() => {})
+    if (((await provedRecord(host, id, true))?.seq ?? -1) >= seq) return
+    await new Promise((resolve) => setTimeout(resolve, pause))
+  }
+  throw new Problem('error.unproved')
+}

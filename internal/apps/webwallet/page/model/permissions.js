@@ -1,0 +1,235 @@
+// Her grants: what her vaults list, how each stands, and how they end or go on.
+import { withClaims } from '../../../../../registry/client/js/claims.js'
+import {
+  checkAccredited, covers, ends, isActive, isOpen, readGrant, readReceipt, Refusal, signGrant, successorOf, verifyGrant,
+} from '../../../../../registry/client/js/index.js'
+import { activeGateOf, atEachVault, gateOf, isSignedBy, party, remember } from './parties.js'
+import { Problem } from './problem.js'
+
+/** @import { Draft, Grant } from '../../../../../registry/client/js/grants.js' */
+/** @import { Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { ReceiptContent } from '../../../../../registry/client/js/receipts.js' */
+/** @import { Held } from '../../../../../registry/client/js/session.js' */
+/** @import { Session, Signer } from './session.js' */
+
+/**
+ * @typedef {object} Standing
+ * @property {string} key the Multikey that has signed it
+ * @property {string} held its status by the vault's unsigned word
+ * @property {Pick<ReceiptContent, 'event' | 'iat' | 'provider' | 'successor'>} [end] of the verified receipt that has ended it
+ * @property {boolean} ended for good, and its vault agrees
+ * @property {string} status live; unconfirmed or disputed, if the vault's word and its receipts differ; or a gate's reason
+ * @property {string} company the name in the registry. Only describe sets it
+ * @property {Permit[]} successors among the grants that were listed with it
+ * @property {Permit} [replaced] likewise
+ *
+ * @typedef {Grant & Standing} Permit a grant that a key of her passport has signed
+ */
+
+export const day = 86400
+
+/** The id of the strand with her identity links. It has no class, so no grant can name it. */
+export const linkStrandId = 'identity-links'
+
+/** @param {Strand} strand */
+export const isLinkStrand = (strand) => strand.id === linkStrandId && !strand.class?.length
+
+/** Whether a grant goes where a strand goes. One for links alone belongs to the strand with her links.
+ * @param {Draft} content @param {Strand} strand */
+export const belongsTo = ({ aud, paths }, strand) =>
+  aud === strand.provider && (paths.length > 0 ? paths.includes(strand.path) : isLinkStrand(strand))
+
+/** Her grants at one vault, newest first. @param {Session} session @param {string} provider */
+export async function grantsAt(session, provider) {
+  const { grants: listed } = await (await gateOf(session, provider)).holder()
+  const noted = session.store.get('ends') ?? {}
+  const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, noted)))
+  return link(all.filter((grant) => grant !== undefined))
+}
+
+/**
+ * A grant that a vault lists, unless she has not signed it. Otherwise a vault could make one up, and have her sign its successor.
+ * @param {Session} session
+ * @param {string} provider
+ * @param {Held} held
+ * @param {Record<string, Permit['end']>} noted the ends that this browser has seen
+ */
+export async function permitOf(session, provider, { grant: text, status, receipt }, noted) {
+  const grant = await hers(session, text).catch(() => undefined)
+  if (grant?.content.aud !== provider) return undefined
+  const end = noted[grant.name] ?? (receipt ? await endIn(session, grant, receipt) : undefined)
+  return judge(session, { ...grant, held: status, end, ended: false, status: '', company: '', successors: [] })
+}
+
+/** @param {Session} session @param {string} text */
+const hers = (session, text) =>
+  remember(session, text, Infinity, async () => {
+    const grant = await readGrant(text)
+    const { key } = await verifyGrant(grant, grant.content.iss === session.id ? session.grantKeys : [])
+    return { ...grant, key }
+  })
+
+/** What a receipt says, if it proves the end of a grant. @param {Session} session @param {Grant} grant @param {string} text */
+async function endIn(session, { name, content: { aud } }, text) {
+  const receipt = await readReceipt(text).catch(() => undefined)
+  const fits = receipt?.content.grant === name && ends(receipt.content.event)
+  return fits && (await isSignedBy(session, aud, receipt).catch(() => false)) ? receipt.content : undefined
+}
+
+/** Sets successors and replaced, and returns the grants newest first. @param {Permit[]} grants */
+export function link(grants) {
+  const byName = new Map(grants.map((grant) => [grant.name, Object.assign(grant, { successors: /** @type {Permit[]} */ ([]) })]))
+  for (const grant of byName.values()) (grant.replaced = byName.get(grant.content.replaces ?? ''))?.successors.push(grant)
+  return [...byName.values()].sort((a, b) => b.content.iat - a.content.iat || b.successors.length - a.successors.length)
+}
+
+/** Sets status and ended, as far as they do not depend on other organisations. @param {Session} session @param {Permit} grant */
+function judge(session, grant) {
+  const { content, end, held, key } = grant
+  const [expired, atGate] = [session.now() >= content.exp, held === 'live' || held === 'paused']
+  const alone = content.paths.length === 0 // links alone hold while she has any strand at the vault
+  const strands = session.strands.map((d) => d.strand).filter((s) =>
+    s.provider === content.aud && (alone || content.paths.includes(s.path)) && (s.visibility === 'public' || !isOpen(content)))
+  const listed = session.record.keys.some((k) => k.key === key && (k.retired ?? Infinity) >= content.iat)
+  grant.ended = expired || (Boolean(end) && !atGate)
+  if (grant.ended) grant.status = end?.event ?? 'expired'
+  else if (end) grant.status = 'disputed'
+  else if (!atGate) grant.status = 'unconfirmed'
+  else if (!listed) grant.status = 'key-gone'
+  else if (held === 'paused') grant.status = 'paused'
+  else if (strands.length === 0) grant.status = 'strand-gone'
+  else grant.status = alone || strands.some((s) => covers(content, s.class)) ? 'live' : 'class-changed'
+  return grant
+}
+
+/** The grants at all her vaults, newest first, without the names of companies. Silent vaults are as in atEachVault.
+ * @param {Session} session */
+export async function allGrants(session) {
+  const { results, unreached, former } = await atEachVault(session, (provider) => grantsAt(session, provider))
+  return { grants: link(results.flat()), unreached, former }
+}
+
+/**
+ * Proves the companies of grants. That gives their names, and tells if one was suspended or sold.
+ * @param {Session} session
+ * @param {Permit[]} grants
+ */
+export async function describe(session, grants) {
+  const proved = (/** @type {string} */ id) => party(session, id).catch(() => undefined)
+  for (let at = 0; at < grants.length; at += 50)
+    await Promise.all(grants.slice(at, at + 50).map(async (grant) => {
+      const { content } = grant
+      const company = isOpen(content) ? undefined : await proved(content.grantee.id)
+      const provider = await proved(content.aud)
+      grant.company = company?.record?.name ?? content.grantee.id
+      if (grant.status !== 'live') return
+      try {
+        const claims = (grant.shown ?? []).flatMap((link) => Object.keys(link.claims))
+        if (company) checkAccredited(withClaims(content, claims), content.exp - content.iat, company)
+        if (company && company.organisation?.epoch !== content.grantee.epoch) grant.status = 'epoch-changed'
+        else if (provider && !isActive(provider, 'provider')) grant.status = 'provider-inactive'
+      } catch (error) {
+        grant.status = /** @type {Refusal} */ (error).reason
+      }
+    }))
+  return grants
+}
+
+/** As allGrants, with all of them described. @param {Session} session */
+export async function listGrants(session) {
+  const all = await allGrants(session)
+  await describe(session, all.grants)
+  return all
+}
+
+/**
+ * Signs a grant, and hands it to its gate.
+ * @param {Session} session
+ * @param {Signer} signer
+ * @param {Draft} draft
+ */
+export async function give(session, signer, draft) {
+  const grant = await signGrant(signer, draft)
+  await (await gateOf(session, draft.aud)).deposit(grant)
+  return grant
+}
+
+/** Confirms a grant that a restored vault has paused. @param {Session} session @param {Permit} grant */
+export const confirmGrant = async (session, grant) => (await gateOf(session, grant.content.aud)).deposit(grant)
+
+/**
+ * Has a gate end a grant. The browser notes that, in case the vault should list the grant as live again.
+ * @param {Session} session
+ * @param {Permit} grant
+ * @param {Grant} [successor]
+ */
+async function end(session, grant, successor) {
+  const gate = await gateOf(session, grant.content.aud)
+  const receipt = await gate.revoke(grant.name, successor)
+  if (!(await isSignedBy(session, grant.content.aud, receipt))) throw new Problem('error.grant.unsigned')
+  const { event, iat, provider, successor: next } = receipt.content
+  Object.assign(grant, { end: receipt.content, held: event })
+  const noted = Object.entries(session.store.get('ends') ?? {}).filter(([, { exp }]) => exp > session.now())
+  noted.push([grant.name, { event, iat, provider, successor: next, exp: grant.content.exp }])
+  session.store.set('ends', Object.fromEntries(noted))
+  judge(session, grant)
+  return receipt.content
+}
+
+/**
+ * Ends a grant for good, all that have succeeded it, and those before it that an interrupted renewal or move has left.
+ * @param {Session} session
+ * @param {Permit} grant
+ */
+export async function revoke(session, grant) {
+  const { provider, successor } = grant.ended && grant.end ? grant.end : await end(session, grant)
+  let next = grant.successors
+  if (provider && !next.some((g) => g.name === successor)) // another tab or device has signed it since
+    next = [...next, ...(await grantsAt(session, provider)).filter((g) => g.content.replaces === grant.name)]
+  for (const g of next) await revoke(session, g)
+  for (let old = grant.replaced; old; old = old.replaced) if (!old.ended) await end(session, old)
+}
+
+/** Ends the grants that have not ended, but not their successors. @param {Session} session @param {Permit[]} grants */
+export async function revokeAll(session, grants) {
+  for (const grant of grants) if (!grant.ended) await end(session, grant)
+}
+
+/**
+ * Deposits a successor, and then ends the old grant, so that the company is never without one. It can be repeated with a
+ * grant that is listed anew. Unless changes say otherwise, the successor ends when the old one would have.
+ * @param {Session} session
+ * @param {Permit} old
+ * @param {Signer} signer
+ * @param {Partial<Pick<Draft, 'aud' | 'paths' | 'links'>> & { life?: number }} [changes] life is in seconds
+ */
+export async function succeed(session, old, signer, { life, ...changes } = {}) {
+  if (old.end) throw new Problem('error.grant.changed')
+  const gate = await activeGateOf(session, changes.aud ?? old.content.aud)
+  const draft = { ...successorOf(old, gate.gate.now()), ...changes }
+  draft.exp = life ? draft.iat + life : Math.min(draft.exp, old.content.exp)
+  if (draft.exp <= draft.iat) throw new Refusal('expired', `grant ${old.name} has expired`)
+  const begun = old.successors.find((g) => g.status === 'live' && g.content.aud === draft.aud)
+  const next = begun ?? (await give(session, signer, draft))
+  if ((await end(session, old, next)).successor === next.name) return next
+  await gate.revoke(next.name) // she has ended the old one elsewhere, and that stands
+  throw new Problem('error.grant.changed')
+}
+
+/** The life that she gave at first, in seconds. A move shortens that of a successor. @param {Permit} grant @returns {number} */
+export const firstLife = (grant) =>
+  grant.replaced ? firstLife(grant.replaced) : Math.max(1, Math.floor((grant.content.exp - grant.content.iat) / day)) * day
+
+/**
+ * Gives a grant a successor with the first life, from now on.
+ * @param {Session} session
+ * @param {Permit} grant
+ * @param {Signer} signer
+ * @param {string[]} [links] if it shows some
+ */
+export const renew = (session, grant, signer, links) =>
+  session.exclusive('grant', async () => {
+    const present = (await grantsAt(session, grant.content.aud)).find((g) => g.name === grant.name)
+    if (!present) throw new Problem('error.grant.changed')
+    return succeed(session, present, signer, { life: firstLife(grant), links })
+  })

@@ -1,0 +1,292 @@
+// A passport that she has opened on this device.
+import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
+import { usePasskey } from './passkey.js'
+import { commit, finalAt, provedRecord, readPassport, refused, resend } from './passport.js'
+import { Problem, isOutage } from './problem.js'
+import { Steps, Store } from './store.js'
+
+/** @import { Change, Disclosure, Key, ListedKey } from '../../../../../registry/client/js/index.js' */
+/** @import { Host } from './host.js' */
+/** @import { Device } from './passkey.js' */
+/** @import { Passport } from './passport.js' */
+
+/** @typedef {{ id: string, keyId: string, key: Key }} Signer */
+/** @typedef {(strands: Disclosure[]) => Promise<boolean>} AskComplete asks her whether these are all her strands */
+
+const watchInterval = 15_000
+
+export class Session {
+  /** @type {Passport} without changes while offline */
+  passport = /** @type {any} */ (undefined)
+  /** @type {Disclosure[]} of her strands, past ones too */
+  known = []
+  /** @type {ListedKey[]} every key for grants that the history has listed. Several may have had one id */
+  grantKeys = []
+  /** The registry cannot be reached, and the last passport that was seen stands in, so that she can still revoke. */
+  offline = false
+
+  /** The registry has shown her strands for the present head, so those of her other devices are known. */
+  strandsListed = false
+
+  #askComplete
+  #shown = new Set() // the digests in that answer
+  #complete = false // she has said that the registry shows all her strands
+  #events = new EventTarget()
+  #closed = new AbortController()
+
+  /**
+   * @param {Host} host
+   * @param {Device} device
+   * @param {AskComplete} askComplete
+   */
+  static async open(host, device, askComplete) {
+    const session = new Session(host, device, askComplete)
+    await resend(host, device.id).catch(() => {})
+    await session.refresh().catch((error) => {
+      if (error.key === 'error.erased') session.store.clear()
+      throw error
+    })
+    const { changes, record } = session.passport
+    const records = [record, ...changes.map((change) => change.record)]
+    if (!records.some(({ rotation }) => rotation.includes(device.rotation.multikey))) throw new Problem('error.passkey.unlisted')
+    const settings = new Store('settings')
+    settings.set('passport', device.id)
+    if (settings.get('begun') === device.id) settings.remove('begun')
+    return session
+  }
+
+  /**
+   * @param {Host} host
+   * @param {Device} device
+   * @param {AskComplete} askComplete
+   */
+  constructor(host, { grant, ...device }, askComplete) {
+    this.host = host
+    this.id = device.id
+    /** The key for grants is not kept: the passkey gives it for each grant. */
+    this.device = { ...device, grant: grant.multikey }
+    this.store = new Store(device.id)
+    this.steps = new Steps(this.store)
+    this.#askComplete = askComplete
+  }
+
+  /** The record in force. */
+  get record() {
+    return this.passport.record
+  }
+
+  /** The strands in force, by name. */
+  get strands() {
+    const digests = new Set(this.record.strands.map((s) => s['...']))
+    return this.known.filter((d) => digests.has(d.digest)).sort((a, b) => a.strand.id.localeCompare(b.strand.id))
+  }
+
+  /** removed: the passport no longer lists this device. leaving, between: before and after its country closes it. */
+  get state() {
+    const { record, status, closed, to } = this.passport
+    if (!record.rotation.includes(this.device.rotation.multikey)) return 'removed'
+    return status !== 'active' ? 'deactivated' : closed ? 'between' : to ? 'leaving' : 'active'
+  }
+
+  /** The registry's time in seconds. The clock of her device may be wrong. */
+  now() {
+    return this.host.registry(this.passport.country).now()
+  }
+
+  /** The changes that were not made in this browser, and that she has not called hers. */
+  get news() {
+    const [seen, made] = [this.store.get('seen') ?? Infinity, this.store.get('made') ?? []]
+    return this.passport.changes.filter((c) => c.seq > seen && !c.undone && !made.includes(c.name))
+  }
+
+  /** @param {Change} last the newest change that she has looked at */
+  acceptNews(last) {
+    this.store.set('seen', last.seq)
+  }
+
+  /** A browser that remembers nothing warns of what other keys have signed, as far as that can be undone. */
+  #beginNews() {
+    const { changes, seq } = this.passport
+    const own = this.device.rotation.multikey
+    const since = changes.findIndex((c) => c.record.rotation.includes(own))
+    if (since < 0) return
+    const foreign = changes.find((c) => c.seq > since && c.signer !== own && finalAt(this.passport, c) > this.now() * 1000)
+    this.store.set('made', [...(this.store.get('made') ?? []), ...changes.filter((c) => c.signer === own).map((c) => c.name)])
+    this.store.set('seen', foreign ? foreign.seq - 1 : seq)
+  }
+
+  /** Reads the passport and its strands again. */
+  async refresh() {
+    try {
+      await this.#take(await readPassport(this.host, this.id))
+    } catch (error) {
+      if (!isOutage(error) && !refused(error, 'suspended')) throw error
+      await this.#standIn(error)
+    }
+  }
+
+  /** @param {Passport} passport */
+  async #take(passport) {
+    if (!this.offline && passport.seq < this.passport?.seq) return // a slow read that a change has overtaken
+    let shown
+    if (!this.strandsListed || passport.head !== this.passport?.head) {
+      const registry = this.host.registry(passport.country)
+      const options = /** @type {const} */ ({ consistency: 'linearizable', signal: AbortSignal.timeout(watchInterval) })
+      shown = await registry.privateStrands(this.id, passport.country, this.device.rotation, options)
+        .catch(() => undefined) // only those of her other devices are missing then, until the next look
+      this.strandsListed = shown !== undefined
+      this.#shown = new Set(shown?.map((d) => d.digest))
+    }
+    const records = passport.changes.map((change) => /** @type {Passport['record']} */ (change.record))
+    const signed = new Set(records.flatMap((record) => record.strands.map((s) => s['...'])))
+    await this.#keep([...passport.disclosures, ...(shown ?? [])].filter((d) => signed.has(d.digest)))
+    const keys = records.flatMap((record) => record.keys).filter((k) => k.use.includes('grant'))
+    this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
+    const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed
+    this.passport = passport
+    this.offline = false
+    if (this.store.get('seen') === undefined) this.#beginNews()
+    this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys })
+    if (changed) this.#events.dispatchEvent(new Event('change'))
+  }
+
+  /**
+   * Adds to the disclosures that this browser keeps, because a registry may withhold them.
+   * @param {Disclosure[]} more
+   */
+  async #keep(more) {
+    const texts = new Set([...(this.store.get('strands') ?? []), ...[...this.known, ...more].map((d) => d.text)])
+    this.store.set('strands', [...texts])
+    this.known = await Promise.all([...texts].map(readDisclosure))
+  }
+
+  /** @param {unknown} cause */
+  async #standIn(cause) {
+    const kept = /** @type {any} */ (this.passport ?? this.store.get('passport'))
+    const proved = await provedRecord(this.host, this.id)
+    if (proved?.record && proved.seq > (kept?.seq ?? -1)) {
+      const country = proved.proof?.origin.slice(-2)
+      this.passport = { undone: [], disclosures: [], recoveryWindowSeconds: 0, ...kept, ...proved, country, changes: [] }
+    } else if (kept) this.passport = kept
+    else throw cause
+    const keys = [...this.grantKeys, ...(kept?.grantKeys ?? []), ...this.record.keys.filter((k) => k.use.includes('grant'))]
+    this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
+    await this.#keep([])
+    const changed = !this.offline
+    this.offline = true
+    if (changed) this.#events.dispatchEvent(new Event('change'))
+  }
+
+  /**
+   * @param {() => unknown} changed is called when the passport has changed, or the registry has gone or come back
+   * @param {AbortSignal} signal ends that
+   */
+  onChange(changed, signal) {
+    this.#events.addEventListener('change', changed, { signal })
+  }
+
+  /**
+   * Looks for changes until the session is closed.
+   * @param {() => unknown} changed as for onChange
+   */
+  watch(changed) {
+    this.onChange(changed, this.#closed.signal)
+    const look = async () => {
+      const signal = AbortSignal.timeout(watchInterval)
+      const shown = await this.host.registry(this.passport.country).record(this.id, { signal }).catch(() => undefined)
+      const same = shown?.head === this.passport.head && (shown.status === 'moved') === this.passport.closed
+      if (!same || this.offline || (!this.strandsListed && this.state !== 'removed')) await this.refresh().catch(() => {})
+    }
+    const timer = setInterval(look, watchInterval)
+    const { signal } = this.#closed
+    signal.addEventListener('abort', () => clearInterval(timer))
+    addEventListener('focus', look, { signal })
+    addEventListener('online', look, { signal })
+  }
+
+  close() {
+    this.#closed.abort()
+  }
+
+  /**
+   * @param {Key} key
+   * @param {'grant' | 'auth'} use
+   * @returns {Signer}
+   */
+  #signer(key, use) {
+    const listed = this.record.keys.find((k) => k.key === key.multikey && k.use.includes(use) && k.retired === undefined)
+    if (!listed) throw new Problem('error.removed')
+    return { id: this.id, keyId: listed.id, key }
+  }
+
+  /** Signs in at vaults. */
+  authSigner() {
+    return this.#signer(this.device.auth, 'auth')
+  }
+
+  /** Asks the passkey, and signs grants. Do not keep it. */
+  async grantSigner() {
+    return this.#signer((await this.askPasskey()).grant, 'grant')
+  }
+
+  /** Has her confirm with the passkey that opened this session. */
+  async askPasskey() {
+    const again = await usePasskey(this.device)
+    if (again.grant.multikey !== this.device.grant) throw new Problem('error.passkey.unlisted')
+    return again
+  }
+
+  /**
+   * Signs one operation with all that edit changes, and waits until it is proved. edit may run more than once, each
+   * time on the newest record. If it changes nothing, nothing is signed.
+   * @param {(draft: Draft) => unknown} edit
+   */
+  change(edit) {
+    return this.operate(async (passport, when) => {
+      const draft = new Draft(passport.record, this.device.decoys, (digests) => this.#spare(digests))
+      await edit(draft)
+      if (JSON.stringify(draft.record) === JSON.stringify(passport.record)) return undefined
+      if (this.state !== 'active') throw new Problem(`error.${this.state}`)
+      await this.#keep(draft.disclosures)
+      return update(this.device.rotation, passport, draft.record, draft.disclosures, when)
+    })
+  }
+
+  /**
+   * As change, for the other acts. When sign runs, the session has the newest passport.
+   * @param {Parameters<typeof commit>[2]} sign
+   */
+  async operate(sign) {
+    const after = await commit(this.host, this.id, async (passport, when) => {
+      await this.#take(passport)
+      if (this.state === 'removed') throw new Problem('error.removed')
+      return sign(passport, when)
+    })
+    await this.#take(after)
+  }
+
+  /**
+   * A decoy that another device has made (FORMAT.md, "Decoys").
+   * @param {string[]} digests
+   */
+  async #spare(digests) {
+    const decoy = likelyDecoy(this.passport, digests.filter((digest) => !this.known.some((d) => d.digest === digest)))
+    if (!decoy || !this.strandsListed || this.strands.some((d) => !this.#shown.has(d.digest))) return undefined
+    this.#complete ||= await this.#askComplete(this.strands)
+    return this.#complete ? decoy : undefined
+  }
+
+  /**
+   * Runs a task, unless another tab is running one of this name.
+   * @template T
+   * @param {string} name
+   * @param {() => Promise<T>} task
+   * @returns {Promise<T>}
+   */
+  exclusive(name, task) {
+    return navigator.locks.request(`${this.id}/task/${name}`, { ifAvailable: true }, (lock) => {
+      if (!lock) throw new Problem('error.otherTab')
+      return task()
+    })
+  }
+}

@@ -1,0 +1,190 @@
+// Her strands and their places at vaults. The screens call a strand a folder.
+import { disclose, Files, isOpen, readDisclosure } from '../../../../../registry/client/js/index.js'
+import { activeGateOf, atEachVault, gateOf, nameOf } from './parties.js'
+import { belongsTo, grantsAt, linkStrandId, revokeAll } from './permissions.js'
+import { Problem } from './problem.js'
+
+/** @import { Disclosure, Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Grant } from '../../../../../registry/client/js/grants.js' */
+/** @import { Deleted } from '../../../../../registry/client/js/session.js' */
+/** @import { Session } from './session.js' */
+
+/**
+ * The accredited vaults of all countries, by name.
+ * @param {Session} session
+ * @returns {Promise<{ id: string, name: string, country: string, domain?: string }[]>}
+ */
+export const activeVaults = async (session) => (await session.host.file('providers.json')).providers ?? []
+
+/** The strand in force with this id. @param {Session} session @param {string} id */
+export const strandOf = (session, id) => session.strands.find((d) => d.strand.id === id)?.strand
+
+/** @param {Session} session @param {Pick<Strand, 'provider' | 'path'>} strand */
+export const filesOf = async (session, { provider, path }) => new Files(await gateOf(session, provider), path)
+
+/** @type {(a: Pick<Strand, 'provider' | 'path'>, b: Pick<Strand, 'provider' | 'path'>) => boolean} */
+export const samePlace = (a, b) => a.provider === b.provider && a.path === b.path
+
+/** A strand with its members in one order, and without empty lists. @param {Strand} strand @returns {Strand} */
+function tidy({ id, provider, path, visibility, class: classes, tags }) {
+  const sorted = (/** @type {string[] | undefined} */ list) => (list?.length ? [...new Set(list)].sort() : undefined)
+  return { id, provider, path, visibility, class: sorted(classes), tags: sorted(tags) }
+}
+
+/** @type {(a: Strand, b: Strand) => boolean} */
+const same = (a, b) => JSON.stringify(tidy(a)) === JSON.stringify(tidy(b))
+
+/**
+ * Gets a place from a provider, and adds its strand to the passport. It can be repeated.
+ * @param {Session} session
+ * @param {Omit<Strand, 'path'>} wanted
+ * @param {string} [invitation]
+ */
+export async function addStrand(session, wanted, invitation) {
+  const checkFree = (/** @type {Strand | undefined} */ old) => {
+    if ((old && !same(old, { ...wanted, path: old.path })) || session.record.keys.some((key) => key.id === wanted.id))
+      throw new Problem('error.folder.taken')
+  }
+  checkFree(strandOf(session, wanted.id))
+  const gate = await activeGateOf(session, wanted.provider)
+  const { path, disclosure } = await gate.place(wanted.id, invitation ? { invitation } : {})
+  const strand = { ...wanted, path }
+  // A place that she took out of her passport while its vault was silent still has its grants.
+  if (!strandOf(session, wanted.id) && (disclosure || session.known.some((d) => samePlace(d.strand, strand))))
+    await revokeGrantsOf(session, strand)
+  await setStrands(session, [strand], checkFree)
+  return strand
+}
+
+/**
+ * Changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. A change of
+ * visibility ends its open grants: they would otherwise open the files again whenever it is public.
+ * @param {Session} session
+ * @param {Strand} strand
+ */
+export async function editStrand(session, strand) {
+  if (strandOf(session, strand.id)?.visibility !== strand.visibility) await revokeGrantsOf(session, strand, isOpen)
+  await setStrands(session, [strand], (old) => {
+    if (!old || !samePlace(old, strand)) throw new Problem('error.folder.changed')
+  })
+}
+
+/**
+ * Puts strands into the passport with one operation, each in the place of the one with its id. A gate gets a disclosure
+ * before the registry does, so no grant stops. It returns when the gates have seen the new record.
+ * @param {Session} session
+ * @param {Strand[]} strands
+ * @param {(old: Strand | undefined) => void} check throws if another tab or device has done something that stands against it
+ */
+export async function setStrands(session, strands, check) {
+  const disclosures = await Promise.all(strands.map((strand) => disclose(tidy(strand))))
+  await session.change(async (draft) => {
+    for (const disclosure of disclosures) {
+      const old = session.strands.find((d) => d.strand.id === disclosure.strand.id)
+      check(old?.strand)
+      if (old && same(old.strand, disclosure.strand)) continue
+      await showToGate(session, disclosure)
+      if (old) await draft.removeStrand(old.digest)
+      await draft.addStrand(disclosure)
+    }
+  })
+  for (const disclosure of session.strands.filter((d) => strands.some((strand) => strand.id === d.strand.id))) {
+    // The gate may ask a node that lags.
+    for (let pause = 250; (await showToGate(session, disclosure)).state !== 'ready'; pause *= 2) {
+      if (pause > 16_000) throw new Problem('error.folder.notReady')
+      await new Promise((resolve) => setTimeout(resolve, pause))
+    }
+  }
+}
+
+/** @param {Session} session @param {Disclosure} disclosure */
+const showToGate = async (session, { strand, text }) =>
+  (await gateOf(session, strand.provider)).place(strand.id, { disclosure: text })
+
+/** @param {Session} session @param {Strand} strand @param {(content: Grant['content']) => boolean} [only] */
+export async function revokeGrantsOf(session, strand, only = () => true) {
+  const grants = await grantsAt(session, strand.provider)
+  await revokeAll(session, grants.filter(({ content }) => belongsTo(content, strand) && only(content)))
+}
+
+/**
+ * Revokes the grants of a strand, deletes its files, and takes it out of the passport. The grants go first, because a
+ * recovery that brought the strand back would bring them back too.
+ * @param {Session} session
+ * @param {Strand} strand
+ */
+export async function deleteStrand(session, strand) {
+  await revokeGrantsOf(session, strand)
+  await (await gateOf(session, strand.provider)).deletePlace(strand)
+  await takeOut(session, [strand])
+}
+
+/**
+ * Takes strands out of the passport without asking their vault. An honest vault then allows nothing with them.
+ * @param {Session} session
+ * @param {Pick<Strand, 'provider' | 'path'>[]} places
+ */
+export const takeOut = (session, places) =>
+  session.change(async (draft) => {
+    for (const d of session.strands) if (places.some((place) => samePlace(place, d.strand))) await draft.removeStrand(d.digest)
+  })
+
+/**
+ * Revokes all grants and deletes all places at her vaults, also at those that she has left. It leaves the passport as it is,
+ * and can be repeated.
+ * @param {Session} session
+ */
+export async function deleteAll(session) {
+  const { unreached, former } = await atEachVault(session, async (provider) => {
+    const gate = await gateOf(session, provider)
+    const { places } = await gate.holder()
+    if (places.some(({ id }) => id === linkStrandId)) // no place's deletion ends a grant for links alone
+      await revokeAll(session, (await grantsAt(session, provider)).filter(({ content }) => content.paths.length === 0))
+    for (const place of places) await gate.deletePlace(place)
+  })
+  const [failed] = [...unreached, ...former]
+  if (failed) throw new Problem('error.vault.undeleted', { vault: failed.name })
+}
+
+/** @typedef {Partial<Deleted> & { provider: string, vault: string, place: string, path: string }} Gone no id if only taken out */
+
+/**
+ * What she can bring back, newest first: deleted files and places, and places that she has taken out of the passport.
+ * @param {Session} session
+ */
+export async function listGone(session) {
+  const { results, unreached } = await atEachVault(session, async (provider) => {
+    const gate = await gateOf(session, provider)
+    const [deleted, { places }, vault] = await Promise.all([gate.deleted(), gate.holder(), nameOf(session, provider)])
+    const inForce = (/** @type {string} */ path) => session.strands.some((d) => samePlace(d.strand, { provider, path }))
+    const out = places.filter((p) => p.disclosure && !inForce(p.path) && !strandOf(session, p.id))
+    return [
+      ...deleted.filter((d) => (d.name ? inForce(d.path) : inForce(d.path) || !strandOf(session, d.place))),
+      ...out.map(({ id, path }) => ({ place: id, path })),
+    ].reverse().map((gone) => /** @type {Gone} */ ({ ...gone, provider, vault }))
+  })
+  return { gone: results.flat(), unreached }
+}
+
+/**
+ * Brings a file back, or a place with its strand. No grant comes back with it.
+ * @param {Session} session
+ * @param {Gone} gone
+ */
+export async function bringBack(session, gone) {
+  const gate = await gateOf(session, gone.provider)
+  if (gone.id) await gate.undelete(gone.id)
+  if (gone.name) return
+  // The vault's copy counts only if she has signed it. Otherwise a vault could make the strand public.
+  const shown = (await gate.holder()).places.find((place) => place.path === gone.path)?.disclosure
+  const theirs = await readDisclosure(shown ?? '').catch(() => undefined)
+  const candidates = [...session.known, ...(theirs ? [theirs] : [])].filter((d) => d.strand && samePlace(d.strand, gone))
+  const signed = session.passport.changes.flatMap((c) => ('strands' in c.record ? c.record.strands.map((s) => s['...']) : []))
+  const digest = signed.findLast((digest) => candidates.some((d) => d.digest === digest))
+  const strand = candidates.find((d) => d.digest === digest)?.strand
+  if (!strand) throw new Problem('error.folder.unknown')
+  await revokeGrantsOf(session, strand)
+  await setStrands(session, [strand], (old) => {
+    if (old && !samePlace(old, strand)) throw new Problem('error.folder.taken')
+  })
+}

@@ -1,0 +1,74 @@
+// My data: her folders.
+import { isOpen } from '../../../../../registry/client/js/index.js'
+import { archive } from '../model/export.js'
+import { Listing } from '../model/listing.js'
+import { nameOf } from '../model/parties.js'
+import { isLinkStrand } from '../model/permissions.js'
+import { Problem } from '../model/problem.js'
+import { actions, button, link } from '../ui/actions.js'
+import { h, replace } from '../ui/dom.js'
+import { badge, download, empty, list, page, row, section } from '../ui/parts.js'
+import { whenShown } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { dotted, folderName, kindName, listOf } from '../ui/words.js'
+
+/** @import { Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Permit } from '../model/permissions.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function data({ session, signal }) {
+  const strands = session.strands.map((d) => d.strand)
+  const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
+  // Her vaults may be slow or silent, so who may read follows later.
+  const marks = strands.map((strand) => h('span', { class: 'marks' }, audience(strand, [])))
+  whenShown(signal, async () => {
+    const grants = await (await Listing.open(session)).all(signal)
+    if (!signal.aborted) strands.forEach((strand, i) => replace(marks[i], audience(strand, grants)))
+  })
+  const warnings = h('div', { class: 'stack', role: 'status', hidden: true })
+  if (strands.some(isLinkStrand)) whenShown(signal, async () => {
+    const { endings } = await import('./identities.js')
+    replace(warnings, await endings(session).catch(() => [])) // other screens tell of a silent vault
+    warnings.hidden = !warnings.firstChild
+  })
+  const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
+  return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
+    warnings,
+    strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [
+      list(strands.map((strand, i) => row({
+        icon: isLinkStrand(strand) ? 'passport' : 'folder',
+        href: isLinkStrand(strand) ? '#/identities' : `#/data/${strand.id}`,
+        title: folderName(strand.id),
+        detail: [h('div', null, dotted(listOf((strand.class ?? []).map(kindName)), vaults[i])), marks[i]],
+      }))),
+      actions(add, downloadButton(session, strands, 'data.download', t('data.archive'))),
+    ],
+    session.known.length > 0 && section(t('data.more'), list(
+      row({ icon: 'trash', href: '#/deleted', title: t('deleted.title'), detail: t('deleted.hint') }),
+      strands.length > 0 &&
+        row({ icon: 'vault', href: '#/move-vault', title: t('moveVault.title'), detail: t('moveVault.hint') }))))
+}
+
+/** The grants that have not ended and name a strand. @param {Strand} strand @param {Permit[]} grants */
+export const grantsOf = ({ provider, path }, grants) =>
+  grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
+
+/** Badges that say who may read a strand, and its tags. @param {Strand} strand @param {Permit[]} all */
+export function audience(strand, all) {
+  const grants = grantsOf(strand, all).filter((grant) => grant.status === 'live')
+  const companies = new Set(grants.filter((g) => !isOpen(g.content)).map((g) => g.content.grantee.id)).size
+  return [
+    grants.some((g) => isOpen(g.content)) ? badge(t('folder.open'), 'warning') : badge(t(`folder.${strand.visibility}`)),
+    companies > 0 && badge(t('folder.shared', { count: companies }), 'info'),
+    strand.tags?.map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
+  ]
+}
+
+/** @param {Session} session @param {Strand[]} strands @param {string} key of its text @param {string} name of the file */
+export const downloadButton = (session, strands, key, name) =>
+  button(t(key), async (say) => {
+    const { content, omitted } = await archive(session, strands, (at, of) => say(t('file.progress', { at, of })))
+    download(`${name}.zip`, content)
+    if (omitted > 0) throw new Problem('folder.omitted', { count: omitted })
+  }, { icon: 'download' })

@@ -1,0 +1,111 @@
+// A new folder, or a change of one.
+import { covers, isOpen } from '../../../../../registry/client/js/index.js'
+import { grantsAt, linkStrandId } from '../model/permissions.js'
+import { Problem } from '../model/problem.js'
+import { activeVaults, addStrand, editStrand } from '../model/vaults.js'
+import { form } from '../ui/actions.js'
+import { confirm, toast } from '../ui/dialog.js'
+import { h } from '../ui/dom.js'
+import { choices, field, notice, page } from '../ui/parts.js'
+import { go } from '../ui/router.js'
+import { countryName, locale, t } from '../ui/text.js'
+import { dotted, folderName, kindName, labelOf } from '../ui/words.js'
+import { grantsOf } from './data.js'
+import { named } from './folder.js'
+
+/** @import { Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Session } from '../model/session.js' */
+
+const common = ['PurchasesAndSpendingHabit', 'Interest', 'Contact', 'Financial', 'Health', 'Location', 'Picture',
+  'PersonalDocuments', 'Professional', 'Education', 'TravelHistory', 'BrowsingBehaviour']
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function folderForm({ session, host, params: [id] }) {
+  const old = id ? named(session, id) : undefined
+  const [{ classes }, vaults] = await Promise.all([host.file('vocabulary.json'), !old && vaultChoice(session, t('form.vault'))])
+  const submit = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
+    const about = read(data, classes)
+    const name = old?.id ?? labelOf(String(data.get('name')).trim() || kindName(about.class[0]))
+    if (!/^[a-z]/.test(name)) throw new Problem('error.form.name')
+    if (!old && name === linkStrandId) throw new Problem('error.folder.taken')
+    if (old && !(await agreesToStop(session, { ...old, ...about }))) return
+    say(t('form.saving'))
+    if (old) await editStrand(session, { ...old, ...about })
+    else await addStrand(session, { id: name, provider: chosenVault(data), ...about }, invitationIn(data))
+    toast(t('form.saved'))
+    await go(`#/data/${name}`, { replace: true })
+  }
+  const kinds = old?.class ?? []
+  const title = old ? t('form.edit', { folder: folderName(id) }) : t('data.add')
+  return page({ title, back: old ? `#/data/${id}` : '#/data' }, form(t(old ? 'form.save' : 'form.add'), submit,
+    kinds.length > 0 && choices({ legend: t('form.kind'), name: 'class', several: true },
+      kinds.map((iri) => ({ value: iri, label: kindName(iri), checked: true }))),
+    field({ label: t(kinds.length > 0 ? 'form.kind.more' : 'form.kind'), hint: t('form.kind.hint') },
+      kindSelect(Object.keys(classes).filter((iri) => !kinds.includes(iri)))),
+    !old && field({ label: t('form.name'), hint: t('form.name.hint') },
+      h('input', { name: 'name', maxlength: 32, autocomplete: 'off' })),
+    field({ label: t('form.tags'), hint: t('form.tags.hint') },
+      h('input', { name: 'tags', value: old?.tags?.join(', '), autocomplete: 'off', autocapitalize: 'none' })),
+    choices({ legend: t('form.visibility'), name: 'visibility' }, ['granted', 'public'].map((value) =>
+      ({ value, label: t(`folder.${value}`), detail: t(`form.${value}`), checked: value === (old?.visibility ?? 'granted') }))),
+    vaults))
+}
+
+/** @param {string[]} all */
+function kindSelect(all) {
+  const option = (/** @type {string} */ value) => h('option', { value }, kindName(value))
+  const collator = new Intl.Collator(locale())
+  return h('select', { name: 'class' },
+    h('option', { value: '' }, t('form.choose')),
+    h('optgroup', { label: t('form.kind.common') },
+      common.flatMap((name) => all.filter((iri) => iri.endsWith(`#${name}`))).map(option)),
+    h('optgroup', { label: t('form.kind.all') }, all.toSorted((a, b) => collator.compare(kindName(a), kindName(b))).map(option)))
+}
+
+/** @param {FormData} data @param {Record<string, { special?: boolean }>} classes */
+function read(data, classes) {
+  const kinds = data.getAll('class').map(String).filter(Boolean)
+  const typed = String(data.get('tags')).split(/[,;#\n]/).map((tag) => tag.trim()).filter(Boolean)
+  const tags = [...new Set(typed.map(labelOf))]
+  const visibility = /** @type {Strand['visibility']} */ (data.get('visibility'))
+  if (kinds.length === 0 || kinds.length > 16) throw new Problem('error.form.kind')
+  if (tags.length > 16 || tags.includes('')) throw new Problem('error.form.tags')
+  if (visibility === 'public' && kinds.some((iri) => classes[iri]?.special)) throw new Problem('error.form.special')
+  return { class: kinds, tags, visibility }
+}
+
+/** Asks first if a change would stop grants. @param {Session} session @param {Strand} strand as it is to be */
+async function agreesToStop(session, strand) {
+  const count = grantsOf(strand, await grantsAt(session, strand.provider)).filter(({ status, content }) =>
+    status === 'live' && (!covers(content, strand.class) || (isOpen(content) && strand.visibility !== 'public'))).length
+  return count === 0 || confirm({ title: t('form.stops.title'), body: t('form.stops', { count }), yes: t('form.save') })
+}
+
+/**
+ * The accredited vaults to choose from, and a field for an invitation. Her own comes first.
+ * @param {Session} session
+ * @param {string} legend
+ * @param {string} [except]
+ */
+export async function vaultChoice(session, legend, except) {
+  const own = [session.store.get('vault'), ...session.strands.map((d) => d.strand.provider)]
+  const rank = (/** @type {{ id: string }} */ { id }) => (own.includes(id) ? own.indexOf(id) : own.length)
+  const vaults = (await activeVaults(session)).filter(({ id }) => id !== except).sort((a, b) => rank(a) - rank(b))
+  if (vaults.length === 0) return notice('warning', t('error.form.noVault'))
+  return [
+    choices({ legend, name: 'vault' }, vaults.map(({ id, name, country, domain }, i) => ({
+      value: id, label: name, detail: dotted(countryName(country), domain), checked: i === 0 && (own.includes(id) || !vaults[1]),
+    }))),
+    h('details', null, h('summary', null, t('form.invited')),
+      field({ label: t('form.invitation') }, h('input', { name: 'invitation', autocomplete: 'off', autocapitalize: 'none' }))),
+  ]
+}
+
+/** @param {FormData} data of a form with vaultChoice */
+export function chosenVault(data) {
+  if (!data.has('vault')) throw new Problem('error.form.vault')
+  return String(data.get('vault'))
+}
+
+/** @param {FormData} data of a form with vaultChoice */
+export const invitationIn = (data) => String(data.get('invitation') ?? '').replace(/[\s"'“”„]/g, '')

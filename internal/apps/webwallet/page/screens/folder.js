@@ -1,0 +1,140 @@
+// One folder: its files, who may read it, and its end.
+import { isFileName, Refusal } from '../../../../../registry/client/js/index.js'
+import { nameOf } from '../model/parties.js'
+import { grantsAt, isLinkStrand } from '../model/permissions.js'
+import { Problem } from '../model/problem.js'
+import { deleteStrand, filesOf, strandOf, takeOut } from '../model/vaults.js'
+import { actions, button, run } from '../ui/actions.js'
+import { confirm, toast } from '../ui/dialog.js'
+import { h, replace } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
+import { paged } from '../ui/lists.js'
+import { empty, list, notice, page, row, section } from '../ui/parts.js'
+import { go, redraw } from '../ui/router.js'
+import { date, t } from '../ui/text.js'
+import { dotted, fileName, folderName, kindName, listOf, size } from '../ui/words.js'
+import { audience, downloadButton, grantsOf } from './data.js'
+import { grantList } from './permissions.js'
+
+/** @import { Files, Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** The strand that a route names. @param {Session} session @param {string} id */
+export function named(session, id) {
+  const strand = strandOf(session, id)
+  if (!strand || isLinkStrand(strand)) throw new Problem('error.folder.missing')
+  return strand
+}
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function folder({ session, params: [id], signal }) {
+  const strand = named(session, id)
+  const [marks, readers] = [h('div', { class: 'marks' }, audience(strand, [])), h('div', { hidden: true })]
+  const [vault, content] = await Promise.all([
+    nameOf(session, strand.provider),
+    contents(session, strand).catch((error) => trouble(session, strand, error)),
+  ])
+  grantsAt(session, strand.provider).then(async (all) => {
+    const grants = grantsOf(strand, all)
+    if (signal.aborted || grants.length === 0) return
+    replace(marks, audience(strand, grants))
+    replace(readers, section(t('folder.readers'), await grantList(session, grants)))
+    readers.hidden = false
+  }, () => {}) // the list of files has told of that
+  const lead = dotted(listOf((strand.class ?? []).map(kindName)), vault)
+  return page({ title: folderName(id), lead, back: '#/data' }, marks, content, readers,
+    section(t('data.more'), list(
+      row({ icon: 'sheet', href: `#/data/${id}/edit`, title: t('folder.edit'), detail: t('folder.edit.hint') }),
+      row({ icon: 'globe', href: `#/data/${id}/publish`, title: t('publish.title'), detail: t('publish.hint') }))),
+    actions(button(t('folder.delete'), async () => {
+      const title = t('folder.delete.title', { folder: folderName(id) })
+      if (!(await confirm({ title, body: t('folder.delete.body', { vault }), yes: t('folder.delete'), danger: true }))) return
+      await deleteStrand(session, strand)
+      toast(t('folder.deleted'))
+      await go('#/data', { replace: true })
+    }, { icon: 'trash' })))
+}
+
+/** @param {Session} session @param {Strand} strand */
+async function contents(session, strand) {
+  const place = await filesOf(session, strand)
+  const { files, omitted } = await place.list()
+  files.sort((a, b) => Date.parse(b.modified ?? '') - Date.parse(a.modified ?? '') || a.name.localeCompare(b.name))
+  const rows = (/** @type {typeof files} */ some) => some.map((file) => row({
+    icon: 'file',
+    href: `#/data/${strand.id}/file/${encodeURIComponent(file.name)}`,
+    title: fileName(file.name),
+    detail: dotted(size(file.size), file.modified && date(Date.parse(file.modified))),
+  }))
+  return [
+    actions(uploader(place), files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id)),
+    omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),
+    files.length > 0 ? await paged(files, rows) : empty('file', h('p', null, t('folder.empty'))),
+  ]
+}
+
+/** @param {Files} place */
+function uploader(place) {
+  const input = h('input', { type: 'file', multiple: true, hidden: true })
+  const control = button(t('folder.upload'), () => input.click(), { kind: 'primary', icon: 'upload' })
+  input.addEventListener('change', () => run(control, async (say) => {
+    const chosen = [...(input.files ?? [])]
+    input.value = ''
+    let count = 0
+    for (const [at, file] of chosen.entries()) {
+      say(t('file.progress', { at: at + 1, of: chosen.length }))
+      try {
+        if (await store(place, file)) count++
+      } catch (error) {
+        await (count > 0 && redraw())
+        throw new Problem('error.upload', { name: fitName(file.name), why: explain(error) })
+      }
+    }
+    if (count > 0) toast(t('folder.uploaded', { count }))
+    await redraw()
+  }))
+  return [control, input]
+}
+
+/** Stores a file, and asks before it replaces another. @param {Files} place @param {File} file */
+async function store(place, file) {
+  const name = fitName(file.name)
+  try {
+    await place.put(name, file, { isNew: true })
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.reason !== 'precondition') throw error
+    const question = { title: t('file.replace.title'), body: t('file.replace.body', { name }), yes: t('file.replace') }
+    if (!(await confirm(question))) return false
+    await place.put(name, file)
+  }
+  return true
+}
+
+/** A name that vaults take, as near as possible to the one on her device. @param {string} name */
+function fitName(name) {
+  let fit = name.toWellFormed().normalize().replace(/[\p{Cc}\p{Bidi_Control}\\/]|%(?=[0-9a-f]{2})|^(?=[. ]*(;|$))/giu, '_')
+  while (!isFileName(fit)) fit = fit.replace(/.(\.\w{1,8})?$/su, '$1') // it is too long
+  return fit
+}
+
+/** What stands in for the files if the vault has not listed them.
+ * @param {Session} session @param {Strand} strand @param {unknown} error */
+const trouble = (session, strand, error) => [
+  h('div', { role: 'alert' }, notice('danger', explain(error))),
+  actions(button(t('again'), redraw, { kind: 'primary' }), button(t('takeOut'), () => offerTakeOut(session, [strand]))),
+]
+
+/**
+ * Asks whether to take folders out of the passport, because their vault does not answer, and does so.
+ * @param {Session} session
+ * @param {Pick<Strand, 'provider' | 'path'>[]} places
+ * @param {string} [title]
+ */
+export async function offerTakeOut(session, places, title = t('takeOut.title')) {
+  const body = [h('p', null, t('takeOut.body', { count: places.length })), h('p', null, t('takeOut.back'))]
+  if (!(await confirm({ title, body, yes: t('takeOut'), danger: true }))) return false
+  await takeOut(session, places)
+  toast(t('takeOut.done'))
+  await go('#/data', { replace: true })
+  return true
+}

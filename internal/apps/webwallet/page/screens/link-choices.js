@@ -1,0 +1,72 @@
+// The part of an answer that says which of her identity links go out, and with which claims.
+import { fitsAsk } from '../../../../../registry/client/js/index.js'
+import { isUsable, listLinks } from '../model/links.js'
+import { link } from '../ui/actions.js'
+import { claimFacts, claimsOf, claimText } from '../ui/claims.js'
+import { h, replace } from '../ui/dom.js'
+import { card, choices, note, notice } from '../ui/parts.js'
+import { t } from '../ui/text.js'
+import { listOf } from '../ui/words.js'
+import { addRoute } from './identity-add.js'
+
+/** @import { LinkAsk } from '../../../../../registry/client/js/claims.js' */
+/** @import { Link, Usable } from '../model/links.js' */
+
+/**
+ * element goes into a form, and chosen reads that form's data. While she lacks a link, missing is a button that leads to
+ * getting it, and then back to the present screen.
+ * @param {import('../model/session.js').Session} session
+ * @param {{ links: LinkAsk[] }} request
+ */
+export async function linkChoices(session, { links: asks }) {
+  const all = asks.length > 0 ? await listLinks(session) : []
+  const fitting = asks.map((ask) => all.filter(isUsable).filter(({ attestation }) => fitsAsk(attestation, ask)))
+  const lacking = asks.find((_, i) => fitting[i].length === 0)
+  return {
+    element: asks.map((ask, i) => card(h('h3', null, t(`link.asked.${ask.kind}`)),
+      fitting[i].length > 0 ? chooser(ask, fitting[i]) : lack(ask, all))),
+    missing: lacking && link(t('linkAsk.get'), addRoute('add', lacking.kind, location.hash), { kind: 'primary' }),
+    chosen: (/** @type {FormData} */ data) => asks.map(({ kind }, i) => ({
+      attestation: fitting[i][Number(data.get(`link-${kind}`))].attestation,
+      agreed: data.getAll(`claim-${kind}`).map(String),
+    })),
+  }
+}
+
+/** @param {LinkAsk} ask @param {Usable[]} links */
+function chooser(ask, links) {
+  const details = h('div', { class: 'stack' }, whatGoesOut(ask, links[0]))
+  if (links.length === 1) return details
+  const which = choices({ legend: t('linkAsk.which'), name: `link-${ask.kind}` },
+    links.map(({ attestor }, i) => ({ value: String(i), label: attestor, checked: i === 0 })))
+  which.addEventListener('change', ({ target }) =>
+    replace(details, whatGoesOut(ask, links[Number(/** @type {HTMLInputElement} */ (target).value)])))
+  return [which, details]
+}
+
+/** @param {LinkAsk} ask @param {Usable} link */
+function whatGoesOut(ask, { attestation, attestor }) {
+  const among = (/** @type {string[]} */ claims) => claimsOf(attestation).filter((claim) => claims.includes(claim))
+  const optional = among(ask.optional)
+  const withheld = claimsOf(attestation).filter((claim) => !among([...ask.claims, ...optional]).includes(claim))
+  return [
+    note(t('linkAsk.sees')),
+    claimFacts(attestation, attestor, among(ask.claims)),
+    optional.length > 0 && choices({ legend: t('linkAsk.optional'), name: `claim-${ask.kind}`, several: true },
+      optional.map((claim) => ({ value: claim, label: t(`claim.${claim}`), detail: claimText(attestation, claim) }))),
+    note(withheld.length > 0 && `${t('linkAsk.withheld', { claims: names(withheld) })} `, t('linkAsk.vault')),
+  ]
+}
+
+const names = (/** @type {string[]} */ claims) => listOf(claims.map((claim) => t(`claim.${claim}`)))
+
+/** Says what is asked, and why none of her links will do. @param {LinkAsk} ask @param {Link[]} all */
+function lack(ask, all) {
+  const same = all.filter(({ file }) => file.startsWith(`${ask.kind}-`))
+  const why = same.some(isUsable) ? 'weak' : same.length > 0 ? 'ended' : 'none'
+  return [
+    h('p', null, ask.claims.length > 0 ? t('linkAsk.wants', { claims: names(ask.claims) }) : t('linkAsk.wants.none'),
+      ask.assurance !== 'low' && ` ${t('linkAsk.level', { level: t(`link.assurance.${ask.assurance}`) })}`),
+    notice('info', t(`linkAsk.${why}`)),
+  ]
+}

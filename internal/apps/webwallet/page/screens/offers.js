@@ -1,0 +1,118 @@
+// The offers, and one of them. Both are in one module: the request for another would tell the host that she has opened one.
+import { earlierYes, hasQuestions } from '../model/answer.js'
+import { checked, lastOffers, offersOf } from '../model/offers.js'
+import { actions, button, link } from '../ui/actions.js'
+import { h, replace } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
+import { paged } from '../ui/lists.js'
+import { badge, empty, list, note, notice, page, row, section } from '../ui/parts.js'
+import { countryName, date, t } from '../ui/text.js'
+import { days, dotted, kindName, linkName, listOf, reward, terms } from '../ui/words.js'
+import { answerForm, isFault, linksAsked } from './request.js'
+
+/** @import { Ranked } from '../../../../../registry/client/js/matching.js' */
+/** @import { Offer } from '../../../../../registry/client/js/offer.js' */
+/** @import { Permit } from '../model/permissions.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default ({ session, params: [company, id] }) => (company ? one(session, company, id) : all(session))
+
+/** @param {Session} session */
+async function all(session) {
+  const { ranked, grantOf, wishError } = await offersOf(session)
+  const matches = (/** @type {Ranked} */ { wishes, tags }) => wishes.length + tags.length > 0
+  const [hers, others] = [ranked.filter(matches), ranked.filter((r) => !matches(r))]
+  const rows = (/** @type {Ranked[]} */ some) => Promise.all(some.map((r) => offerRow(session, r, grantOf(r.offer))))
+  return page({ title: t('offers.title'), lead: t('offers.lead'), back: '#/benefits' },
+    Boolean(wishError) && notice('warning', h('strong', null, t('offers.noWishes')), ' ', explain(wishError)),
+    ranked.length === 0 && empty('tag', h('p', null, t('offers.none'))),
+    ranked.length > 0 && section(t('offers.hers', { count: hers.length }),
+      hers.length > 0 ? await paged(hers, rows) : note(t('offers.noMatch'))),
+    list(row({ icon: 'star', href: '#/wishes', title: t('wishes.title'), detail: t('wishes.hint') })),
+    others.length > 0 && section(t('offers.others', { count: others.length }), await paged(others, rows)),
+    ranked.length > 0 && note(t('offers.order')))
+}
+
+/** The identity links that an offer asks for. @param {Offer} offer */
+const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
+
+/** Nothing of an offer is shown unless it has passed every check.
+ * @param {Session} session @param {Ranked} ranked @param {Permit} [grant] */
+async function offerRow(session, { offer: listed, wishes, tags }, grant) {
+  const offer = await checked(session, listed).catch(() => undefined)
+  if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
+  return row({
+    href: hasQuestions(offer) ? `#/compare/${offer.company}` : `#/offers/${offer.company}/${offer.id}`,
+    title: offer.title,
+    detail: [
+      h('div', { class: 'clamp' },
+        dotted(listed.company.record?.name, listOf([...offer.permission.class.map(kindName), ...linksIn(offer)]))),
+      h('span', { class: 'marks' },
+        offer.permission.consideration && badge(reward(offer.permission), 'good'),
+        grant && badge(t('offers.accepted'), 'info'),
+        wishes.map((wish) => badge(t('offers.wish', { wish }))),
+        tags.map((tag) => badge(`#${tag}`))),
+    ],
+  })
+}
+
+/** @param {Session} session @param {string} company @param {string} id */
+async function one(session, company, id) {
+  const { ranked, grantOf, classes } = await lastOffers(session)
+  const listed = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
+  const refused = (/** @type {string} */ key) =>
+    page({ title: t('offers.refused'), back: '#/offers' }, h('div', { role: 'alert' }, notice('danger', t(key))))
+  if (!listed) return refused('offers.gone')
+  let offer
+  try {
+    offer = await checked(session, listed)
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return refused(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
+  }
+  const { name = company, domain } = listed.company.record ?? {}
+  return page({ title: t('offers.of', { company: name }), lead: linksAsked(offer), back: '#/offers' },
+    list(
+      row({ icon: 'tag', title: offer.title, detail: t('offers.until', { date: date(offer.expires * 1000) }) }),
+      row({
+        icon: 'building',
+        title: name,
+        detail: [h('div', null, domain),
+          h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(company.split(':')[2]) }), 'good'))],
+      })),
+    terms(offer.permission, { company: name, classes, howLong: t('request.long', { days: days(offer.days) }) }),
+    answer(session, offer, name, grantOf(listed)))
+}
+
+/** Her vaults are asked only after a sign from her. The company is looked up only after her yes.
+ * @param {Session} session @param {Offer} offer @param {string} company @param {Permit} [grant] as last seen */
+function answer(session, offer, company, grant) {
+  const place = h('div', { class: 'stack' })
+  const choose = async () => {
+    const earlier = await earlierYes(session, offer)
+    const staying = Object.assign(offer, { denied: () => '#/offers' })
+    replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company))
+    const first = /** @type {HTMLElement | null} */ (place.querySelector('h2, .notice'))
+    first?.setAttribute('tabindex', '-1')
+    first?.focus()
+  }
+  // The company hears of a yes only through her browser, which may not have got there.
+  const tell = async () => {
+    const earlier = await earlierYes(session, offer)
+    if (earlier) location.assign(offer.approved(earlier))
+    else await choose()
+  }
+  const compare = link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })
+  /** @type {(grant: Permit) => import('../ui/dom.js').Children} */
+  const accepted = ({ name }) => [
+    notice('good', t('offers.accepted.note')),
+    actions(hasQuestions(offer) ? compare : button(t('offers.tell', { company }), tell, { kind: 'primary' }),
+      link(t('request.see'), `#/permissions/${name}`)),
+    !hasQuestions(offer) && note(t('offers.tell.note', { company })),
+  ]
+  if (grant) replace(place, accepted(grant))
+  else if (hasQuestions(offer)) replace(place, actions(compare))
+  else replace(place, actions(button(t('offers.choose'), choose, { kind: 'primary' })), note(t('offers.private', { company })))
+  return place
+}

@@ -1,0 +1,20 @@
+// Takes the link of a request that was made for another wallet, or that came by mail.
+import { GrantRequest } from '../../../../../registry/client/js/index.js'
+import { Problem } from '../model/problem.js'
+import { form } from '../ui/actions.js'
+import { h } from '../ui/dom.js'
+import { field, page } from '../ui/parts.js'
+import { go } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { isFault } from './request.js'
+
+export default () =>
+  page({ title: t('paste.title'), lead: t('paste.lead'), back: '#/permissions' },
+    form(t('paste.open'), (data) => {
+      try {
+        return go(`#request=${GrantRequest.fromLink(String(data.get('link'))).text}`)
+      } catch (error) {
+        throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
+      }
+    },
+    field({ label: t('paste.link') }, h('textarea', { name: 'link', rows: 5, spellcheck: 'false', autocapitalize: 'none' }))))

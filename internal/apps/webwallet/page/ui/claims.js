@@ -1,0 +1,49 @@
+// Identity links in everyday words.
+import { linkKinds } from '../../../../../registry/client/js/index.js'
+import { h } from './dom.js'
+import { badge, facts } from './parts.js'
+import { date, locale, t } from './text.js'
+import { dotted } from './words.js'
+
+/** @import { Attestation } from '../../../../../registry/client/js/attestation.js' */
+/** @import { Link } from '../model/links.js' */
+/** @import { IconName } from './icons.js' */
+
+/** @type {Record<string, IconName>} */
+export const linkIcons = { passport: 'passport', mobile: 'phone', broadband: 'globe', bank: 'building' }
+
+/** The value of a claim, with nothing left out. @param {Attestation} attestation @param {string} claim */
+export function claimText({ claims }, claim) {
+  const value = claims[claim]
+  if (typeof value === 'boolean') return t(value ? 'claim.true' : 'claim.false')
+  if (typeof value === 'object') {
+    const town = [value.postal_code, value.locality].filter(Boolean).join(' ')
+    return dotted(value.formatted, [value.street_address, town, value.region, value.country].filter(Boolean).join(', '))
+  }
+  if (claim === 'birthdate') return new Date(value).toLocaleDateString(locale(), { dateStyle: 'long', timeZone: 'UTC' })
+  return claim === 'iban' ? value.replace(/.{4}(?=.)/g, '$& ') : value
+}
+
+/** The claims that an attestation discloses, in the order of its kind. @param {Attestation} attestation */
+export const claimsOf = ({ kind, claims }) => linkKinds[kind].filter((claim) => claim in claims)
+
+/** Some claims with their values, and who has confirmed them. @param {Attestation} a @param {string} attestor */
+export const claimFacts = (a, attestor, claims = claimsOf(a)) =>
+  facts([
+    ...claims.map((claim) => /** @type {[string, HTMLElement]} */ ([t(`claim.${claim}`), h('bdi', null, claimText(a, claim))])),
+    [t('link.by'), attestor],
+    [t('link.assurance'), t(`link.assurance.${a.content.assurance}`)],
+    [t('link.valid'), t('link.span', { from: date(a.content.iat * 1000), until: date(a.content.exp * 1000) })],
+  ])
+
+/** @param {Link} link */
+export function linkTitle({ attestation, file }) {
+  const kind = attestation?.kind ?? file.split('-')[0]
+  return Object.hasOwn(linkKinds, kind) ? t(`link.kind.${kind}`) : file
+}
+
+/** @param {Link} link */
+export function linkBadge({ status }) {
+  if (status === 'good') return badge(t('link.good'), 'good')
+  return badge(t(['ending', 'link-expired', 'unproved'].includes(status) ? `link.${status}` : 'link.bad'), 'warning')
+}

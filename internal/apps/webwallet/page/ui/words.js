@@ -1,0 +1,144 @@
+// Folders, permissions and amounts in everyday words.
+import { daysOf, frequencyOf, isOpen } from '../../../../../registry/client/js/index.js'
+import { linkStrandId } from '../model/permissions.js'
+import { h } from './dom.js'
+import { badge, card, note, points, section } from './parts.js'
+import { date, hasText, locale, t } from './text.js'
+
+/** @import { Permission } from '../../../../../registry/client/js/permission.js' */
+/** @import { Permit } from '../model/permissions.js' */
+/** @import { Session } from '../model/session.js' */
+/** @import { Child } from './dom.js' */
+
+/** @param {string} kind @param {string} iri */
+function term(kind, iri) {
+  const name = iri.slice(iri.indexOf('#') + 1)
+  return hasText(`${kind}.${name}`) ? t(`${kind}.${name}`) : name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ')
+}
+
+/** @param {string} iri */
+export const kindName = (iri) => term('kind', iri)
+
+/** @param {string} [iri] */
+export const purposeName = (iri = '') => term('purpose', iri)
+
+/** @param {string[]} names */
+export const listOf = (names) => new Intl.ListFormat(locale()).format(names)
+
+/** Parts of one line. @param {unknown[]} parts */
+export const dotted = (...parts) => parts.filter(Boolean).join(' · ')
+
+/** @param {string} id of a strand */
+export const folderName = (id) =>
+  id === linkStrandId ? t('links.title') : String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
+
+/** The name of a file. A gate names what a company adds by the time and some random letters. @param {string} name */
+export function fileName(name) {
+  const time = Date.parse(name.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)-[a-z2-7]{10}(\.\w+)?$|^.*$/s, '$1-$2-$3:$4:$5'))
+  return time ? t('file.added', { time: new Date(time) }) : name
+}
+
+/** What she has typed, as the id of a strand or as a tag. @param {string} text */
+export const labelOf = (text) =>
+  text.normalize('NFKD').toLowerCase().replaceAll('ß', 'ss').replace(/\p{M}|['’]/gu, '').replace(/[^a-z0-9]+/g, '-')
+    .replace(/^-/, '').slice(0, 32).replace(/-$/, '')
+
+/** The name of the folder at a place, also of a past one.
+ * @param {Session} session @param {string} provider @param {string} path */
+export function folderAt(session, provider, path) {
+  const found = session.known.find(({ strand }) => strand.provider === provider && strand.path === path)
+  return found ? folderName(found.strand.id) : t('folder.unknown')
+}
+
+/** @param {string} kind of an identity link */
+export const linkName = (kind) => t(`link.asked.${kind}`)
+
+/** The folders and identity links of a grant. @param {Session} session @param {Pick<Permit, 'content' | 'shown'>} grant */
+export const sharedIn = (session, { content: { aud, paths }, shown = [] }) =>
+  listOf([...paths.map((path) => folderAt(session, aud, path)), ...shown.map(({ kind }) => linkName(kind))])
+
+/** @param {number} bytes */
+export function size(bytes) {
+  const step = Math.min(3, Math.max(1, Math.floor(Math.log10(bytes || 1) / 3)))
+  const unit = ['', 'kilobyte', 'megabyte', 'gigabyte'][step]
+  return (Math.ceil((10 * bytes) / 1000 ** step) / 10).toLocaleString(locale(), { style: 'unit', unit })
+}
+
+/** @param {number} count */
+export const days = (count) => t('days', { count })
+
+/** @param {string} amount a decimal number @param {string} currency */
+const money = (amount, currency) =>
+  new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 4 }).format(Number(amount))
+
+/** What earned returns, in words. Parts of a cent are shown only of less than a cent.
+ * @param {{ sums: Map<string, bigint>, partial: boolean }} earnings */
+export function amounts({ sums, partial }) {
+  const text = [...sums].map(([currency, n]) => money(`${n < 100n ? n : n - (n % 100n)}e-4`, currency)).join(' + ')
+  return partial ? t('owed.atLeast', { amount: text }) : text
+}
+
+/** What she gets for a permission. @param {Permission} permission */
+export function reward({ consideration: c }) {
+  if (!c) return t('reward.none')
+  if (c.kind === 'discount') return t('reward.discount', { percent: c.percent })
+  return t(daysOf(c.per) ? 'reward.days' : `reward.${c.per}`, { amount: money(c.amount, c.currency), count: daysOf(c.per) })
+}
+
+/** The licences that she can choose, by the names of their texts. */
+export const licences = {
+  by: 'https://creativecommons.org/licenses/by/4.0/',
+  nc: 'https://creativecommons.org/licenses/by-nc/4.0/',
+  zero: 'https://creativecommons.org/publicdomain/zero/1.0/',
+}
+
+/** A link to a stranger's page. It says where it leads. @param {string} key @param {string} href */
+const outside = (key, href) =>
+  h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t(key, { site: new URL(href).host }))
+
+/** @type {(label: string, value: Child) => Child} */
+const labelled = (label, value) => [h('div', { class: 'note' }, t(label)), h('div', { class: 'value' }, value)]
+
+/**
+ * What the vault enforces, apart from what is only promised.
+ * @param {Permission} p
+ * @param {{ company: string, howLong: Child, classes: Record<string, { special?: boolean }> }} context
+ */
+export function terms(p, { company, howLong, classes }) {
+  const often = frequencyOf(p.frequency)
+  const kinds = p.class.map((iri) =>
+    h('div', null, kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]))
+  /** @type {[import('./icons.js').IconName, Child]} */
+  const long = ['clock', labelled('terms.long', howLong)]
+  const enforced = section(t('terms.enforced'), card(points(p.actions.length === 0 ? [long] : [
+    ['folder', labelled(`terms.${p.actions.toSorted().join('+')}`, kinds)],
+    long,
+    ['eye', labelled('terms.often',
+      often ? t('terms.often.limit', { count: often.times, days: days(often.days) }) : t('terms.often.any'))],
+  ])))
+  if (!p.purpose) return [enforced, note(t('publish.copies'), ' ', p.terms && outside('terms.licence', p.terms.uri))]
+  return [enforced, section(t('terms.promised', { company }), card(
+    points([
+      ['info', labelled('terms.purpose', purposeName(p.purpose))],
+      ['good', labelled('terms.reward', reward(p))],
+      ['trash', labelled('terms.keep',
+        p.retention ? t('terms.keep.days', { days: days(daysOf(p.retention)) }) : t('terms.unsaid'))],
+      ['leave', labelled('terms.onward', t(p.onward ? `terms.onward.${p.onward}` : 'terms.unsaid'))],
+    ]),
+    p.terms && h('p', null, outside('terms.link', p.terms.uri)),
+    note(t('terms.promised.note'))))]
+}
+
+/** @param {Permit} grant */
+export const granteeName = ({ content, company }) =>
+  isOpen(content) ? t('grant.anyone') : company.startsWith('did:') ? t('grant.nameless', { id: company.slice(-6) }) : company
+
+/** @param {Permit} grant */
+export function statusBadge({ status, ended }) {
+  if (ended || status === 'live') return badge(t(`status.${status}`), ended ? 'plain' : 'good')
+  return badge(t(['paused', 'disputed', 'unconfirmed'].includes(status) ? 'status.check' : 'status.blocked'), 'warning')
+}
+
+/** When a grant ends, or has ended. @param {Permit} grant */
+export const ending = ({ content, end, ended }) =>
+  t(ended ? 'grant.ended' : 'grant.until', { date: date(Math.min((ended && end?.iat) || Infinity, content.exp) * 1000) })

@@ -1,0 +1,123 @@
+package holder
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Owner says whose wallet a directory is.
+type Owner struct {
+	V        int         `json:"v"`
+	Passport registry.ID `json:"passport,omitzero"`
+	Registry string      `json:"registry,omitzero"` // as --registry
+	Keys     KeyNames    `json:"keys,omitzero"`     // empty until Init or Recover has finished
+
+	Unfinished string   `json:"unfinished,omitzero"` // "init" or "recover"
+	NewKeys    KeyNames `json:"newKeys,omitzero"`    // that the unfinished command has made
+}
+
+// KeyNames has the names of one device's keys in the wallet directory.
+type KeyNames struct {
+	Rotation string `json:"rotation"`
+	Grant    string `json:"grant"`
+	Auth     string `json:"auth"`
+}
+
+const ownerFile = "owner.json"
+
+// ReadOwner returns the owner of a wallet directory, or the zero Owner if it has none.
+func ReadOwner(dir wallet.Dir) (o Owner, err error) {
+	if dir == "" {
+		return o, nil
+	}
+	path := pathIn(dir, ownerFile)
+	if err = readFile(path, &o); errors.Is(err, fs.ErrNotExist) {
+		return o, nil
+	}
+	if _, wrong := registry.ParseID(string(o.Passport)); err == nil && wrong != nil && (o.Passport != "" || o.Ready()) {
+		err = damaged(path, wrong)
+	}
+	return o, err
+}
+
+// Ready reports whether the wallet has a passport, and keys that were listed in it.
+func (o Owner) Ready() bool { return o.Keys != KeyNames{} }
+
+// Write stores o in a wallet directory.
+func (o Owner) Write(dir wallet.Dir) error {
+	o.V = fileVersion
+	return writeFile(pathIn(dir, ownerFile), o)
+}
+
+type keys struct{ rotation, grant, auth jws.PrivateKey }
+
+func (h *Holder) readKeys(n KeyNames) (k keys, err error) {
+	for key, name := range map[*jws.PrivateKey]string{&k.rotation: n.Rotation, &k.grant: n.Grant, &k.auth: n.Auth} {
+		file, _ := h.Wallet.Dir.KeyFile(name)
+		if *key, err = h.ReadKey(file); errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
+			return k, invalid("%v", err)
+		} else if err != nil {
+			return k, invalid("%v: put back a copy, or get new keys with dcann wallet recover", err)
+		}
+	}
+	return k, nil
+}
+
+// list adds the keys to a record, unless it has them. The rotation key becomes its weakest.
+func (k keys) list(r *registry.Record) error {
+	if rotation := k.rotation.Public().Multikey(); !r.Entitled(rotation) {
+		r.Rotation = append(r.Rotation, rotation)
+	}
+	if err := wallet.AddKey(r, registry.UseGrant, "", k.grant.Public().Multikey()); err != nil {
+		return err
+	}
+	return wallet.AddKey(r, registry.UseAuth, "", k.auth.Public().Multikey())
+}
+
+// newKeys makes a device's keys. If a name is taken, the key gets the next free one: grant, grant-2 and so on.
+func newKeys(dir wallet.Dir) (n KeyNames, err error) {
+	for name, use := range map[*string]string{&n.Rotation: "rotation", &n.Grant: "grant", &n.Auth: "auth"} {
+		key, err := jws.GenerateKey(jws.Ed25519)
+		if err != nil {
+			return n, err
+		}
+		*name = use
+		for i := 2; ; i++ {
+			if _, err = dir.CreateKey(*name, key); !errors.Is(err, fs.ErrExist) {
+				break
+			}
+			*name = fmt.Sprintf("%s-%d", use, i)
+		}
+		if err != nil {
+			return n, err
+		}
+	}
+	return n, nil
+}
+
+// begin makes the keys of an init or a recover, unless an interrupted one has. They are on disk before any
+// record lists them.
+func (h *Holder) begin(command string) (k keys, err error) {
+	if h.Owner.Unfinished != command {
+		if h.Owner.NewKeys, err = newKeys(h.Wallet.Dir); err != nil {
+			return k, err
+		}
+		h.Owner.Unfinished = command
+		if err := h.Owner.Write(h.Wallet.Dir); err != nil {
+			return k, err
+		}
+	}
+	return h.readKeys(h.Owner.NewKeys)
+}
+
+// finish makes the new keys those of the wallet.
+func (h *Holder) finish() error {
+	h.Owner = Owner{Passport: h.Owner.Passport, Registry: h.Owner.Registry, Keys: h.Owner.NewKeys}
+	return h.Owner.Write(h.Wallet.Dir)
+}

@@ -1,0 +1,90 @@
+package service
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
+)
+
+// CertificateEvery is how often the files of a certificate are checked for changes.
+const CertificateEvery = 2 * time.Second
+
+// Certificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
+// only one goroutine may call Reload.
+type Certificate struct {
+	certFile, keyFile string
+	current           atomic.Pointer[tls.Certificate]
+	seen              pemfile.Stamps // files of the last attempt, successful or not
+}
+
+// OpenCertificate loads the key pair for the first time. The error's kind is Invalid, or Unavailable if
+// certificate and key do not belong together.
+func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
+	c := &Certificate{certFile: certFile, keyFile: keyFile}
+	if _, err := c.Reload(); err != nil {
+		return nil, Unopened("tls-cert", err)
+	}
+	return c, nil
+}
+
+// Reload loads the key pair if a file has changed since the last attempt. After an error the present pair
+// stays in use.
+func (c *Certificate) Reload() (changed bool, err error) {
+	changed, err = c.seen.Changed(c.certFile, c.keyFile)
+	if err != nil {
+		return false, fmt.Errorf("tls-cert or tls-key: %w", err)
+	}
+	if !changed {
+		return false, nil
+	}
+	pair, err := pemfile.LoadPair(c.certFile, c.keyFile)
+	if err != nil {
+		return false, fmt.Errorf("tls-%w", err)
+	}
+	c.current.Store(&pair)
+	return true, nil
+}
+
+// ReloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
+// ends in the same error, which is logged once.
+type ReloadLog struct{ last string }
+
+// Add logs a result. about describes what was loaded.
+func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
+	text := ""
+	if err != nil {
+		text = err.Error()
+	}
+	if text != "" && text != l.last {
+		log.Error(what+" not reloaded, the old one stays", "error", err)
+	}
+	if changed {
+		log.Info(what+" reloaded", about...)
+	}
+	l.last = text
+}
+
+// Follow calls Reload, and logs the result.
+func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
+	changed, err := c.Reload()
+	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
+}
+
+// Leaf returns the certificate in use.
+func (c *Certificate) Leaf() *x509.Certificate { return c.current.Load().Leaf }
+
+// TLSConfig returns the configuration of a listener that always shows the certificate in use.
+func (c *Certificate) TLSConfig() *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS12,
+		NextProtos: []string{"h2", "http/1.1"},
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			return c.current.Load(), nil
+		},
+	}
+}

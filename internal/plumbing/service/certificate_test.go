@@ -1,0 +1,100 @@
+package service
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/pemtest"
+	"github.com/dcann/dcann/registry"
+)
+
+// selfSigned writes a certificate with the serial number 1 and its key, and opens them.
+func selfSigned(t *testing.T) (c *Certificate, certFile, keyFile string) {
+	t.Helper()
+	dir := t.TempDir()
+	certFile, keyFile = filepath.Join(dir, "c.pem"), filepath.Join(dir, "k.pem")
+	pemtest.WriteCertificate(t, certFile, keyFile, 1)
+	c, err := OpenCertificate(certFile, keyFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c, certFile, keyFile
+}
+
+func TestCertificateFollowsItsFiles(t *testing.T) {
+	t.Parallel()
+	c, certFile, keyFile := selfSigned(t)
+	serial := func() int64 {
+		pair, err := c.TLSConfig().GetCertificate(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return pair.Leaf.SerialNumber.Int64()
+	}
+	if changed, err := c.Reload(); changed || err != nil {
+		t.Errorf("nothing changed, but: %v, %v", changed, err)
+	}
+	pemtest.WriteCertificate(t, certFile, keyFile, 2)
+	if changed, err := c.Reload(); !changed || err != nil || serial() != 2 {
+		t.Errorf("after a change: %v, %v, serial %d", changed, err, serial())
+	}
+	// The certificate is new already, and the key is not. The old pair stays in use until the two belong
+	// together.
+	otherKey := filepath.Join(t.TempDir(), "k.pem")
+	pemtest.WriteCertificate(t, certFile, otherKey, 3)
+	if _, err := c.Reload(); err == nil || serial() != 2 {
+		t.Errorf("a pair that does not fit: %v, serial %d: expected an error and the old pair", err, serial())
+	}
+	if err := os.Rename(otherKey, keyFile); err != nil {
+		t.Fatal(err)
+	}
+	if changed, err := c.Reload(); !changed || err != nil || serial() != 3 {
+		t.Errorf("the other half: %v, %v, serial %d", changed, err, serial())
+	}
+}
+
+func TestCertificateThatIsNotThere(t *testing.T) {
+	t.Parallel()
+	if _, err := OpenCertificate("none.pem", "none.key"); err == nil {
+		t.Error("expected an error")
+	}
+}
+
+// TestKeyThatAllCanRead checks that a key which every user can read is refused, since somebody may have
+// copied it. If there is no key, the error's kind is Invalid.
+func TestKeyThatAllCanRead(t *testing.T) {
+	t.Parallel()
+	_, certFile, keyFile := selfSigned(t)
+	for mode, want := range map[os.FileMode]bool{0o600: true, 0o640: true, 0o644: false, 0o604: false} {
+		if err := os.Chmod(keyFile, mode); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := OpenCertificate(certFile, keyFile); (err == nil) != want || err != nil && !errors.Is(err, registry.Invalid) {
+			t.Errorf("mode %04o: %v", mode, err)
+		}
+	}
+	if _, err := OpenCertificate(certFile, filepath.Join(t.TempDir(), "none.pem")); !errors.Is(err, registry.Invalid) {
+		t.Errorf("a key that is not there: %v: expected invalid", err)
+	}
+}
+
+// TestAFileThatCannotBeReadIsLoggedOnce checks that the log does not repeat an error every 2 s.
+func TestAFileThatCannotBeReadIsLoggedOnce(t *testing.T) {
+	t.Parallel()
+	var text bytes.Buffer
+	log := slog.New(slog.NewTextHandler(&text, nil))
+	var l ReloadLog
+	gone, other := errors.New("no such file"), errors.New("permission denied")
+	for _, err := range []error{gone, gone, other, other, nil, gone} {
+		l.Add(log, "certificate", false, err)
+	}
+	l.Add(log, "certificate", true, nil, "file", "c.pem")
+	if got := strings.Count(text.String(), "not reloaded"); got != 3 || strings.Count(text.String(), "file=c.pem") != 1 {
+		t.Errorf("%d errors are logged: expected 3\n%s", got, &text)
+	}
+}

@@ -1,0 +1,217 @@
+package compare
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"math"
+	"math/rand/v2"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// vectors are shared with the JavaScript client. Their results were computed with exact fractions.
+type vectors struct {
+	Questions  string         `json:"questions"`
+	BadEdits   [][2]string    `json:"badEdits"`
+	BadAnswers []string       `json:"badAnswers"`
+	Counts     jsontext.Value `json:"counts"`
+	Groups     []struct {
+		Group        Group        `json:"group"`
+		Distribution Distribution `json:"distribution"`
+		Ranks        []*Rank      `json:"ranks"`
+	} `json:"groups"`
+}
+
+func load(t testing.TB) (v vectors, _ *Table) {
+	if err := json.Unmarshal(rogue.Must(os.ReadFile("testdata/vectors.json")), &v); err != nil {
+		t.Fatal(err)
+	}
+	table := &Table{Questions: rogue.Must(ParseQuestions([]byte(v.Questions))), Period: "2027-Q1", Iat: 1_800_000_000}
+	if !table.flatten(v.Counts, table.Names()) {
+		t.Fatal("the counts are refused")
+	}
+	return v, table
+}
+
+func TestVectors(t *testing.T) {
+	v, table := load(t)
+	for _, g := range v.Groups {
+		d := table.Distribution(g.Group)
+		if g.Distribution.rows = d.rows; !reflect.DeepEqual(d, g.Distribution) {
+			t.Errorf("%v: got %+v, expected %+v", g.Group, d, g.Distribution)
+		}
+		for value, want := range g.Ranks {
+			if got := d.Rank(value); !reflect.DeepEqual(got, want) {
+				t.Errorf("%v, value %d: got %+v, expected %+v", g.Group, value, got, want)
+			}
+		}
+	}
+	for _, edit := range v.BadEdits {
+		if _, err := ParseQuestions([]byte(strings.ReplaceAll(v.Questions, edit[0], edit[1]))); !errors.Is(err, registry.Invalid) {
+			t.Errorf("questions with %s: got %v", edit[1], err)
+		}
+	}
+	for _, text := range append(v.BadAnswers, `{"questions":"DIGEST","age":1,"age":2,"income":0,"value":0}`) {
+		text = strings.Replace(text, "DIGEST", string(table.Digest), 1)
+		if a, err := table.ParseAnswer([]byte(text)); err == nil {
+			t.Errorf("the answer %s is read as %v", text, a)
+		}
+	}
+	answer := Answer{"age": 2, "income": 1, Value: 4}
+	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != (2*3+1)*5+4 {
+		t.Errorf("got %v in the cell %d: %v", got, table.Cell(got), err)
+	}
+	other := *table.Questions
+	other.Edges = append(Edges{other.Edges[0] - 1}, other.Edges[1:]...)
+	if got, err := rogue.Must(ParseQuestions(rogue.Must(other.Canonical()))).ParseAnswer(table.File(answer)); err == nil {
+		t.Errorf("under other ranges, the answer is read as %v", got)
+	}
+}
+
+func TestPeriods(t *testing.T) {
+	at := time.Date(2028, 1, 1, 0, 30, 0, 0, time.FixedZone("", 3600)) // still December in UTC
+	for every, want := range map[string]string{"month": "2027-12 12-01", "quarter": "2027-Q4 10-01", "year": "2027 01-01"} {
+		p := (&Questions{Every: every}).PeriodAt(at)
+		if got := p.Name + p.Start.Format(" 01-02"); got != want || !p.End.Equal(at.Add(30*time.Minute)) {
+			t.Errorf("%s: got %s until %s, expected %s", every, got, p.End, want)
+		}
+	}
+}
+
+func TestSignedTable(t *testing.T) {
+	_, table := load(t)
+	key, id := rogue.NewKey(), registry.NewID("xz", registry.OpIDOf([32]byte{1}))
+	record := &registry.Record{Keys: []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}}
+	text := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: key}))
+	if got, err := table.VerifyTable(text+"\n", id, record); err != nil || !reflect.DeepEqual(got, table) {
+		t.Fatalf("got %+v, %v", got, err)
+	}
+	payload := string(rogue.Must(jws.Parse([]byte(text), MaxTable)).Payload())
+	for _, edit := range [][2]string{{`"v":1`, `"v":2`}, {"ln2", "ln3"}, {"2027-Q1", "<b>"}, {"[18,", "[17,"}, {"[[[", "[[[0,"},
+		{"[[[", "[[[9999999999"}, {`"questions":"`, `"questions":"A`}, {"dcann:xz", "dcann:xy"}} {
+		m := rogue.Must(jws.Sign(key, string(id)+"#sign-1", TypTable, []byte(strings.Replace(payload, edit[0], edit[1], 1))))
+		if _, err := table.VerifyTable(m.Compact(), id, record); !errors.Is(err, registry.Invalid) {
+			t.Errorf("a table with %s: got %v", edit[1], err)
+		}
+	}
+	forged := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: rogue.NewKey()}))
+	if _, err := table.VerifyTable(forged, id, record); !errors.Is(err, registry.BadSignature) {
+		t.Errorf("a forged table: got %v", err)
+	}
+	record.Keys[0].Retired = new(table.Iat - 1)
+	if _, err := table.VerifyTable(text, id, record); !errors.Is(err, registry.BadSignature) {
+		t.Errorf("a table by a retired key: got %v", err)
+	}
+}
+
+func coins(seed byte) io.ByteReader { return bufio.NewReader(rand.NewChaCha8([32]byte{seed})) }
+
+// chiSquare compares draws with P(k) = 2^-|k| / 3, in the 25 classes from -12 and less to 12 and more.
+func chiSquare(draws []int64) (sum float64) {
+	var seen [25]float64
+	for _, k := range draws {
+		seen[min(max(k, -12), 12)+12]++
+	}
+	for i, n := range seen {
+		expected := float64(len(draws)) * math.Exp2(-math.Abs(float64(i-12))) / 3
+		if i == 0 || i == 24 {
+			expected *= 2 // the whole tail
+		}
+		sum += (n - expected) * (n - expected) / expected
+	}
+	return sum
+}
+
+// biased shows heads in 9 of 16 flips.
+type biased struct{ io.ByteReader }
+
+func (b biased) ReadByte() (byte, error) {
+	next := func() byte { return rogue.Must(b.ByteReader.ReadByte()) }
+	fair, one, two, three := next(), next(), next(), next()
+	return fair | one&two&three, nil
+}
+
+func TestNoiseHasItsExactDistribution(t *testing.T) {
+	const limit = 51.2 // for 24 degrees of freedom, at a level of 0.001
+	draw := func(from io.ByteReader, change func(int64) int64) float64 {
+		counts := make([]int64, 400_000)
+		if err := AddNoise(counts, from); err != nil {
+			t.Fatal(err)
+		}
+		for i, k := range counts {
+			counts[i] = change(k)
+		}
+		return chiSquare(counts)
+	}
+	same, normal := func(k int64) int64 { return k }, rand.New(rand.NewPCG(1, 2))
+	if got := draw(coins(1), same); got > limit {
+		t.Errorf("χ² is %.1f: expected at most %v", got, limit)
+	}
+	for name, got := range map[string]float64{
+		"a biased coin":        draw(biased{coins(1)}, same),
+		"a tail that is cut":   draw(coins(1), func(k int64) int64 { return min(max(k, -11), 11) }),
+		"no negative counts":   draw(coins(1), func(k int64) int64 { return max(k, 0) }),
+		"rounded real Laplace": draw(coins(1), func(int64) int64 { return int64(math.Round((normal.ExpFloat64() - normal.ExpFloat64()) / math.Ln2)) }),
+	} {
+		if got <= limit {
+			t.Errorf("%s passes with χ² = %.1f", name, got)
+		}
+	}
+}
+
+func TestRunsOfFlipsHaveNoEnd(t *testing.T) {
+	counts := []int64{5}
+	if err := AddNoise(counts, bytes.NewReader(append(make([]byte, 100), 0b100, 0b10))); err != nil || counts[0] != 5+802-1 {
+		t.Errorf("got %d, %v", counts[0], err)
+	}
+	if err := AddNoise(counts, bytes.NewReader([]byte{1, 0})); err == nil {
+		t.Error("noise was drawn without coins")
+	}
+}
+
+// TestRankCoversTheTruth checks the promise of Low and High: they hold for all of a range, 19 times in 20.
+func TestRankCoversTheTruth(t *testing.T) {
+	_, table := load(t)
+	flips, misses := coins(2), 0
+	const rounds = 4000
+	for range rounds {
+		table.Counts = slices.Repeat([]int64{2, 6, 10, 5, 2}, 12)
+		if err := AddNoise(table.Counts, flips); err != nil {
+			t.Fatal(err)
+		}
+		if r := table.Distribution(nil).Rank(2); r == nil || r.Low > 32 || r.High < 72 {
+			misses++
+		}
+	}
+	if misses == 0 || misses > rounds/20 {
+		t.Errorf("%d of %d ranks miss the truth: expected some, and at most 5%%", misses, rounds)
+	}
+}
+
+func FuzzQuestions(f *testing.F) {
+	v, _ := load(f)
+	f.Add([]byte(v.Questions), rogue.Must(ParseQuestions([]byte(v.Questions))).File(Answer{"age": 1}))
+	f.Fuzz(func(t *testing.T, questions, answer []byte) {
+		q, err := ParseQuestions(questions)
+		if err != nil {
+			return
+		}
+		if a, err := q.ParseAnswer(answer); err == nil && (q.Cell(a) < 0 || q.Cell(a) >= q.Cells()) {
+			t.Fatal(a, "is in no cell")
+		}
+	})
+}

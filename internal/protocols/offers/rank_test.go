@@ -1,0 +1,71 @@
+package offers
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// internal/apps/webwallet/test/offers.mjs holds the JavaScript client to the same vectors. Their offers are in the right order.
+func TestMatchingVectors(t *testing.T) {
+	var vectors struct {
+		Words map[string][]string
+		Rank  struct {
+			Today  string
+			Tags   []string
+			Wishes []Wish
+			Offers []struct {
+				ID, Title          string
+				Tags, Wishes, Hers []string
+				Life               registry.Days
+				Gives              *grant.Consideration
+			}
+		}
+	}
+	text := must(os.ReadFile("testdata/vectors.json"))
+	if err := json.Unmarshal(text, &vectors, json.MatchCaseInsensitiveNames(true)); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range vectors.Words {
+		if got := Words(text); !slices.Equal(got, want) {
+			t.Errorf("%s has the words %q: expected %q", text, got, want)
+		}
+	}
+	var all []Listed
+	for _, v := range slices.Backward(vectors.Rank.Offers) {
+		o := &grant.Offer{Listing: grant.Listing{ID: v.ID, Title: v.Title, Tags: v.Tags}}
+		o.Life, o.Consideration = v.Life, v.Gives
+		all = append(all, Listed{Offer: o})
+	}
+	ranked := Rank(all, vectors.Rank.Tags, vectors.Rank.Wishes, must(time.Parse(time.DateOnly, vectors.Rank.Today)))
+	if len(ranked) < 10 {
+		t.Fatalf("%d offers", len(ranked))
+	}
+	for i, want := range vectors.Rank.Offers {
+		if got := ranked[i]; got.ID != want.ID || !slices.Equal(got.Wishes, want.Wishes) || !slices.Equal(got.Tags, want.Hers) {
+			t.Errorf("place %d has %s for %q and %q: expected %v", i, got.ID, got.Wishes, got.Tags, want)
+		}
+	}
+}
+
+func TestWishesAsTheyAreTyped(t *testing.T) {
+	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
+	for typed, want := range map[[2]string]string{
+		{" a  bicycle, until March", ""}: "2028-03-31", {"a bicycle", "nov"}: "2027-11-30", {"a bicycle", "2028-2"}: "2028-02-29",
+		{"a bicycle", "2027-11-20"}: "2027-11-20", {"a bicycle", "May 2030"}: "2030-05-31", {"a bicycle", ""}: "",
+		{"a bicycle", "2027-11-19"}: "refused", {"a bicycle", "soon"}: "refused", {"a new", ""}: "refused",
+		{"bicycle\x1b[2J", ""}: "refused", {strings.Repeat("x", 101), ""}: "refused",
+	} {
+		got, err := NewWish(typed[0], typed[1], today)
+		if (err != nil) != (want == "refused") || err == nil && got != (Wish{"a bicycle", want}) {
+			t.Errorf("%q: got %v, %v: expected %s", typed, got, err, want)
+		}
+	}
+}

@@ -1,0 +1,216 @@
+// Package gatetest sets the scene for tests of gates and their clients: a registry with real proofs, passports,
+// companies, and real gates on loopback. Its clock can be put forward, and its registry can fail or lie, which
+// no node can be made to do. The tests of cmd/dcann use real nodes instead.
+package gatetest
+
+import (
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+)
+
+// Terms of the vocabulary. A Company is accredited for Purpose with Purchases and Interest.
+const (
+	Purchases = dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"
+	Interest  = dpv.PersonalDataPrefix + "Interest"
+	Health    = dpv.PersonalDataPrefix + "Health"
+	Purpose   = dpv.PurposePrefix + "ServicePersonalisation"
+)
+
+// World is one country with its clock. Only Now and Lookups are safe for concurrent use.
+type World struct {
+	T         testing.TB
+	Trust     resolver.Trust
+	Transport *http.Transport // for clients of gates
+
+	registry *rogue.Registry
+	ahead    atomic.Int64
+
+	mu      sync.Mutex
+	view    rogue.View
+	faults  map[registry.ID]http.HandlerFunc
+	lookups map[registry.ID]int
+}
+
+// New returns a world that ends with the test.
+func New(t testing.TB) *World {
+	w := &World{T: t, registry: rogue.New(), Transport: &http.Transport{MaxIdleConnsPerHost: 128, ExpectContinueTimeout: time.Minute},
+		faults: map[registry.ID]http.HandlerFunc{}, lookups: map[registry.ID]int{}}
+	node := rogue.NewNode()
+	t.Cleanup(node.Close)
+	t.Cleanup(w.Transport.CloseIdleConnections)
+	node.Answer(w.answer)
+	w.Trust = rogue.Must(resolver.Pinned([]byte("log "+w.registry.Key()+"\nquorum none\n"), node.URL))
+	w.publish()
+	return w
+}
+
+func (w *World) answer(to http.ResponseWriter, r *http.Request) {
+	id, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/records/"), "/")
+	w.mu.Lock()
+	w.lookups[registry.ID(id)]++
+	view, fault := w.view, w.faults[registry.ID(id)]
+	w.mu.Unlock()
+	if fault != nil {
+		fault(to, r)
+		return
+	}
+	view.ServeHTTP(to, r)
+}
+
+func (w *World) publish() {
+	view := w.registry.Seal()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.view = view
+}
+
+// Now is the clock of the registry and of all gates.
+func (w *World) Now() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }
+
+// Pass puts the clock forward.
+func (w *World) Pass(d time.Duration) {
+	w.registry.Skew = time.Duration(w.ahead.Add(int64(d)))
+	w.publish()
+}
+
+// Refresh lets so much time pass that gates ask the registry again.
+func (w *World) Refresh() { w.Pass(resolver.DefaultRefresh + time.Second) }
+
+// Resolver returns a new resolver for a client.
+func (w *World) Resolver() *resolver.Resolver {
+	r := resolver.New(w.Trust, resolver.Options{Now: w.Now, Refresh: -1, Timeout: time.Minute})
+	w.T.Cleanup(r.Close)
+	return r
+}
+
+// Fail makes the registry answer for one record with a fault. nil ends that.
+func (w *World) Fail(id registry.ID, fault http.HandlerFunc) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.faults[id] = fault
+}
+
+// Down is the fault of a registry that cannot be reached.
+func Down(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }
+
+// Lying is the fault of a registry that says without proof that a record does not exist.
+func Lying(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.NotFound) }
+
+// Lookups returns how often the registry was asked for a record.
+func (w *World) Lookups(id registry.ID) int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.lookups[id]
+}
+
+// Record is a record in the registry. Edit it, and call Update.
+type Record struct {
+	registry.Record
+	ID registry.ID
+	w  *World
+}
+
+// create publishes a record with its first key, which also makes its identifier unique.
+func (w *World) create(content registry.Record, keyID string, use registry.Use) (*Record, grant.Signer) {
+	r, key := &Record{Record: content, w: w}, rogue.NewKey()
+	r.Keys = []registry.Key{{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}}}
+	r.ID = w.registry.Create(&r.Record)
+	w.publish()
+	return r, grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
+}
+
+// Update publishes the record as it is now.
+func (r *Record) Update() {
+	r.w.registry.Change(r.ID, &r.Record)
+	r.w.publish()
+}
+
+// Deactivate deactivates the record.
+func (r *Record) Deactivate() {
+	r.w.registry.Change(r.ID, nil)
+	r.w.publish()
+}
+
+// Accredit gives an organisation a status.
+func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
+	r.w.registry.Accredit(r.ID, status, epoch)
+	r.w.publish()
+}
+
+// AddKey lists a new key, and publishes that.
+func (r *Record) AddKey(id string, use registry.Use, alg jws.Algorithm) grant.Signer {
+	key := rogue.Must(jws.GenerateKey(alg))
+	r.Keys = append(r.Keys, registry.Key{ID: id, Key: key.Public().Multikey(), Use: []registry.Use{use}})
+	r.Update()
+	return grant.Signer{ID: r.ID, KeyID: id, Key: key}
+}
+
+// Organisation is an accredited company or provider with a sign key.
+type Organisation struct {
+	*Record
+	Signer grant.Signer
+}
+
+func (w *World) organisation(content registry.Record) Organisation {
+	content.Kind, content.Jurisdiction = registry.Organisation, rogue.Country
+	var o Organisation
+	o.Record, o.Signer = w.create(content, "sign-1", registry.UseSign)
+	o.Accredit(registry.OrgActive, 1)
+	return o
+}
+
+// Company returns a recipient with the domain shop.example. Its use has these bounds, which may be nil.
+func (w *World) Company(most *registry.Bounds) Organisation {
+	return w.organisation(registry.Record{Name: "Shop", Domain: "shop.example", Roles: []registry.Role{registry.RoleRecipient},
+		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
+}
+
+// Provider returns a provider with this endpoint, and no gate.
+func (w *World) Provider(endpoint string) Organisation {
+	return w.organisation(registry.Record{Name: "Vault", Roles: []registry.Role{registry.RoleProvider},
+		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}})
+}
+
+// Attestor returns an attestor with this domain, and no server.
+func (w *World) Attestor(domain string) Organisation {
+	return w.organisation(registry.Record{Name: "Telecom", Domain: domain, Roles: []registry.Role{registry.RoleAttestor}})
+}
+
+// Attest returns an attestation of the mobile number +33612345678, for 30 days from now.
+func (o Organisation) Attest(p Passport) *grant.Attestation {
+	now := o.w.Now().Unix()
+	return rogue.Must(grant.Attested{Sub: p.ID, Kind: grant.LinkMobile, Assurance: grant.AssuranceSubstantial, Iat: now,
+		Exp: now + 30*86400, Claims: map[string]any{"phone_number": "+33612345678"}}.Sign(o.Signer))
+}
+
+// Passport is a passport with the keys grant-1 and auth-1.
+type Passport struct {
+	*Record
+	Grant, Auth grant.Signer
+}
+
+// Passport returns a new one.
+func (w *World) Passport() Passport {
+	var p Passport
+	p.Record, p.Grant = w.create(registry.Record{Kind: registry.Passport}, "grant-1", registry.UseGrant)
+	p.Auth = p.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
+	return p
+}
+
+// check ends the test after an error.
+func (w *World) check(err error) {
+	if w.T.Helper(); err != nil {
+		w.T.Fatal(err)
+	}
+}
