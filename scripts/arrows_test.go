@@ -32,7 +32,7 @@ var badNames = []string{"util", "utils", "common", "helper", "helpers", "types",
 // house has the packages of this module by their path below its root.
 type house map[string]*pkg
 
-// pkg is the code of a package without its tests.
+// pkg is what was read of a package.
 type pkg struct {
 	imports []string // paths below the root for packages of this module, full import paths for others
 }
@@ -58,6 +58,27 @@ func TestArrows(t *testing.T) {
 	}
 }
 
+// TestArrowsOfTests keeps the test kit out of the product, and scripts/ out of the product's tests.
+func TestArrowsOfTests(t *testing.T) {
+	t.Parallel()
+	const kit = "internal/testkit"
+	below := func(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
+	for name, p := range readPackages(t, "..", func(string) bool { return true }) {
+		for _, imported := range p.imports {
+			if below(imported, "scripts") && !below(name, "scripts") {
+				t.Errorf("%s or its tests import %s: move what they share to %s", name, imported, kit)
+			}
+		}
+	}
+	for name, p := range readHouse(t, "..") {
+		for _, imported := range p.imports {
+			if below(imported, kit) && !below(name, kit) && !below(name, "scripts") {
+				t.Errorf("%s imports %s: only tests and scripts/ may use the test kit", name, imported)
+			}
+		}
+	}
+}
+
 // checkLight fails if third parties would compile a heavy module, however deep the import is.
 func (h house) checkLight(t *testing.T, root, name string, seen map[string]bool) {
 	t.Helper()
@@ -75,9 +96,15 @@ func (h house) checkLight(t *testing.T, root, name string, seen map[string]bool)
 	}
 }
 
-// readHouse reads all packages below root. It reads the files itself, and does not run go list. The test
-// cache sees which files a test opens, but not which files its child processes open.
+// readHouse reads all packages below root, without their tests.
 func readHouse(t *testing.T, root string) house {
+	t.Helper()
+	return readPackages(t, root, func(file string) bool { return !strings.HasSuffix(file, "_test.go") })
+}
+
+// readPackages reads the wanted Go files below root. It reads them itself, and does not run go list. The test
+// cache sees which files a test opens, but not which files its child processes open.
+func readPackages(t *testing.T, root string, wanted func(file string) bool) house {
 	t.Helper()
 	h := house{}
 	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
@@ -89,7 +116,7 @@ func readHouse(t *testing.T, root string) house {
 				return filepath.SkipDir
 			}
 			return nil
-		} else if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+		} else if !strings.HasSuffix(name, ".go") || !wanted(name) {
 			return nil
 		}
 		dir, err := filepath.Rel(root, filepath.Dir(file))

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
-	court "github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // How the clients behave.
@@ -28,7 +28,7 @@ const (
 // subject is a passport that several clients write. All of them know its key.
 type subject struct {
 	mu      sync.Mutex
-	story   court.Subject
+	story   history.Subject
 	ops     []*registry.Operation // all that were ever signed
 	head    *registry.Operation   // the newest that a client has seen accepted; nil: none
 	indexes []uint64              // of acknowledged operations
@@ -77,17 +77,17 @@ func (s *subject) saw(name registry.OpID) {
 	}
 }
 
-func (s *subject) note(e court.Event) {
+func (s *subject) note(e history.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.story.Events = append(s.story.Events, e)
 	switch {
-	case e.Outcome == court.Unknown:
+	case e.Outcome == history.Unknown:
 		s.unknown++
-	case e.Action == court.Submit && e.Outcome == court.OK:
+	case e.Action == history.Submit && e.Outcome == history.OK:
 		s.saw(e.Op)
 		s.indexes = append(s.indexes, e.Index)
-	case e.Action == court.Read || e.Refusal == registry.Conflict:
+	case e.Action == history.Read || e.Refusal == registry.Conflict:
 		s.saw(e.Head)
 	}
 }
@@ -156,7 +156,7 @@ func (w *world) act(id int, rng *rand.Rand, h *host, s *subject, writes int) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), paced(clientPatience))
 	defer cancel()
-	e := court.Event{Client: id, Node: h.name}
+	e := history.Event{Client: id, Node: h.name}
 	l.use(func() {
 		if rng.IntN(100) < writes {
 			w.submit(ctx, l, s, s.next(rng), e)
@@ -166,24 +166,24 @@ func (w *world) act(id int, rng *rand.Rand, h *host, s *subject, writes int) {
 	})
 }
 
-func (w *world) submit(ctx context.Context, l *life, s *subject, op *registry.Operation, e court.Event) {
-	e.Action, e.Op, e.Prev, e.Call = court.Submit, op.Name, op.Prev, w.now()
+func (w *world) submit(ctx context.Context, l *life, s *subject, op *registry.Operation, e history.Event) {
+	e.Action, e.Op, e.Prev, e.Call = history.Submit, op.Name, op.Prev, w.now()
 	r, err := l.Submit(ctx, op)
 	e.Return = w.now()
 	kind := registry.KindOf(err)
 	switch {
 	case l.over.Load(), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
-		e.Outcome, e.Return = court.Unknown, court.Open
+		e.Outcome, e.Return = history.Unknown, history.Open
 		w.counts.unknown.Add(1)
 	case err == nil:
-		e.Outcome, e.Seq, e.Position, e.Index = court.OK, r.Seq, r.Position, r.Index
+		e.Outcome, e.Seq, e.Position, e.Index = history.OK, r.Seq, r.Position, r.Index
 		w.counts.acked.Add(1)
 	case kind == registry.Unavailable:
 		// The error says that nothing was written, so no event is noted. If something was written after all,
 		// the judge finds an operation that no client submitted.
 		return
 	default:
-		e.Outcome, e.Refusal = court.Refused, kind
+		e.Outcome, e.Refusal = history.Refused, kind
 		if own, ok := errors.AsType[*registry.Error](err); ok {
 			e.Head = own.Head
 		}
@@ -192,14 +192,14 @@ func (w *world) submit(ctx context.Context, l *life, s *subject, op *registry.Op
 	s.note(e)
 }
 
-func (w *world) read(ctx context.Context, l *life, s *subject, rng *rand.Rand, e court.Event) {
+func (w *world) read(ctx context.Context, l *life, s *subject, rng *rand.Rand, e history.Event) {
 	s.mu.Lock()
 	id, indexes := s.story.ID, s.indexes
 	s.mu.Unlock()
 	if id == "" {
 		return
 	}
-	e.Action, e.Level, e.Call = court.Read, wire.Linearizable, w.now()
+	e.Action, e.Level, e.Call = history.Read, wire.Linearizable, w.now()
 	var err error
 	if rng.IntN(2) == 0 {
 		err = l.ReadIndex(ctx)
@@ -221,9 +221,9 @@ func (w *world) read(ctx context.Context, l *life, s *subject, rng *rand.Rand, e
 	case l.over.Load():
 		return
 	case err == nil:
-		e.Outcome, e.Head, e.Seq, e.Position = court.OK, v.Head, v.Seq, v.Position
+		e.Outcome, e.Head, e.Seq, e.Position = history.OK, v.Head, v.Seq, v.Position
 	default:
-		e.Outcome, e.Refusal = court.Refused, registry.KindOf(err)
+		e.Outcome, e.Refusal = history.Refused, registry.KindOf(err)
 	}
 	w.counts.reads.Add(1)
 	s.note(e)

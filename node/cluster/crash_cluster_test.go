@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
-	court "github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // A long run is go test ./node/cluster -run CrashCluster -crashes 20000; .ci/run makes one of 600. With
@@ -43,7 +43,7 @@ type world struct {
 	founders []calls.Peer
 	hosts    []*host // the last is the replica
 	book     book
-	ledger   court.Ledger
+	ledger   history.Ledger
 	kept     []*subject // already judged
 	begun    time.Time
 	over     atomic.Bool
@@ -57,7 +57,7 @@ type world struct {
 	stormy  bool
 
 	mu    sync.Mutex
-	wrong []court.Violation
+	wrong []history.Violation
 	deeds []string // all faults, to find the cause of a violation
 }
 
@@ -114,13 +114,13 @@ func newWorld(t *testing.T, seed uint64, b bug) *world {
 
 func (w *world) now() time.Duration { return time.Since(w.begun) }
 
-func (w *world) violated(kind court.Fault, format string, args ...any) {
+func (w *world) violated(kind history.Fault, format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.wrong = append(w.wrong, court.Violation{Kind: kind, Detail: fmt.Sprintf(format, args...)})
+	w.wrong = append(w.wrong, history.Violation{Kind: kind, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (w *world) violations() []court.Violation {
+func (w *world) violations() []history.Violation {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.wrong)
@@ -157,7 +157,7 @@ func (w *world) live(rounds int) {
 	for _, h := range w.hosts {
 		if l := h.node(); l != nil {
 			if err := l.st.VerifyContent(context.Background()); err != nil {
-				w.violated(court.Differ, "%s: %v", h.name, err)
+				w.violated(history.Differ, "%s: %v", h.name, err)
 			}
 		}
 	}
@@ -188,7 +188,7 @@ func (w *world) within(d time.Duration, what string, do func() error) bool {
 			return false
 		}
 		if time.Now().After(deadline) {
-			w.violated(court.NoRecovery, "%s: for %v: %v%s", what, d, err, w.describe())
+			w.violated(history.NoRecovery, "%s: for %v: %v%s", what, d, err, w.describe())
 			return false
 		}
 		time.Sleep(10 * time.Millisecond)
@@ -305,7 +305,7 @@ func (w *world) agree() {
 		}
 		for _, n := range report.Nodes {
 			if strings.Contains(n.Problem, "differs") {
-				w.violated(court.Differ, "at index %d: %+v", report.Index, report.Nodes)
+				w.violated(history.Differ, "at index %d: %+v", report.Index, report.Nodes)
 			}
 		}
 		if !report.Equal || len(report.Nodes) != len(w.hosts) {
@@ -328,7 +328,7 @@ func (w *world) judge() {
 			continue
 		}
 		w.counts.subjects.Add(1)
-		verdict := court.Judge(&s.story, 10*time.Second)
+		verdict := history.Judge(&s.story, 10*time.Second)
 		if verdict.Undecided {
 			w.counts.undecided.Add(1)
 		}
@@ -339,10 +339,10 @@ func (w *world) judge() {
 	w.kept = append(w.kept, all...)
 }
 
-func account(s *court.Subject) string {
+func account(s *history.Subject) string {
 	var b strings.Builder
 	events := slices.Clone(s.Events)
-	slices.SortFunc(events, func(a, b court.Event) int { return int(a.Call - b.Call) })
+	slices.SortFunc(events, func(a, b history.Event) int { return int(a.Call - b.Call) })
 	for _, e := range events {
 		fmt.Fprintf(&b, "\n\t%s", e)
 	}
@@ -355,7 +355,7 @@ func (w *world) inspect(all []*subject) {
 	for _, h := range w.hosts {
 		l := h.node()
 		if l == nil {
-			w.violated(court.NoRecovery, "%s is not up", h.name)
+			w.violated(history.NoRecovery, "%s is not up", h.name)
 			return
 		}
 		call := w.now()
@@ -366,23 +366,23 @@ func (w *world) inspect(all []*subject) {
 			if s.story.ID == "" {
 				continue
 			}
-			e := court.Event{Client: clientCount, Node: h.name, Action: court.Read, Level: wire.Linearizable, Call: call}
+			e := history.Event{Client: clientCount, Node: h.name, Action: history.Read, Level: wire.Linearizable, Call: call}
 			standing := map[registry.OpID]bool{}
-			history, _, err := l.st.History(s.story.ID, nil, 2*subjectEvents)
-			for _, entry := range history {
+			entries, _, err := l.st.History(s.story.ID, nil, 2*subjectEvents)
+			for _, entry := range entries {
 				standing[entry.Operation.Name] = !entry.Undone
 			}
 			for op, ack := range s.story.Acked() {
 				if !standing[op] {
-					w.violated(court.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", h.name, op, s.story.ID, ack.Node, err, account(&s.story))
+					w.violated(history.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", h.name, op, s.story.ID, ack.Node, err, account(&s.story))
 				}
 			}
 			v, err := l.st.Record(s.story.ID)
 			e.Return = w.now()
 			if err == nil {
-				e.Outcome, e.Head, e.Seq, e.Position = court.OK, v.Head, v.Seq, v.Position
+				e.Outcome, e.Head, e.Seq, e.Position = history.OK, v.Head, v.Seq, v.Position
 			} else {
-				e.Outcome, e.Refusal = court.Refused, registry.KindOf(err)
+				e.Outcome, e.Refusal = history.Refused, registry.KindOf(err)
 			}
 			s.story.Events = append(s.story.Events, e)
 		}

@@ -16,11 +16,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/state"
-	court "github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // host is a machine of a world: its two disks, and the node that runs on it while it has power. Like package
@@ -106,7 +106,7 @@ func (h *host) live(ctx context.Context, gone chan struct{}) {
 		l, err := h.open(ctx)
 		if err != nil {
 			if ctx.Err() == nil {
-				h.w.violated(court.Crashed, "%s does not start: %v", h.name, err)
+				h.w.violated(history.Crashed, "%s does not start: %v", h.name, err)
 			}
 			return
 		}
@@ -134,7 +134,7 @@ func (h *host) live(ctx context.Context, gone chan struct{}) {
 		case strings.Contains(err.Error(), "leadership transfer"):
 			h.w.counts.gaveUp.Add(1) // expected: the node is opened again
 		default:
-			h.w.violated(court.Crashed, "%s has ended: %v", h.name, err)
+			h.w.violated(history.Crashed, "%s has ended: %v", h.name, err)
 			l.close()
 			return
 		}
@@ -198,7 +198,7 @@ func (l *life) close() {
 		l.closed = true
 		l.using.Unlock()
 		if err = errors.Join(err, l.st.Close()); err != nil && l.Err() == nil {
-			l.h.w.violated(court.Crashed, "%s does not close: %v", l.h.name, err)
+			l.h.w.violated(history.Crashed, "%s does not close: %v", l.h.name, err)
 		}
 	})
 }
@@ -298,7 +298,7 @@ func (l *life) durableLog() ([]byte, error) {
 		return l.image, nil
 	}
 	if pages > 0 {
-		l.h.w.violated(court.Lost, "%s: %d pages of the log were written and not synced", l.h.name, pages)
+		l.h.w.violated(history.Lost, "%s: %d pages of the log were written and not synced", l.h.name, pages)
 	}
 	return os.ReadFile(l.data.Log.Path())
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/internal/testkit/long"
-	"github.com/dcann/dcann/scripts/chaos/check"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
 )
 
@@ -49,14 +49,14 @@ func TestSeededBug(t *testing.T) {
 		t.Skip("needs root: run with CI=true, or scripts/chaos.sh -guards-off confirm -expect-violation")
 	}
 	// Either of two checks can see an old answer.
-	oldAnswer := []check.Fault{check.StaleRead, check.Staler}
+	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
 	for guard, tc := range map[string]struct {
 		faults string
-		found  []check.Fault // at least one of these
+		found  []history.Fault // at least one of these
 	}{
-		"confirm": {"-faults freeze-leader", append([]check.Fault{check.FalseRefusal}, oldAnswer...)},
+		"confirm": {"-faults freeze-leader", append([]history.Fault{history.FalseRefusal}, oldAnswer...)},
 		"fsync": {"-faults power-cut -netns",
-			append([]check.Fault{check.NoRecovery, check.Lost, check.Differ, check.NotLinearizable}, oldAnswer...)},
+			append([]history.Fault{history.NoRecovery, history.Lost, history.Differ, history.NotLinearizable}, oldAnswer...)},
 	} {
 		t.Run(guard, func(t *testing.T) {
 			t.Parallel()
@@ -65,7 +65,7 @@ func TestSeededBug(t *testing.T) {
 			if code := run(t.Context(), args, &out, &told); code != 0 {
 				t.Fatalf("exit code %d\n%s\n%s", code, &out, &told)
 			}
-			named := func(what check.Fault) bool { return strings.Contains(out.String(), "VIOLATION: "+string(what)) }
+			named := func(what history.Fault) bool { return strings.Contains(out.String(), "VIOLATION: "+string(what)) }
 			if !slices.ContainsFunc(tc.found, named) {
 				t.Errorf("something else was found than one of %q:\n%s", tc.found, &out)
 			}

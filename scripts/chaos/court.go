@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 )
 
 // court judges each passport when no more calls are made about it, and keeps the violations. take, add, found
@@ -13,14 +13,14 @@ import (
 type court struct {
 	first func() // called at the first violation, once
 	log   *slog.Logger
-	docks chan *check.Subject
+	docks chan *history.Subject
 	ended chan struct{}
 
 	mu         sync.Mutex
-	subjects   []*check.Subject
-	ledger     check.Ledger
-	violations []check.Violation
-	guilty     map[*check.Subject]bool
+	subjects   []*history.Subject
+	ledger     history.Ledger
+	violations []history.Violation
+	guilty     map[*history.Subject]bool
 	undecided  int
 }
 
@@ -28,7 +28,7 @@ type court struct {
 const judgePatience = 10 * time.Second
 
 func newCourt(log *slog.Logger, first func()) *court {
-	c := &court{first: sync.OnceFunc(first), log: log, docks: make(chan *check.Subject, 4096), ended: make(chan struct{}), guilty: map[*check.Subject]bool{}}
+	c := &court{first: sync.OnceFunc(first), log: log, docks: make(chan *history.Subject, 4096), ended: make(chan struct{}), guilty: map[*history.Subject]bool{}}
 	go func() {
 		defer close(c.ended)
 		for s := range c.docks {
@@ -39,7 +39,7 @@ func newCourt(log *slog.Logger, first func()) *court {
 }
 
 // take hands over a subject about which no more calls are made.
-func (c *court) take(s *check.Subject) { c.docks <- s }
+func (c *court) take(s *history.Subject) { c.docks <- s }
 
 // adjourn waits until all subjects are judged. take must not be called after it.
 func (c *court) adjourn() {
@@ -47,8 +47,8 @@ func (c *court) adjourn() {
 	<-c.ended
 }
 
-func (c *court) judge(s *check.Subject) {
-	v := check.Judge(s, judgePatience)
+func (c *court) judge(s *history.Subject) {
+	v := history.Judge(s, judgePatience)
 	c.mu.Lock()
 	c.subjects = append(c.subjects, s)
 	found := append(v.Violations, c.ledger.Enter(s)...)
@@ -65,7 +65,7 @@ func (c *court) judge(s *check.Subject) {
 }
 
 // add records a violation.
-func (c *court) add(v check.Violation) {
+func (c *court) add(v history.Violation) {
 	c.log.Error("violation", "kind", v.Kind, "id", v.ID, "detail", v.Detail)
 	c.mu.Lock()
 	c.violations = append(c.violations, v)
@@ -90,7 +90,7 @@ func (c *court) judgeAgain() {
 	}
 }
 
-func (c *court) found() (violations []check.Violation, subjects, undecided int) {
+func (c *court) found() (violations []history.Violation, subjects, undecided int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.violations, len(c.subjects), c.undecided

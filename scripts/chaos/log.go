@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // checkpoints are all checkpoints that any node has shown during the run.
@@ -115,7 +115,7 @@ func trustOf(ctx context.Context, c *client.Client) (*proof.Trust, error) {
 }
 
 // prove verifies the bundle of a passport, and looks for its acknowledged operations there.
-func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *check.Subject) error {
+func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history.Subject) error {
 	b, _, err := c.Bundle(ctx, s.ID, proof.Query{}, true)
 	if err != nil {
 		return err
@@ -125,8 +125,8 @@ func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *check.S
 		return err
 	}
 	missing := s.Acked()
-	if history := a.Record(s.ID).History(); history != nil {
-		for _, o := range history.Operations() {
+	if replayed := a.Record(s.ID).History(); replayed != nil {
+		for _, o := range replayed.Operations() {
 			delete(missing, o.Operation.Name)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/load"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
 )
@@ -47,7 +47,7 @@ func (t *trial) report() error {
 	row("operations acknowledged", "%d", acknowledged)
 	row("passports checked", "%d", subjects-undecided)
 	row("passports NOT checked", "%d", undecided)
-	kinds := map[check.Fault]int{}
+	kinds := map[history.Fault]int{}
 	for _, v := range violations {
 		kinds[v.Kind]++
 	}
@@ -181,7 +181,7 @@ func (c *court) keep(dir string) error {
 	return nil
 }
 
-func keepHistory(dir string, n int, s *check.Subject) error {
+func keepHistory(dir string, n int, s *history.Subject) error {
 	page, err := os.Create(filepath.Join(dir, fmt.Sprintf("history-%d.html", n)))
 	if err != nil {
 		return err
@@ -192,10 +192,10 @@ func keepHistory(dir string, n int, s *check.Subject) error {
 		return err
 	}
 	defer list.Close()
-	slices.SortFunc(s.Events, func(a, b check.Event) int { return int(a.Call - b.Call) })
+	slices.SortFunc(s.Events, func(a, b history.Event) int { return int(a.Call - b.Call) })
 	fmt.Fprintln(list, s.ID)
 	for _, e := range s.Events {
 		fmt.Fprintln(list, e)
 	}
-	return check.Draw(s, judgePatience, page)
+	return history.Draw(s, judgePatience, page)
 }

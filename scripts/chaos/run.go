@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 	"github.com/dcann/dcann/scripts/chaos/load"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
@@ -181,11 +181,11 @@ func (t *trial) torment(ctx context.Context) error {
 		err = t.fleet.Heal(context.WithoutCancel(ctx))
 	}
 	found, _, _ := t.court.found()
-	waited := !t.goOn && slices.ContainsFunc(found, func(v check.Violation) bool { return v.Kind == check.NoRecovery })
+	waited := !t.goOn && slices.ContainsFunc(found, func(v history.Violation) bool { return v.Kind == history.NoRecovery })
 	if err == nil && ctx.Err() == nil && !waited { // a registry that has not recovered gets no second minute
 		well, cancel := context.WithTimeout(ctx, endPatience)
 		if sick := t.fleet.Well(well); sick != nil && ctx.Err() == nil {
-			t.court.add(check.Violation{Kind: check.NoRecovery, Detail: fmt.Sprintf("%v after everything was repaired: %v", endPatience, sick)})
+			t.court.add(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after everything was repaired: %v", endPatience, sick)})
 		}
 		cancel()
 	}
@@ -220,23 +220,23 @@ func (t *trial) inspect(ctx context.Context) error {
 	out, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "check", "--full")
 	t.log.Info("check", "output", out)
 	if err != nil {
-		t.court.add(check.Violation{Kind: check.Differ, Detail: err.Error()})
+		t.court.add(history.Violation{Kind: history.Differ, Detail: err.Error()})
 	} else if !strings.Contains(out, fmt.Sprintf("of %d nodes", len(t.fleet.Nodes()))) {
-		t.court.add(check.Violation{Kind: check.Differ, Detail: "not all nodes were compared: " + out})
+		t.court.add(history.Violation{Kind: history.Differ, Detail: "not all nodes were compared: " + out})
 	}
 	if err := t.load.Audit(ctx, t.court.subjects); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		t.court.add(check.Violation{Kind: check.NoRecovery, Detail: err.Error()})
+		t.court.add(history.Violation{Kind: history.NoRecovery, Detail: err.Error()})
 	}
 	if err := t.inspectLog(ctx); err != nil && ctx.Err() == nil {
-		t.court.add(check.Violation{Kind: check.WrongLog, Detail: err.Error()})
+		t.court.add(history.Violation{Kind: history.WrongLog, Detail: err.Error()})
 	}
 	t.court.judgeAgain()
 	for _, n := range t.fleet.Nodes() {
 		if line := crash(n.LogFile()); line != "" {
-			t.court.add(check.Violation{Kind: check.Crashed, Detail: n.Name + ": " + line})
+			t.court.add(history.Violation{Kind: history.Crashed, Detail: n.Name + ": " + line})
 		}
 	}
 	return nil

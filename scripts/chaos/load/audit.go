@@ -9,20 +9,20 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // auditors is how many subjects are checked at a time.
 const auditors = 16
 
 // Audit runs after all faults were repaired. It checks that every node holds everything that was
-// acknowledged. What a node lacks is reported to Config.Violation. For check.Judge, it adds a last
+// acknowledged. What a node lacks is reported to Config.Violation. For history.Judge, it adds a last
 // linearizable read at each node to every subject. The error says that a node did not answer.
-func (l *Load) Audit(ctx context.Context, subjects []*check.Subject) error {
+func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	work := make(chan *check.Subject)
+	work := make(chan *history.Subject)
 	var all sync.WaitGroup
 	for range auditors {
 		all.Go(func() {
@@ -47,7 +47,7 @@ func (l *Load) Audit(ctx context.Context, subjects []*check.Subject) error {
 // auditor is the client number of the last reads.
 const auditor = 1 << 20
 
-func (l *Load) audit(ctx context.Context, s *check.Subject) error {
+func (l *Load) audit(ctx context.Context, s *history.Subject) error {
 	acked := s.Acked()
 	for _, n := range l.config.Nodes {
 		ops, err := l.caller.history(ctx, n, s.ID)
@@ -56,13 +56,13 @@ func (l *Load) audit(ctx context.Context, s *check.Subject) error {
 		}
 		for _, op := range slices.Sorted(maps.Keys(acked)) {
 			if held, ok := ops[op]; !ok || held.Seq != acked[op].Seq {
-				l.config.Violation(check.Violation{Kind: check.Lost, ID: s.ID, Detail: fmt.Sprintf(
+				l.config.Violation(history.Violation{Kind: history.Lost, ID: s.ID, Detail: fmt.Sprintf(
 					"%s does not have operation %s, seq %d, which %s acknowledged at %v", n.Name, op, acked[op].Seq, acked[op].Node, acked[op].Return.Round(time.Millisecond))})
 			} else if v, ok := s.Timely(op, held.Time.Millis(), l.config.Start); !ok {
 				l.config.Violation(v)
 			}
 		}
-		e := check.Event{Client: auditor}
+		e := history.Event{Client: auditor}
 		err = l.lastRead(ctx, n, s, &e)
 		if err != nil {
 			return err
@@ -73,16 +73,16 @@ func (l *Load) audit(ctx context.Context, s *check.Subject) error {
 }
 
 // lastRead makes one linearizable read. It tries several times, since a busy node may refuse for a while.
-func (l *Load) lastRead(ctx context.Context, n Node, s *check.Subject, e *check.Event) error {
+func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *history.Event) error {
 	for range 5 {
-		*e = check.Event{Client: auditor}
+		*e = history.Event{Client: auditor}
 		err := l.caller.read(ctx, n, s.ID, wire.Linearizable, 0, e)
 		var broken *brokenAnswer
 		if errors.As(err, &broken) {
-			l.config.Violation(check.Violation{Kind: check.Broken, ID: s.ID, Detail: broken.detail})
+			l.config.Violation(history.Violation{Kind: history.Broken, ID: s.ID, Detail: broken.detail})
 			return nil
 		}
-		if err == nil && e.Outcome != check.Unknown {
+		if err == nil && e.Outcome != history.Unknown {
 			return nil
 		}
 		select {

@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // Node is the name and the address of a node.
@@ -68,11 +68,11 @@ func (c *caller) skew() time.Duration {
 }
 
 // submit sends an operation, and records the call in e.
-func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *check.Event) error {
-	e.Action, e.Op, e.Prev = check.Submit, op.Name, op.Prev
+func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *history.Event) error {
+	e.Action, e.Op, e.Prev = history.Submit, op.Name, op.Prev
 	var done wire.Submitted
 	err := c.call(ctx, http.MethodPost, n, wire.PathOperations, op.Bytes(), e, &done)
-	if err != nil || e.Outcome != check.OK {
+	if err != nil || e.Outcome != history.OK {
 		return err
 	}
 	if done.ID != op.ID || done.Op != op.Name || done.Seq != op.Seq || e.Index == 0 {
@@ -83,15 +83,15 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 }
 
 // read asks for a record, and records the call in e.
-func (c *caller) read(ctx context.Context, n Node, id registry.ID, level wire.Consistency, minIndex uint64, e *check.Event) error {
-	e.Action, e.Level, e.MinIndex = check.Read, level, minIndex
+func (c *caller) read(ctx context.Context, n Node, id registry.ID, level wire.Consistency, minIndex uint64, e *history.Event) error {
+	e.Action, e.Level, e.MinIndex = history.Read, level, minIndex
 	q := url.Values{wire.ParamConsistency: {string(level)}}
 	if minIndex > 0 {
 		q.Set(wire.ParamMinIndex, strconv.FormatUint(minIndex, 10))
 	}
 	var r wire.Record
 	err := c.call(ctx, http.MethodGet, n, wire.RecordPath(id)+"?"+q.Encode(), nil, e, &r)
-	if err != nil || e.Outcome != check.OK {
+	if err != nil || e.Outcome != history.OK {
 		return err
 	}
 	if r.ID != id || r.Status != registry.Active || r.Head == "" {
@@ -103,13 +103,13 @@ func (c *caller) read(ctx context.Context, n Node, id registry.ID, level wire.Co
 
 // history returns all operations that a node has of a record.
 func (c *caller) history(ctx context.Context, n Node, id registry.ID) (map[registry.OpID]wire.HistoryEntry, error) {
-	var e check.Event
+	var e history.Event
 	var page wire.History
 	path := wire.HistoryPath(id, nil, wire.MaxPage) + "&" + wire.ParamConsistency + "=" + string(wire.Stale)
 	if err := c.call(ctx, http.MethodGet, n, path, nil, &e, &page); err != nil {
 		return nil, err
 	}
-	if e.Outcome != check.OK {
+	if e.Outcome != history.OK {
 		if e.Refusal == registry.NotFound {
 			return nil, nil
 		}
@@ -128,9 +128,9 @@ const maxAnswer = 4 << 20
 
 // call makes one request, and records it in e. The error is errNotSent, a *brokenAnswer or nil: every other
 // failure is an outcome.
-func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *check.Event, answer any) error {
-	e.Node, e.Staleness = n.Name, check.NoStaleness
-	e.Call, e.Return, e.Skew, e.Outcome = c.now(), check.Open, c.skew(), check.Unknown
+func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *history.Event, answer any) error {
+	e.Node, e.Staleness = n.Name, history.NoStaleness
+	e.Call, e.Return, e.Skew, e.Outcome = c.now(), history.Open, c.skew(), history.Unknown
 	req, err := http.NewRequestWithContext(ctx, method, n.URL+path, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 		if err := wire.Decode(text, answer); err != nil {
 			return &brokenAnswer{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, err)}
 		}
-		e.Outcome, e.Return = check.OK, returned
+		e.Outcome, e.Return = history.OK, returned
 		return nil
 	}
 	problem := wire.ReadProblem(res.StatusCode, res.Header, text, time.Now())
@@ -172,17 +172,17 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	case registry.Internal, registry.Unverifiable, registry.Unauthorised, registry.Misdirected:
 		return &brokenAnswer{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, problem)}
 	}
-	e.Outcome, e.Return, e.Refusal, e.Head = check.Refused, returned, problem.Kind, problem.Head
+	e.Outcome, e.Return, e.Refusal, e.Head = history.Refused, returned, problem.Kind, problem.Head
 	return nil
 }
 
 func staleness(header string) time.Duration {
 	if header == wire.StalenessUnknown {
-		return check.UnknownStaleness
+		return history.UnknownStaleness
 	}
 	seconds, err := strconv.ParseUint(header, 10, 32)
 	if err != nil {
-		return check.NoStaleness
+		return history.NoStaleness
 	}
 	return time.Duration(seconds) * time.Second
 }

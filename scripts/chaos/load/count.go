@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // Counts says what the clients have done so far. Its maps belong to the caller.
@@ -38,15 +38,15 @@ func (c *counts) add(n *int) {
 	*n++
 }
 
-func (c *counts) event(e *check.Event) {
+func (c *counts) event(e *history.Event) {
 	what := string(e.Level)
-	if e.Action == check.Submit {
+	if e.Action == history.Submit {
 		what = "write"
 	} else if e.MinIndex > 0 {
 		what += " min_index"
 	}
 	how := e.Outcome.String()
-	if e.Outcome == check.Refused {
+	if e.Outcome == history.Refused {
 		how = string(e.Refusal)
 	}
 	c.mu.Lock()
@@ -58,7 +58,7 @@ func (c *counts) event(e *check.Event) {
 		c.calls[what] = map[string]int{}
 	}
 	c.calls[what][how]++
-	if e.Action == check.Submit && e.Outcome == check.OK {
+	if e.Action == history.Submit && e.Outcome == history.OK {
 		c.acks++
 		if gap := e.Return - c.last; c.acks > 1 && gap > c.gap {
 			c.gap, c.gapAt = gap, e.Return

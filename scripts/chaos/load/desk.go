@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // How long a passport is used. porcupine would need long for a much longer history.
@@ -35,7 +35,7 @@ type file struct {
 	mu     sync.Mutex
 	busy   int // calls about it that are under way
 	closed bool
-	events []check.Event
+	events []history.Event
 	// head and seq are the newest that any client has seen. The create has seq 0.
 	exists bool
 	head   registry.OpID
@@ -85,7 +85,7 @@ func (f *file) enter(now time.Duration) bool {
 
 // leave records what a client saw. If the passport is closed and this was the last call about it, leave
 // returns the subject.
-func (f *file) leave(e *check.Event) *check.Subject {
+func (f *file) leave(e *history.Event) *history.Subject {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if e != nil {
@@ -96,22 +96,22 @@ func (f *file) leave(e *check.Event) *check.Subject {
 	if !f.closed || f.busy > 0 {
 		return nil
 	}
-	return &check.Subject{ID: f.holder.create.ID, Events: f.events}
+	return &history.Subject{ID: f.holder.create.ID, Events: f.events}
 }
 
-func (f *file) learn(e *check.Event) {
+func (f *file) learn(e *history.Event) {
 	head := e.Head
-	if e.Action == check.Submit {
+	if e.Action == history.Submit {
 		head = e.Op
 	}
-	if e.Outcome == check.OK && (!f.exists || e.Seq > f.seq) {
+	if e.Outcome == history.OK && (!f.exists || e.Seq > f.seq) {
 		f.exists, f.head, f.seq = true, head, e.Seq
 	}
 }
 
 // close lets no further client use the passport. It returns the subject if no call about it is under way.
 // Otherwise the last leave returns it.
-func (f *file) close() *check.Subject {
+func (f *file) close() *history.Subject {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -121,7 +121,7 @@ func (f *file) close() *check.Subject {
 	if f.busy > 0 || len(f.events) == 0 {
 		return nil
 	}
-	return &check.Subject{ID: f.holder.create.ID, Events: f.events}
+	return &history.Subject{ID: f.holder.create.ID, Events: f.events}
 }
 
 // client is one client of a desk. It belongs to one goroutine.
@@ -147,7 +147,7 @@ func (c *client) run(ctx context.Context) error {
 		if c.of != f {
 			c.of, c.pending = f, nil
 		}
-		e := &check.Event{Client: c.number}
+		e := &history.Event{Client: c.number}
 		err = c.act(ctx, f, e)
 		var broken *brokenAnswer
 		switch {
@@ -155,11 +155,11 @@ func (c *client) run(ctx context.Context) error {
 			e = nil
 			l.count.add(&l.count.notSent)
 		case errors.As(err, &broken):
-			l.config.Violation(check.Violation{Kind: check.Broken, ID: f.holder.create.ID, Detail: broken.detail})
+			l.config.Violation(history.Violation{Kind: history.Broken, ID: f.holder.create.ID, Detail: broken.detail})
 		case err != nil:
 			return err
 		}
-		acknowledged := e != nil && e.Action == check.Submit && e.Outcome == check.OK
+		acknowledged := e != nil && e.Action == history.Submit && e.Outcome == history.OK
 		if acknowledged && c.random.IntN(100) < 70 {
 			c.probe(f)
 		}
@@ -168,7 +168,7 @@ func (c *client) run(ctx context.Context) error {
 	return nil
 }
 
-func (d *desk) leave(f *file, e *check.Event) {
+func (d *desk) leave(f *file, e *history.Event) {
 	if e != nil {
 		d.load.count.event(e)
 	}
@@ -196,7 +196,7 @@ func (c *client) probe(f *file) {
 		defer func() { <-d.probes }()
 		ctx, cancel := context.WithTimeout(context.Background(), readPatience)
 		defer cancel()
-		e := &check.Event{Client: number}
+		e := &history.Event{Client: number}
 		err := d.load.caller.read(ctx, n, f.holder.create.ID, wire.Linearizable, 0, e)
 		var broken *brokenAnswer
 		switch {
@@ -204,14 +204,14 @@ func (c *client) probe(f *file) {
 			e = nil
 			d.load.count.add(&d.load.count.notSent)
 		case errors.As(err, &broken):
-			d.load.config.Violation(check.Violation{Kind: check.Broken, ID: f.holder.create.ID, Detail: broken.detail})
+			d.load.config.Violation(history.Violation{Kind: history.Broken, ID: f.holder.create.ID, Detail: broken.detail})
 		}
 		d.leave(f, e)
 	})
 }
 
 // act makes one call of a random kind.
-func (c *client) act(ctx context.Context, f *file, e *check.Event) error {
+func (c *client) act(ctx context.Context, f *file, e *history.Event) error {
 	l := c.desk.load
 	n := l.node(c.random)
 	f.mu.Lock()
@@ -240,14 +240,14 @@ func (c *client) act(ctx context.Context, f *file, e *check.Event) error {
 	return c.read(ctx, n, f, e)
 }
 
-func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *check.Event) error {
+func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *history.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, writePatience)
 	defer cancel()
 	err := c.desk.load.caller.submit(ctx, n, op, e)
 	switch {
-	case err != nil || e.Outcome == check.Unknown:
+	case err != nil || e.Outcome == history.Unknown:
 		c.pending = op
-	case e.Outcome == check.OK:
+	case e.Outcome == history.OK:
 		c.index = max(c.index, e.Index)
 		fallthrough
 	default:
@@ -256,7 +256,7 @@ func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	return err
 }
 
-func (c *client) read(ctx context.Context, n Node, f *file, e *check.Event) error {
+func (c *client) read(ctx context.Context, n Node, f *file, e *history.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, readPatience)
 	defer cancel()
 	level, index := wire.Linearizable, uint64(0)

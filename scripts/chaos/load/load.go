@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/scripts/chaos/check"
 )
 
 // Config says which nodes the clients use, and how.
@@ -24,8 +24,8 @@ type Config struct {
 
 	// Done gets every passport about which no more calls are made. Violation gets broken answers, and what
 	// Audit finds. Both may be called by many goroutines at once.
-	Done      func(*check.Subject)
-	Violation func(check.Violation)
+	Done      func(*history.Subject)
+	Violation func(history.Violation)
 }
 
 // Load is all clients. Make it with New, and run it once.

@@ -7,7 +7,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
@@ -74,5 +74,5 @@ func (l *lane) trusted(n *fleet.Node, by time.Duration) {
 	if !n.RemembersClock() {
 		return
 	}
-	l.config.Violation(check.Violation{Kind: check.WrongClock, Detail: fmt.Sprintf("%s is ready, and its clock is wrong by %v", n.Name, by)})
+	l.config.Violation(history.Violation{Kind: history.WrongClock, Detail: fmt.Sprintf("%s is ready, and its clock is wrong by %v", n.Name, by)})
 }

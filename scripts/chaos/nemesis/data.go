@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
@@ -81,10 +81,10 @@ func clonedNode(ctx context.Context, l *lane) error {
 		case ctx.Err() != nil:
 			return errSkipped
 		case end.Code <= 0 || !strings.Contains(end.Verdict(), "under the name"):
-			l.config.Violation(check.Violation{Kind: check.TwoOfOneName, Detail: fmt.Sprintf(
+			l.config.Violation(history.Violation{Kind: history.TwoOfOneName, Detail: fmt.Sprintf(
 				"a clone of %s ran beside it: expected that it ends by itself and says why, within %v: %s", n.Name, patience, end)})
 		case fmt.Sprint(n.Exits()) != exits:
-			l.config.Violation(check.Violation{Kind: check.TwoOfOneName, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.Exits())})
+			l.config.Violation(history.Violation{Kind: history.TwoOfOneName, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.Exits())})
 		}
 		l.recovered(ctx, ClonedNode, n)
 		return nil
@@ -115,7 +115,7 @@ func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(d
 // refused expects that n did not run on the data of owner, and that its error names owner.
 func (l *lane) refused(n, owner *fleet.Node, end fleet.End) {
 	if end.Code != fleet.ExitUsage || !strings.Contains(end.Verdict(), "node "+owner.Name) {
-		l.config.Violation(check.Violation{Kind: check.ForeignData, Detail: fmt.Sprintf(
+		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(
 			"%s was started on the data of %s: expected exit status %d and an error that names %s: %s", n.Name, owner.Name, fleet.ExitUsage, owner.Name, end)})
 	}
 }

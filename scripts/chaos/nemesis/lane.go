@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
@@ -25,7 +25,7 @@ type Config struct {
 	Log   *slog.Logger
 	// Acknowledged returns how many writes have been acknowledged so far.
 	Acknowledged func() int
-	Violation    func(check.Violation)
+	Violation    func(history.Violation)
 }
 
 // Nemesis is all lanes. Make it with New, and run it once.
@@ -257,7 +257,7 @@ func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) 
 		}
 		if time.Now().After(deadline) {
 			if ctx.Err() == nil {
-				l.config.Violation(check.Violation{Kind: check.NoRecovery, Detail: fmt.Sprintf("%v after %s, %s", patience, after, missing)})
+				l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after %s, %s", patience, after, missing)})
 			}
 			return
 		}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
@@ -24,7 +24,7 @@ func members(ctx context.Context, l *lane) error {
 	defer l.claims.free(n)
 	l.config.Log.Info("remove", "node", n.Name)
 	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return remove(ctx, leader, n) }) {
-		l.config.Violation(check.Violation{Kind: check.NoRecovery, Detail: n.Name + " cannot be removed"})
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " cannot be removed"})
 		return nil
 	}
 	if err := n.Wipe(); err != nil {
@@ -34,7 +34,7 @@ func members(ctx context.Context, l *lane) error {
 		return err
 	}
 	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return leader.Join(ctx, n) }) {
-		l.config.Violation(check.Violation{Kind: check.NoRecovery, Detail: n.Name + " was removed and wiped, and cannot join again"})
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " was removed and wiped, and cannot join again"})
 		return nil
 	}
 	l.recovered(ctx, Members, n)
@@ -60,7 +60,7 @@ func diskLost(ctx context.Context, l *lane) error {
 	// report its old vote.
 	l.recovered(ctx, DiskLost, n)
 	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) }) {
-		l.config.Violation(check.Violation{Kind: check.NoRecovery, Detail: n.Name + " lost its disk, and does not get its vote back"})
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " lost its disk, and does not get its vote back"})
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"syscall"
 
-	"github.com/dcann/dcann/scripts/chaos/check"
+	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
@@ -41,7 +41,7 @@ func rolledBack(ctx context.Context, l *lane) error {
 	well, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	if err := l.fleet.Well(well); err != nil && ctx.Err() == nil {
-		l.config.Violation(check.Violation{Kind: check.NoRecovery, Detail: fmt.Sprintf("%v after every fault was repaired: %v", patience, err)})
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after every fault was repaired: %v", patience, err)})
 		return errSkipped
 	}
 	l.pause(ctx, remembered, remembered)
@@ -59,7 +59,7 @@ func rolledBack(ctx context.Context, l *lane) error {
 	}
 	l.recovered(ctx, RolledBack, l.fleet.Nodes()...)
 	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return votes(ctx, leader, n) }) {
-		l.config.Violation(check.Violation{Kind: check.NoRecovery, Detail: n.Name + " was rolled back, and does not get its vote back"})
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " was rolled back, and does not get its vote back"})
 	}
 	return nil
 }

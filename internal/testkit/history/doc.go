@@ -1,4 +1,4 @@
-// Package check judges what the clients of a registry saw. It asks whether one registry that does one thing
+// Package history judges what the clients of a registry saw. It asks whether one registry that does one thing
 // at a time, and keeps what it acknowledged, could have given the same answers (DESIGN 9).
 //
 // It judges one Subject at a time: a passport and all Events about it. Subjects have to be short, so that
@@ -13,4 +13,4 @@
 //     and a position has one operation.
 //
 // Nothing here does I/O of its own. The tests hold histories that must fail, and histories that must pass.
-package check
+package history

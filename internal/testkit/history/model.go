@@ -1,4 +1,4 @@
-package check
+package history
 
 import (
 	"fmt"
@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// history is the state of a passport in the model: a byte for each operation, the create first. The byte is
+// chain is the state of a passport in the model: a byte for each operation, the create first. The byte is
 // the number of the operation within the subject. The empty history is a passport that does not exist.
-type history string
+type chain string
 
-func (h history) head() byte { return h[len(h)-1] }
+func (c chain) head() byte { return c[len(c)-1] }
 
 // One event in the model's terms: in is the request, out is the answer.
 type (
@@ -40,32 +40,32 @@ const (
 // model is a registry of one passport (DESIGN 6). A known operation gets its first result again. An operation
 // that builds on the head becomes the head. Everything else is refused and changes nothing.
 var model = porcupine.Model{
-	Init:  func() any { return history("") },
+	Init:  func() any { return chain("") },
 	Equal: func(a, b any) bool { return a == b },
 	Step: func(state, input, output any) (bool, any) {
-		s, i, o := state.(history), input.(in), output.(out)
+		s, i, o := state.(chain), input.(in), output.(out)
 		if i.action == Read {
 			return read(s, o), s
 		}
 		return submit(s, i, o)
 	},
 	DescribeOperation: func(input, output any) string { return describe(input.(in), output.(out)) },
-	DescribeState:     func(state any) string { return fmt.Sprintf("%v", []byte(state.(history))) },
+	DescribeState:     func(state any) string { return fmt.Sprintf("%v", []byte(state.(chain))) },
 }
 
-func read(s history, o out) bool {
+func read(s chain, o out) bool {
 	if o.outcome == Refused {
 		return o.refusal == registry.NotFound && s == ""
 	}
 	return s != "" && o.head == s.head() && o.seq == uint64(len(s)-1)
 }
 
-func submit(s history, i in, o out) (bool, history) {
+func submit(s chain, i in, o out) (bool, chain) {
 	known := strings.IndexByte(string(s), i.op) >= 0
 	fits := s == "" && i.prev == none || s != "" && i.prev == s.head()
 	after := s
 	if !known && fits {
-		after = s + history(i.op)
+		after = s + chain(i.op)
 	}
 	switch o.outcome {
 	case Unknown:

@@ -1,0 +1,14 @@
+// Package testkit has what the tests of many packages need: keys (Key), waiting (Eventually), free ports
+// (Address) and the real program (Binary). The packages below it have larger fixtures.
+//
+// Only tests and the programs in scripts/ import the kit. Of this module, this package imports registry/jws
+// alone, so the tests inside any other package can use it without an import cycle.
+package testkit
+
+// must panics on an error that only a mistake in the test can cause.
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}

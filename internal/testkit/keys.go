@@ -1,0 +1,28 @@
+package testkit
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/pem"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Key returns a new random Ed25519 key.
+func Key() jws.PrivateKey { return KeyOf(jws.Ed25519) }
+
+// KeyOf returns a new random key. It panics if jws does not know the algorithm.
+func KeyOf(alg jws.Algorithm) jws.PrivateKey { return must(jws.GenerateKey(alg)) }
+
+// SeededKey returns the Ed25519 key of a seed (RFC 8032). It panics unless the seed has 32 bytes.
+func SeededKey(seed []byte) jws.PrivateKey {
+	der := must(x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed)))
+	return must(jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
+}
+
+// Seed returns the 32 bytes that stand for a name in every run. Golden files depend on them.
+func Seed(name string) []byte {
+	seed := sha256.Sum256([]byte("dcann test key " + name))
+	return seed[:]
+}

@@ -1,0 +1,66 @@
+package testkit
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"net"
+	"runtime"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// The vector is test 1 of RFC 8032, section 7.1.
+func TestSeededKey(t *testing.T) {
+	key := SeededKey(must(hex.DecodeString("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60")))
+	if got := hex.EncodeToString(must(key.Sign(nil))[:16]); got != "e5564300c360ac729086e2cc806e828a" {
+		t.Errorf("the signature begins with %s", got)
+	}
+}
+
+func TestPoll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		due := time.Now().Add(time.Second)
+		Eventually(t, "a second has passed", func() bool { return time.Now().After(due) })
+		if late := time.Since(due); late < 0 || late > 20*time.Millisecond {
+			t.Errorf("Eventually returned %v after the condition came true", late)
+		}
+		began, never := time.Now(), func() error { return io.EOF }
+		if err := Poll(t.Context(), time.Minute, never); !errors.Is(err, io.EOF) || time.Since(began).Round(time.Second) != time.Minute {
+			t.Errorf("after %v: %v; expected the last error after a minute", time.Since(began), err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := Poll(ctx, time.Minute, never); !errors.Is(err, io.EOF) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%v: expected the last error and the end of the context", err)
+		}
+	})
+}
+
+// reserveAt asks only the system whether a port is taken, so it sees what another process would see.
+func TestReservedPortIsNotGivenAgain(t *testing.T) {
+	address := must(ReserveAddress("127.0.0.1"))
+	_, port, _ := net.SplitHostPort(address)
+	runtime.GC()
+	for range 2 {
+		if _, err := reserveAt("127.0.0.1", must(strconv.Atoi(port)), []int{0}); err == nil {
+			t.Fatalf("%s was reserved twice", address)
+		}
+		must(net.Listen("tcp", address)).Close()
+	}
+}
+
+func TestBusyPortIsNotGiven(t *testing.T) {
+	base, held, err := reserve("127.0.0.1", 0, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer must(net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(base+1))).Close()
+	held.release()
+	if _, err := reserveAt("127.0.0.1", base, []int{0, 1}); err == nil {
+		t.Errorf("port %d was reserved although a server listens there", base+1)
+	}
+}
