@@ -15,17 +15,34 @@ func Variable(flag string) string {
 	return VariablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// FromEnv sets a flag from DCANN_<NAME> if the command line did not set it.
+const variablesAnnotation = "dcann_variables"
+
+// SetVariables names the variables of a flag, in place of DCANN_<NAME>. The first one that is set counts.
+func SetVariables(f *pflag.Flag, names ...string) {
+	if f.Annotations == nil {
+		f.Annotations = map[string][]string{}
+	}
+	f.Annotations[variablesAnnotation] = names
+}
+
+// VariablesOf returns the variables of a flag.
+func VariablesOf(f *pflag.Flag) []string {
+	if names, ok := f.Annotations[variablesAnnotation]; ok {
+		return names
+	}
+	return []string{Variable(f.Name)}
+}
+
+// FromEnv sets a flag from its variable if the command line did not set it.
 func (s *Session) FromEnv(f *pflag.Flag) error {
-	name := Variable(f.Name)
-	value, ok := s.Env[name]
-	if f.Changed || !ok {
-		return nil
+	for _, name := range VariablesOf(f) {
+		if value, ok := s.Env[name]; ok && !f.Changed {
+			if err := Set(f, value); err != nil {
+				return Usagef("%s=%q: %v", name, value, err)
+			}
+			f.Changed = true
+		}
 	}
-	if err := Set(f, value); err != nil {
-		return Usagef("%s=%q: %v", name, value, err)
-	}
-	f.Changed = true
 	return nil
 }
 
@@ -33,7 +50,7 @@ func (s *Session) FromEnv(f *pflag.Flag) error {
 // some of these, and those of SharedFlags.
 func ServerVariables(c *cobra.Command) (names []string) {
 	if c.Flags().Lookup("config") != nil {
-		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, Variable(f.Name)) })
+		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, VariablesOf(f)...) })
 	}
 	for _, below := range c.Commands() {
 		names = append(names, ServerVariables(below)...)
