@@ -41,6 +41,9 @@ func (f *Follower) locked(do func(unwritable error) error) error {
 	}
 	if err := f.load(); err != nil {
 		f.trouble.Store(true)
+		if errors.Is(err, errLaterSpec) {
+			return invalid("the copy of the zone in %s: %v", f.config.Dir, err)
+		}
 		return invalid("the copy of the zone in %s is damaged, or does not fit the pinned root: %v: move it away to begin again",
 			f.config.Dir, err)
 	}

@@ -146,6 +146,9 @@ func newReading(root []byte, from Source) (_ *reading, err error) {
 	if err != nil {
 		return nil, refused("root: %v", err)
 	}
+	if err := checkSpec("the root", t.Root.Signed.SpecVersion); err != nil {
+		return nil, err
+	}
 	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
 		return nil, refused("root %d turns consistent snapshots off: expected a zone whose files have their versions in their names",
 			t.Root.Signed.Version)
@@ -174,14 +177,21 @@ func (r *reading) take(ctx context.Context, name string, length int64, verify fu
 // updateTimestamp has the steps 5.4.1 and 5.4.2.
 func (r *reading) updateTimestamp(ctx context.Context) (err error) {
 	defer malformed(&err)
-	return r.take(ctx, TimestampFile, 0, func(b []byte) error { _, err := r.trusted.UpdateTimestamp(b); return err })
+	if err := r.take(ctx, TimestampFile, 0, func(b []byte) error { _, err := r.trusted.UpdateTimestamp(b); return err }); err != nil {
+		return err
+	}
+	return checkSpec(TimestampFile, r.trusted.Timestamp.Signed.SpecVersion)
 }
 
 // updateSnapshot has the steps 5.5.1 to 5.5.4.
 func (r *reading) updateSnapshot(ctx context.Context) error {
 	stated := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
-	return r.take(ctx, RoleFile(metadata.SNAPSHOT, stated.Version), stated.Length,
-		func(b []byte) error { _, err := r.trusted.UpdateSnapshot(b, false); return err })
+	name := RoleFile(metadata.SNAPSHOT, stated.Version)
+	err := r.take(ctx, name, stated.Length, func(b []byte) error { _, err := r.trusted.UpdateSnapshot(b, false); return err })
+	if err != nil {
+		return err
+	}
+	return checkSpec(name, r.trusted.Snapshot.Signed.SpecVersion)
 }
 
 // updateTargets has the steps 5.6.1 to 5.6.4.
@@ -194,7 +204,11 @@ func (r *reading) updateTargets(ctx context.Context) error {
 	if err := r.take(ctx, name, stated.Length, func(b []byte) error { _, err := r.trusted.UpdateTargets(b); return err }); err != nil {
 		return err
 	}
-	if r.trusted.Targets[metadata.TARGETS].Signed.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
+	targets := r.trusted.Targets[metadata.TARGETS].Signed
+	if err := checkSpec(name, targets.SpecVersion); err != nil {
+		return err
+	}
+	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
 		return refused("%s was not signed for root %d: a root is missing, or a new one is being published", name, r.root().Version)
 	}
 	return nil

@@ -131,6 +131,9 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chai
 	if err != nil {
 		return nil, invalid("expected a root of the zone, such as 1.root.json, signed by its own board: %v", err)
 	}
+	if err := checkSpec("the trusted root", t.Root.Signed.SpecVersion); err != nil {
+		return nil, invalid("%v", err)
+	}
 	for text := trusted; ; {
 		if chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text}); len(chain) > most {
 			return chain, nil
@@ -143,6 +146,9 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chai
 		}
 		if _, err := t.UpdateRoot(text); err != nil {
 			return chain, refused("%s: %v", name, err)
+		}
+		if err := checkSpec(name, t.Root.Signed.SpecVersion); err != nil {
+			return chain, err
 		}
 	}
 }
