@@ -14,12 +14,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	server "github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 )
 
 const serverKinds = "node, resolver, gate, wallet, attestor or coalition"
 
-func newConfigCommand(a *app) *cobra.Command {
+func newConfigCommand(s *cli.Session) *cobra.Command {
 	var name string
 	var flagged []string
 	c := &cobra.Command{
@@ -46,34 +47,34 @@ bucket. DCANN_* variables do not count. The names of the settings tell whose fil
 				return cli.Usagef("--server %q: expected %s", name, serverKinds)
 			}
 		}
-		return a.checkConfigs(servers, append(files, flagged...))
+		return checkConfigs(s, servers, append(files, flagged...))
 	}
 	return cli.Group("config", "the configuration files of servers", "", c)
 }
 
-func (a *app) checkConfigs(servers []server.Kind, files []string) error {
+func checkConfigs(s *cli.Session, servers []server.Kind, files []string) error {
 	var all []server.Checked
 	wrong := 0
 	for _, file := range files {
-		checked := server.Check(a.Session, servers, file)
+		checked := server.Check(s, servers, file)
 		if all = append(all, checked); len(checked.Problems) > 0 {
 			wrong++
 		}
 	}
-	err := a.Show(map[string]any{"files": all}, func(w io.Writer) {
+	err := s.Show(map[string]any{"files": all}, func(w io.Writer) {
 		for _, c := range all {
 			if len(c.Problems) == 0 {
 				_ = cli.PrintLine(w, "%s: good for %s", c.File, oneOfKind(c.Server))
 				continue
 			}
-			_ = cli.PrintLine(w, "%s: WRONG%s", c.File, after(" for ", oneOfKind(c.Server)))
+			_ = cli.PrintLine(w, "%s: WRONG%s", c.File, render.After(" for ", oneOfKind(c.Server)))
 			for _, problem := range c.Problems {
 				fmt.Fprintln(w, " ", cli.Visible(problem))
 			}
 		}
 	})
 	if err == nil && wrong > 0 {
-		return cli.Usagef("%s", counted(wrong, "file is wrong", "files are wrong"))
+		return cli.Usagef("%s", render.Counted(wrong, "file is wrong", "files are wrong"))
 	}
 	return err
 }
@@ -83,5 +84,5 @@ func oneOfKind(name string) string {
 	if name == attestorcmd.Kind.Name {
 		return "an " + name
 	}
-	return after("a ", name)
+	return render.After("a ", name)
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"os"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -13,15 +12,6 @@ import (
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry/grant"
 )
-
-func TestALastOptionalClaimStaysOptional(t *testing.T) {
-	got, err := readLinkAsks([]string{" Passport: birthdate?, age_over_18, given_name? ", "mobile"}, "high")
-	want := []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"birthdate", "given_name"},
-		Assurance: grant.AssuranceHigh}, {Kind: grant.LinkMobile, Assurance: grant.AssuranceHigh}}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, %v", got, err)
-	}
-}
 
 // TestLinksOfAHolder goes from the desk through a grant, its renewal and a change of vault, to the end of the strand.
 func TestLinksOfAHolder(t *testing.T) {

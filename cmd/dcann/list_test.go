@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -145,7 +146,7 @@ func TestAListNamesTheStrandInForce(t *testing.T) {
 // TestAnInterruptedListGoesOn checks that a second run asks only for the rest, and ends with the file of one whole run.
 func TestAnInterruptedListGoesOn(t *testing.T) {
 	t.Parallel()
-	const rows, brokenAt = batchItems + 200, batchItems + 50
+	const rows, brokenAt = lists.BatchItems + 200, lists.BatchItems + 50
 	var asked atomic.Int64
 	p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
 		if asked.Store(int64(n)); n == brokenAt {
@@ -163,7 +164,7 @@ func TestAnInterruptedListGoesOn(t *testing.T) {
 		t.Error("the file is there before it is whole")
 	}
 	p.fails(cli.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
-	if again := asked.Load() - brokenAt; again > rows-batchItems {
+	if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
 		t.Errorf("the second run has asked for %d", again)
 	}
 	_, whole, _ := p.types(t.Context(), args[:4]...)

@@ -1,9 +1,8 @@
 // Command dcann is the whole of DCANN in one binary: a registry node, a person's wallet, the tools of
 // organisations and operators, and a demonstration of them all.
 //
-// Each family of commands has a file here with its newXCommand functions, or a package in internal: serve
-// runs a node, operator has the commands of those who run a registry, demo tells the story, bench makes load.
-// root.go and servers_unix.go list all families. What they share is in internal/cli.
+// This package holds main and the root command. The commands are in internal, in one package for each audience or
+// server. root.go and servers_unix.go list them all. What they share is in internal/cli.
 package main
 
 import (

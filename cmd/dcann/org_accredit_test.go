@@ -6,40 +6,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"unicode/utf16"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
 )
-
-func TestTheFileOfADomainAsPeopleSaveIt(t *testing.T) {
-	t.Parallel()
-	const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
-	const other = "did:dcann:xz:bciqhs6ysfyjd6fpuwjar7isdx2haihysed552silqwajyvowcbtm53a"
-	wide := []byte{0xff, 0xfe}
-	for _, unit := range utf16.Encode([]rune(id + "\r\n")) {
-		wide = append(wide, byte(unit), byte(unit>>8))
-	}
-	for saved, want := range map[string]string{
-		id:                                  "",
-		"\ufeff" + id + "\r\n":              "",
-		string(wide):                        "",
-		other + "\r\r" + id + " \r":         "",
-		"# ours\n\t\"" + id + "\" # shop\n": "",
-		strings.ToUpper(id) + "\u00a0":      "",
-		"nonsense\n" + id:                   "",
-		"":                                  "it has 0 other identifiers",
-		other + "\n# " + id:                 "it has 1 other identifier",
-		"\nwe are not " + id:                "line 2 is not one identifier alone",
-		id + "a":                            "line 1 is not",
-		"<!doctype html>\n" + id + "\n":     "a web page",
-	} {
-		err := checkListed(registry.ID(id), []byte(saved))
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v: expected %q", saved, err, want)
-		}
-	}
-}
 
 func TestAccredit(t *testing.T) {
 	t.Parallel()
@@ -83,7 +53,7 @@ func TestAccredit(t *testing.T) {
 	accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
 	accredit(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, "--yes", cli.ExitUnavailable, "pending", "status 503")
 	accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
-	accredit(serves(id+strings.Repeat("\n", maxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
+	accredit(serves(id+strings.Repeat("\n", orgcmd.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
 	accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? If so, add --yes`)
 	accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
 

@@ -68,7 +68,7 @@ func (p *person) twice(args ...string) string {
 	p.t.Helper()
 	p.writes(answerLost)
 	code, _, stderr := p.types(p.t.Context(), args...)
-	if code != cli.ExitUnavailable || lastLine(stderr) != commandLine(args) {
+	if code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(args) {
 		p.t.Fatalf("dcann %v: exit code %d, %s: expected 3, and at the end what to type", args, code, stderr)
 	}
 	kept := p.outboxes()
@@ -217,7 +217,7 @@ func interrupted(t *testing.T, p *person) {
 		<-r.Context().Done()
 	})
 	create := []string{"passport", "create", "--rotation", p.file("a")}
-	if code, _, stderr := p.types(ctx, create...); code != cli.ExitUnavailable || lastLine(stderr) != commandLine(create) {
+	if code, _, stderr := p.types(ctx, create...); code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 	l, _ := p.kept()
@@ -280,7 +280,7 @@ func anotherFirst(t *testing.T, p *person) {
 	p.types(t.Context(), first...)
 	p.writes(nil)
 	code, _, stderr := p.types(t.Context(), "passport", "deactivate", "--key", p.file("a"), id)
-	if code != cli.ExitUsage || lastLine(stderr) != commandLine(first) {
+	if code != cli.ExitUsage || lastLine(stderr) != cli.CommandLine(first) {
 		t.Errorf("exit code %d, %s: expected to be told of the command before", code, stderr)
 	}
 	p.must("passport", "update", "--key", p.file("b"), "--auth-key", p.file("c"), id) // has its own outbox

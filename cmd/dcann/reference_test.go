@@ -46,7 +46,7 @@ func documented() (list []*cobra.Command) {
 			}
 		}
 	}
-	add(newRootCommand(&app{Session: &cli.Session{Stdout: io.Discard, Stderr: io.Discard}}))
+	add(newRootCommand(&cli.Session{Stdout: io.Discard, Stderr: io.Discard}))
 	return list
 }
 

@@ -19,8 +19,8 @@ func TestWindowsNamesServers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &app{Session: &cli.Session{}}
-	for _, commands := range [][]*cobra.Command{serverCommands(a), walletHostCommands(a)} {
+	s := &cli.Session{}
+	for _, commands := range [][]*cobra.Command{serverCommands(s), walletHostCommands(s)} {
 		var names []string
 		for _, c := range commands {
 			names = append(names, c.Name())

@@ -3,44 +3,51 @@
 package main
 
 import (
+	"context"
+	"io"
+
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/attestorcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/bench"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
 	"github.com/dcann/dcann/cmd/dcann/internal/zone"
 )
 
 // serverCommands returns the commands that run a server or operate one. servers_windows.go has their names.
-func serverCommands(a *app) []*cobra.Command {
+func serverCommands(s *cli.Session) []*cobra.Command {
 	return []*cobra.Command{
-		demo.NewCommand(a.Session, a.again),
-		serve.NewCommand(a.Session),
-		operator.NewClusterCommand(a.Session),
-		operator.NewBackupCommand(a.Session, gatecmd.ShowBackup),
-		operator.NewRestoreCommand(a.Session),
-		serve.NewResolverCommand(a.Session),
-		gatecmd.NewCommand(a.Session),
-		attestorcmd.NewCommand(a.Session),
-		coalitioncmd.NewCommand(a.Session),
-		watchers.NewWitnessCommand(a.Session, a.trustText),
-		watchers.NewAuditCommand(a.Session, a.trustText),
-		watchers.NewEvidenceCommand(a.Session, a.trustText),
-		zone.NewCommand(a.Session, readNode),
-		operator.NewPolicyCommand(a.Session),
-		serve.NewUnitCommand(a.Session),
-		newConfigCommand(a),
-		bench.NewCommand(a.Session),
+		demo.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
+			return again(ctx, s, stdout, args...)
+		}),
+		serve.NewCommand(s),
+		operator.NewClusterCommand(s),
+		operator.NewBackupCommand(s, gatecmd.ShowBackup),
+		operator.NewRestoreCommand(s),
+		serve.NewResolverCommand(s),
+		gatecmd.NewCommand(s),
+		attestorcmd.NewCommand(s),
+		coalitioncmd.NewCommand(s),
+		watchers.NewWitnessCommand(s, func() ([]byte, string, error) { return proving.TrustText(s) }),
+		watchers.NewAuditCommand(s, func() ([]byte, string, error) { return proving.TrustText(s) }),
+		watchers.NewEvidenceCommand(s, func() ([]byte, string, error) { return proving.TrustText(s) }),
+		zone.NewCommand(s, readNode),
+		operator.NewPolicyCommand(s),
+		serve.NewUnitCommand(s),
+		newConfigCommand(s),
+		bench.NewCommand(s),
 	}
 }
 
-func walletHostCommands(a *app) []*cobra.Command {
-	return []*cobra.Command{serve.NewWalletCommand(a.Session), serve.NewWalletFilesCommand(a.Session)}
+func walletHostCommands(s *cli.Session) []*cobra.Command {
+	return []*cobra.Command{serve.NewWalletCommand(s), serve.NewWalletFilesCommand(s)}
 }
 
 // readNode implements zone.ReadNode. It stands here so that the keeper of the zone does not import a node.

@@ -14,9 +14,9 @@ const (
 	walletHostNames = "files serve"
 )
 
-func serverCommands(*app) []*cobra.Command { return absent(serverNames) }
+func serverCommands(*cli.Session) []*cobra.Command { return absent(serverNames) }
 
-func walletHostCommands(*app) []*cobra.Command { return absent(walletHostNames) }
+func walletHostCommands(*cli.Session) []*cobra.Command { return absent(walletHostNames) }
 
 // absent returns commands that say where they can be had, whatever their arguments are.
 func absent(names string) (commands []*cobra.Command) {

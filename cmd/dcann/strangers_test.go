@@ -21,6 +21,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
 	"github.com/dcann/dcann/node/peer"
 )
 
@@ -68,7 +69,7 @@ func TestAddressesOfStrangers(t *testing.T) {
 	outside, inside := organisation("public.example"), organisation("private.example")
 	asked := make(chan string, 1000)
 	site := strangersSite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
-		if asked <- r.Host + r.URL.Path; r.URL.Path != wellKnownOrganisation {
+		if asked <- r.Host + r.URL.Path; r.URL.Path != orgcmd.WellKnownOrganisation {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		_, _ = io.WriteString(w, outside+"\r\n"+inside+"\r\n")

@@ -3,17 +3,8 @@
 package main
 
 import (
-	"os"
 	"syscall"
 )
 
 // keepFilesPrivate lets other users read neither a registry's files nor a wallet's.
 func keepFilesPrivate() { syscall.Umask(0o077) }
-
-// keepOwner gives a file the owner of the one that it has replaced.
-func keepOwner(file string, before os.FileInfo) error {
-	if owner, ok := before.Sys().(*syscall.Stat_t); ok && int(owner.Uid) != os.Geteuid() {
-		return os.Lchown(file, int(owner.Uid), int(owner.Gid))
-	}
-	return nil
-}

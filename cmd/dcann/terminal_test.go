@@ -6,9 +6,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -61,10 +59,5 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 		if i := strings.IndexAny(text, "\x1b\x07\r\u009b\u202e"); i >= 0 || strings.Contains(text, "\nforged") {
 			t.Errorf("%v: a terminal would act on %q", args, text)
 		}
-	}
-	var out bytes.Buffer
-	a := &app{Session: &cli.Session{Stdout: &out, Output: "text", Now: time.Now}}
-	if err := a.event(wire.Event{Type: evil}); err != nil || strings.ContainsAny(strings.TrimSuffix(out.String(), "\n"), "\x1b\n") {
-		t.Errorf("watch: %v, %q", err, out.String())
 	}
 }

@@ -6,8 +6,9 @@ import (
 	"runtime"
 	"runtime/debug"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
 // version is set when a release is packaged: go build -ldflags "-X main.version=v1.2.3".
@@ -40,32 +41,32 @@ func buildVersion() string {
 	return revision + dirty
 }
 
-func newVersionCommand(a *app) *cobra.Command {
+func newVersionCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "say which version this is",
 		Example: `  dcann version
   dcann version -o json`,
 		Args: cli.Exactly(),
-		RunE: func(*cobra.Command, []string) error { return a.showVersion() },
+		RunE: func(*cobra.Command, []string) error { return showVersion(s) },
 	}
 }
 
 // addVersionFlag makes dcann --version the same as dcann version. Cobra's own flag would ignore -o json.
-func addVersionFlag(root *cobra.Command, a *app) {
+func addVersionFlag(root *cobra.Command, s *cli.Session) {
 	asked, run := root.Flags().Bool("version", false, "say which version this is"), root.RunE
 	root.RunE = func(c *cobra.Command, args []string) error {
 		if *asked {
-			return a.showVersion()
+			return showVersion(s)
 		}
 		return run(c, args)
 	}
 }
 
-func (a *app) showVersion() error {
+func showVersion(s *cli.Session) error {
 	v := struct {
 		Version string `json:"version"`
 		Go      string `json:"go"`
 	}{buildVersion(), runtime.Version()}
-	return a.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (%s)\n", v.Version, v.Go) })
+	return s.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (%s)\n", v.Version, v.Go) })
 }

@@ -6,6 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
@@ -22,6 +25,9 @@ type Session struct {
 	Version string // of this binary
 	AtEnd   func() // if set, it is called when everything is written, before the process ends
 
+	Args    []string       // as typed
+	Command *cobra.Command // the command that runs
+
 	Variables []string // of the environment, which this or another command reads
 
 	Registry string        // --registry
@@ -33,7 +39,18 @@ type Session struct {
 	Output   string        // --output: text or json
 	Wallet   wallet.Dir    // --wallet; empty if there is none
 
-	PassphraseFile string // --passphrase-file
+	PassphraseFile string        // --passphrase-file
+	OutboxDir      string        // --outbox
+	TrustFile      string        // --trust
+	ProofWait      time.Duration // --proof-wait
+	Zone           ZoneFlags     // flags of some commands; the others have only the environment
+
+	Outbox       *wallet.Outbox // set once a writing command has opened it
+	Same         string         // identifies the command in Outbox
+	Yes          bool           // --yes
+	Unsigned     string         // --unsigned
+	Approved     holder.Effects // the effects that were shown last
+	AllowPrivate bool           // --allow-private
 
 	parts   sync.Once // ties keyring and network to this session
 	keyring Keyring

@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+)
+
+var plainArgument = regexp.MustCompile(`^[\pL\pN_./:=,@%+-]+$`)
+
+// CommandLine returns a command as a user types it in a shell.
+func CommandLine(args []string) string {
+	line := "dcann"
+	for _, arg := range args {
+		if !plainArgument.MatchString(arg) {
+			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+		}
+		line += " " + arg
+	}
+	return line
+}
+
+// neverEmpty matches the names of the flags that must not be empty. Most of them name a key, a file or a
+// directory.
+var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|replace|stolen|strand|service|` +
+	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version|.*passphrase-file)$`)
+
+// checkEmpty refuses an empty value for the flags of neverEmpty. Such a value usually comes from a shell
+// variable that is not set. If it counted as "not given", recover would leave a stolen key in place. dcann
+// serve accepts empty values, because they overrule the configuration file.
+func checkEmpty(s *Session, c *cobra.Command) (err error) {
+	if c.Name() == "serve" {
+		return nil
+	}
+	// The flags were parsed before, without an error. But a list does not show that one of its values was
+	// empty.
+	typed := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
+	typed.AddFlagSet(c.Flags())
+	_ = typed.ParseAll(s.Args, func(f *pflag.Flag, value string) error {
+		if value == "" && neverEmpty.MatchString(f.Name) {
+			err = Usagef("--%s is empty: is a variable of the shell not set?", f.Name)
+		}
+		return err
+	})
+	return err
+}
+
+// CheckTyped cleans the identifiers among the arguments of c, in place, and warns of a doubtful country.
+func CheckTyped(s *Session, c *cobra.Command, args []string) error {
+	if strings.Contains(c.Use, "DID") {
+		for i, arg := range args {
+			args[i] = CleanID(arg)
+		}
+	}
+	for _, name := range []string{"country", "jurisdiction"} {
+		f := c.Flags().Lookup(name)
+		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" || c.Name() == "serve" { // serve knows when it founds
+			continue
+		}
+		country := registry.Country(f.Value.String())
+		if c.CommandPath() == "dcann policy new" || c.CommandPath() == "dcann cluster init" {
+			return s.ConfirmCountry(c.Context(), country)
+		} else if doubt := input.Doubt(country); doubt != "" {
+			s.Say("WARNING: --%s: %s", name, doubt)
+		}
+	}
+	return nil
+}

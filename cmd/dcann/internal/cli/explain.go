@@ -1,0 +1,95 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Explain writes err to stderr. The kind of the problem comes first, because users look it up.
+func Explain(s *Session, err error) {
+	kind := kindOf(err)
+	var typed *registry.Error
+	if s.Output != "json" {
+		text := err.Error()
+		if errors.As(err, &typed) { // may be the registry's text: its line ends are escaped, too
+			text = strings.ReplaceAll(text, typed.Detail, Visible(typed.Detail))
+			if len(typed.Endpoints) > 0 {
+				text += ": try --registry " + Visible(typed.Endpoints[0])
+			}
+		}
+		fmt.Fprintf(s.Stderr, "dcann: %s: %s\n", Visible(string(kind)), VisibleLines(outbound.Redact(text)))
+		return
+	}
+	problem := struct {
+		Kind   registry.Kind `json:"kind"`
+		Detail string        `json:"detail"`
+		Head   registry.OpID `json:"head,omitempty"`
+
+		// For a write that the registry may have taken: the record that it creates or changes, the name of
+		// the object that was sent, the command that finishes the write, and the file that keeps the object.
+		ID     registry.ID   `json:"id,omitempty"`
+		Op     registry.OpID `json:"op,omitempty"`
+		Again  string        `json:"again,omitempty"`
+		Outbox string        `json:"outbox,omitempty"`
+	}{Kind: kind, Detail: err.Error()}
+	if u, ok := errors.AsType[Unanswered](err); ok {
+		problem.Detail, problem.ID, problem.Op = u.Cause.Error(), u.Letter.ID, u.Letter.Op
+		if u.Outbox != nil {
+			problem.Again, problem.Outbox = u.Letter.Command, u.Outbox.Path()
+		}
+	}
+	if errors.As(err, &typed) {
+		problem.Head = typed.Head
+	}
+	problem.Detail = outbound.Redact(problem.Detail)
+	_ = WriteJSON(s.Stderr, map[string]any{"error": problem})
+}
+
+// kindOf returns the word by which users look an error up: that of a registry, or the reason of a gate.
+func kindOf(err error) registry.Kind {
+	if _, usage := errors.AsType[UsageError](err); usage {
+		return "usage"
+	}
+	if kind, ok := errors.AsType[registry.Kind](err); ok {
+		return kind
+	}
+	if reason := grant.ReasonOf(err); reason != "" {
+		return registry.Kind(reason)
+	}
+	return "error"
+}
+
+// Unanswered is the error of a write whose outcome is unknown: the registry may have taken it.
+type Unanswered struct {
+	Cause  error
+	Outbox *wallet.Outbox // nil if the object is kept nowhere
+	Letter wallet.Letter
+}
+
+func (u Unanswered) Unwrap() error { return u.Cause }
+
+func (u Unanswered) Error() string {
+	if u.Outbox == nil {
+		return fmt.Sprintf("%v\nIt may have taken effect, as %s of %s: look before you type it again.", u.Cause, u.Letter.Op,
+			u.Letter.ID)
+	}
+	return fmt.Sprintf("%v\n%s", u.Cause, Outcome(u.Letter, u.Outbox.Path()))
+}
+
+// Outcome says how to find out what became of l, which the outbox at path holds.
+func Outcome(l wallet.Letter, path string) string {
+	look := ""
+	if !l.IsStatement() {
+		look = fmt.Sprintf(": if so, dcann passport history %s shows %s", l.ID, l.Op)
+	}
+	return fmt.Sprintf(`It may have taken effect%s.
+What was signed is kept in %s: delete that file to give it up, which undoes nothing.
+To finish, type it again; nothing is done twice:
+  %s`, look, path, l.Command)
+}

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// PrintsCSV is the annotation of a command that takes -o csv.
+const PrintsCSV = "csv"
+
+func checkOutput(s *Session, c *cobra.Command) error {
+	csv, out := c.Annotations[PrintsCSV] != "", c.Flags().Lookup("out")
+	if csv && out != nil && s.Output == "text" && !c.Flags().Changed("output") && strings.EqualFold(filepath.Ext(out.Value.String()), ".csv") {
+		s.Output = "csv"
+	}
+	switch {
+	case s.Output == "text", s.Output == "json", s.Output == "csv" && csv:
+		return nil
+	case csv:
+		return Usagef("--output %q: expected text, json or csv", s.Output)
+	}
+	return Usagef("--output %q: expected text or json", s.Output)
+}
+
+const (
+	defaultRegistry  = "http://127.0.0.1:7400"
+	DefaultTimeout   = 30 * time.Second
+	defaultProofWait = 10 * time.Second
+)
+
+// AddSharedFlags adds the flags that all commands have.
+func AddSharedFlags(s *Session, flags *pflag.FlagSet) {
+	flags.StringVar(&s.Registry, "registry", defaultRegistry,
+		"base URL of the registry to talk to; of several nodes, all with commas between (DCANN_REGISTRY)")
+	flags.StringVar(&s.CA, "ca", "",
+		"PEM `file` of the authorities to verify an https registry against, instead of the system's (DCANN_CA)")
+	flags.BoolVar(&s.Insecure, "insecure", false,
+		"do not check the certificate of an https registry; for trials only (DCANN_INSECURE)")
+	flags.BoolVar(&s.ProxyAll, "proxy-all", false, ProxyAllUsage+" (DCANN_PROXY_ALL)")
+	flags.StringVarP(&s.Output, "output", "o", "text", "text for people, json for programs; csv where a command says so (DCANN_OUTPUT)")
+	flags.DurationVar(&s.Timeout, "timeout", DefaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
+	flags.DurationVar(&s.Retry, "retry", 0, "how long to try again when the registry cannot answer now (DCANN_RETRY)")
+	flags.StringVar((*string)(&s.Wallet), "wallet", "", "your wallet directory (DCANN_WALLET; default: dcann/wallet in XDG_DATA_HOME or ~/.local/share)")
+	flags.StringVar(&s.OutboxDir, "outbox", "", "where what is signed is kept until it is answered (DCANN_OUTBOX; default: beside the key)")
+	flags.StringVar(&s.TrustFile, "trust", "", "`file` that says whose signatures a proof needs (DCANN_TRUST; default: trust.txt in your wallet directory)")
+	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", PassphraseUsage)
+	flags.DurationVar(&s.ProofWait, "proof-wait", defaultProofWait, "how long an operation waits for its proof; 0 keeps none (DCANN_PROOF_WAIT)")
+}
+
+// Begin completes the shared flags from the environment, and checks them, before command c runs.
+func Begin(s *Session, c *cobra.Command) error {
+	s.Command = c
+	if c.Flags().Lookup("config") != nil {
+		s.Variables = ServerVariables(c.Root())
+	}
+	if err := checkEmpty(s, c); err != nil {
+		return err
+	}
+	for _, name := range SharedFlags() {
+		if err := s.FromEnv(c.Flags().Lookup(name)); err != nil {
+			return err
+		}
+	}
+	if s.Wallet == "" {
+		s.Wallet = wallet.DefaultDir(func(name string) string { return s.Env[name] })
+	}
+	if err := checkOutput(s, c); err != nil {
+		return err
+	}
+	if s.Insecure && s.CA != "" {
+		return Usagef("--ca is %q, and --insecure checks no certificate: leave one of them out, "+
+			"or unset DCANN_CA or DCANN_INSECURE", s.CA)
+	}
+	if s.ProofWait < 0 {
+		return Usagef("--proof-wait is %v: expected 0 or more", s.ProofWait)
+	}
+	if s.Timeout < 0 || s.Retry < 0 {
+		return Usagef("--timeout is %v, --retry is %v: expected neither to be negative", s.Timeout, s.Retry)
+	}
+	return nil
+}

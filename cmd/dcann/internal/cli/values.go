@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+var AssuranceLevels = []string{string(grant.AssuranceLow), string(grant.AssuranceSubstantial), string(grant.AssuranceHigh)}
+
+// Absolute returns a path that names the same file in any directory.
+func Absolute(path string) string {
+	if full, err := filepath.Abs(path); err == nil {
+		return full
+	}
+	return path
+}
+
+var LinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), string(grant.LinkBroadband), string(grant.LinkBank)}
+
+var ErrNoWallet = Usagef("there is no wallet directory: name one with --wallet")
+
+// Expand puts base before the terms that are not full addresses, because flags may leave it out.
+func Expand(base string, terms []string) []string {
+	full := make([]string, len(terms))
+	for i, term := range terms {
+		full[i] = term
+		if !strings.Contains(term, ":") {
+			full[i] = base + term
+		}
+	}
+	return full
+}
+
+// CheckNewFile refuses a file that exists, or whose directory does not. path may be empty.
+func CheckNewFile(path string) error {
+	if _, err := os.Lstat(path); err == nil {
+		return fmt.Errorf("%s exists, and is never written over: name another file", path)
+	}
+	_, err := os.Stat(filepath.Dir(path))
+	return err
+}

@@ -1,0 +1,24 @@
+package companycmd
+
+import (
+	"golang.org/x/text/currency"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// warnOfCurrency warns of a promise in a currency that is probably mistyped. It refuses none, since the list ages.
+func warnOfCurrency(s *cli.Session, c *grant.Consideration) {
+	if c == nil || len(c.Currency) != 3 { // signing refuses other lengths
+		return
+	}
+	if _, err := currency.ParseISO(c.Currency); err == nil {
+		return
+	}
+	var inUse []string
+	for all := currency.Query(); all.Next(); {
+		inUse = append(inUse, all.Unit().String())
+	}
+	s.Say("WARNING: --pay: %s is not a currency that dcann knows from ISO 4217%s", c.Currency, input.DidYouMean(c.Currency, inUse))
+}

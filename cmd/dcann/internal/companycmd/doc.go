@@ -1,0 +1,2 @@
+// Package companycmd has a company's commands: request, fetch, token, vocabulary, and publishing offers.
+package companycmd

@@ -1,0 +1,67 @@
+package companycmd
+
+import (
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+)
+
+// termView is a class or a purpose.
+type termView struct {
+	Kind    input.Vocabulary `json:"kind"`
+	Name    string           `json:"name"`
+	IRI     string           `json:"iri"`
+	Label   string           `json:"label"`
+	Broader []string         `json:"broader"`
+	Special bool             `json:"special"`
+}
+
+func NewVocabularyCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "vocabulary [WORD…]",
+		Short: "search the classes of data and the purposes",
+		Long: `Lists the terms that --class, --purpose and --use take: those of the W3C Data Privacy
+Vocabulary. With words, it lists the terms that have all of them, and the terms directly below.
+"special" marks a special category of data in the sense of Article 9 of the GDPR.
+If no term is found, the exit code is 1.`,
+		Example: `  dcann vocabulary health
+  dcann vocabulary -o json`,
+		RunE: func(_ *cobra.Command, words []string) error {
+			var found []termView
+			var names []string
+			for _, v := range []input.Vocabulary{input.Classes, input.Purposes} {
+				for _, t := range v.Search(strings.Fields(strings.Join(words, " "))...) {
+					found = append(found, termView{v, input.Name(t.IRI), t.IRI, t.Label, t.Broader, t.Special})
+				}
+				for _, t := range v.Terms() {
+					names = append(names, input.Name(t.IRI))
+				}
+			}
+			if typed := strings.Join(words, " "); found == nil {
+				return registry.Errorf(registry.NotFound, "no class and no purpose has %q%s", typed, input.DidYouMean(typed, names))
+			}
+			return s.Show(found, func(w io.Writer) { printTerms(w, found) })
+		},
+	}
+}
+
+func printTerms(w io.Writer, terms []termView) {
+	rows := [][]string{{"KIND", "NAME", "BELOW"}}
+	for _, t := range terms {
+		var broader []string
+		for _, iri := range t.Broader {
+			broader = append(broader, input.Name(iri))
+		}
+		kind := string(t.Kind)
+		if t.Special {
+			kind += ", special"
+		}
+		rows = append(rows, []string{kind, t.Name, strings.Join(broader, ", ")})
+	}
+	cli.PrintTable(w, rows)
+}

@@ -1,0 +1,176 @@
+package holdercmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/registry"
+)
+
+func NewCompareCommand(s *cli.Session) *cobra.Command {
+	return cli.Group("compare", "see where you stand among people like you",
+		`A coalition asks a few questions with fixed ranges. Your answer stays in your vault, and the
+coalition may read it until you withdraw it. After each period it publishes counts with noise.
+DID is the coalition's identifier.`,
+		newCompareQuestionsCommand(s), newCompareAnswerCommand(s), newCompareShowCommand(s), newCompareWithdrawCommand(s))
+}
+
+// atCoalition completes a command whose first argument is a coalition.
+func atCoalition(s *cli.Session, c *cobra.Command, asks bool,
+	run func(context.Context, *holder.Holder, *compare.Coalition, []string) error) *cobra.Command {
+	return holding(s, c, asks, func(ctx context.Context, h *holder.Holder, args []string) error {
+		id, err := coalitionID(args[0])
+		if err != nil {
+			return err
+		}
+		coalition, err := h.Coalition(ctx, id)
+		if err != nil {
+			return err
+		}
+		return run(ctx, h, coalition, args[1:])
+	})
+}
+
+// coalitionID is cli.ParseID, with a message for whoever types the coalition's name.
+func coalitionID(typed string) (registry.ID, error) {
+	id, err := cli.ParseID(typed)
+	if err != nil && !strings.Contains(strings.ToLower(typed), "did:") {
+		err = cli.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann:. "+
+			"dcann org list shows it beside the name", typed)
+	}
+	return id, err
+}
+
+func newCompareQuestionsCommand(s *cli.Session) *cobra.Command {
+	return atCoalition(s, &cobra.Command{
+		Use:     "questions DID",
+		Short:   "show what a coalition asks",
+		Long:    "Shows the name of each question, its words, and the numbers at which its ranges begin.",
+		Example: "  dcann compare questions did:dcann:xz:b…",
+		Args:    cli.Exactly("DID"),
+	}, false, func(_ context.Context, _ *holder.Holder, c *compare.Coalition, _ []string) error {
+		q := c.Questions
+		return s.Show(q, func(w io.Writer) {
+			_ = cli.PrintLine(w, "%s asks, for a table each %s: %s", c.Party.Record.Name, q.Every, q.Texts["en"]["title"])
+			rows := [][]string{{"NAME", "QUESTION", "RANGES FROM"}}
+			for _, name := range q.Names() {
+				rows = append(rows, []string{name, q.Texts["en"][name], strings.Trim(fmt.Sprint(q.EdgesOf(name)), "[]")})
+			}
+			cli.PrintTable(w, rows)
+		})
+	})
+}
+
+var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits are thousands
+
+// roundedDown reads a number. Ranges begin at whole numbers, so the result is in the same range as what was typed.
+func roundedDown(typed string) (int64, error) {
+	m := decimals.FindStringSubmatch(input.Trim(typed))
+	if m == nil || strings.Contains(m[1], m[2]) {
+		return strconv.ParseInt(input.Whole(typed), 10, 64)
+	}
+	n, err := strconv.ParseInt(input.Whole(m[1]), 10, 63)
+	if m[1][0] == '-' && strings.Trim(m[3], "0") != "" {
+		n--
+	}
+	return n, err
+}
+
+// typedRanges reads arguments of the form NAME=NUMBER or NAME=FROM..TO, and returns the ranges that have these numbers.
+func typedRanges(q *compare.Questions, names, args []string) (compare.Group, error) {
+	all := compare.Group{}
+	for _, arg := range args {
+		name, typed, ok := strings.Cut(arg, "=")
+		name = strings.ToLower(input.Trim(name))
+		if _, twice := all[name]; !ok || twice || !slices.Contains(names, name) {
+			return nil, cli.Usagef("%.40q: expected NAME=NUMBER, once for a name. The names are %s", arg, strings.Join(names, ", "))
+		}
+		from, to, isSpan := strings.Cut(typed, "..")
+		if !isSpan {
+			to = from
+		}
+		var span [2]int
+		for i, text := range []string{from, to} {
+			n, err := roundedDown(text)
+			switch span[i] = q.EdgesOf(name).Range(n); {
+			case err != nil:
+				return nil, cli.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
+			case span[i] < 0:
+				return nil, cli.Usagef("%.40q: the lowest range begins at %d", arg, q.EdgesOf(name)[0])
+			case span[i] < span[0]:
+				return nil, cli.Usagef("%.40q: expected the lower number first", arg)
+			}
+		}
+		all[name] = span
+	}
+	return all, nil
+}
+
+func newCompareAnswerCommand(s *cli.Session) *cobra.Command {
+	var provider, invitation string
+	c := atCoalition(s, &cobra.Command{
+		Use:   "answer DID NAME=NUMBER…",
+		Short: "answer a coalition's questions, or change your answer",
+		Long: `Writes the range that each number is in, and not the number, to a strand of its own. It then shows
+what the coalition asks for, and grants that if you say yes. The coalition sees your ranges and
+your passport. Others see only counts with noise.`,
+		Example: "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
+		Args:    cli.AtLeast("DID", "NAME=NUMBER"),
+	}, true, func(ctx context.Context, h *holder.Holder, c *compare.Coalition, args []string) error {
+		q, answer := c.Questions, compare.Answer{}
+		typed, err := typedRanges(q, q.Names(), args)
+		if err != nil {
+			return err
+		}
+		for _, name := range q.Names() {
+			span, ok := typed[name]
+			if answer[name] = span[0]; !ok || span[0] != span[1] {
+				return cli.Usagef("expected %s=NUMBER (%s), with one number", name, q.Texts["en"][name])
+			}
+		}
+		for _, name := range q.Names() {
+			s.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).Words(answer[name], answer[name]))
+		}
+		g, err := h.Answer(ctx, c, answer, registry.ID(cli.CleanID(provider)), invitation)
+		if err != nil {
+			return err
+		}
+		if len(c.Offer.Links) > 0 {
+			s.Say("you count only in tables that are made before your identity link ends: then get a new link, and answer again")
+		}
+		return s.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
+	})
+	c.Flags().StringVar(&provider, "provider", "", "identifier of the provider that keeps the answer (default: that of your strands)")
+	c.Flags().StringVar(&invitation, "invitation", "", invitationHelp)
+	return c
+}
+
+func newCompareWithdrawCommand(s *cli.Session) *cobra.Command {
+	return holding(s, &cobra.Command{
+		Use:     "withdraw DID",
+		Short:   "revoke your answer, and delete it",
+		Long:    "Revokes the coalition's grant, and deletes the strand of your answer. Tables that are published stay as they are.",
+		Example: "  dcann compare withdraw did:dcann:xz:b…",
+		Args:    cli.Exactly("DID"),
+	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
+		id, err := coalitionID(args[0])
+		if err != nil {
+			return err
+		}
+		if err := h.Withdraw(ctx, id); err != nil {
+			return err
+		}
+		return s.Did(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
+	})
+}

@@ -1,0 +1,93 @@
+package holdercmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/protocols/compare"
+)
+
+// standing is the result of dcann compare show.
+type standing struct {
+	Period string        `json:"period"`
+	Edges  compare.Edges `json:"edges"`
+	Group  compare.Group `json:"group"`
+	compare.Distribution
+	Answer compare.Answer `json:"answer,omitzero"`
+	Rank   *compare.Rank  `json:"rank,omitzero"`
+}
+
+func newCompareShowCommand(session *cli.Session) *cobra.Command {
+	return atCoalition(session, &cobra.Command{
+		Use:   "show DID [NAME=FROM..TO…]",
+		Short: "show how a group has answered, and your place in it",
+		Long: `Fetches the whole table and verifies it. Your group is added up here, so nobody learns which you
+chose. It has all members, unless you narrow it: NAME=FROM..TO takes the ranges that have these
+numbers and those between, and NAME=NUMBER takes one range.
+
+A group of fewer than 200 gets no chart and no rank, since the noise would hide too much.`,
+		Example: "  dcann compare show did:dcann:xz:b… age=30..49",
+		Args:    cli.AtLeast("DID"),
+	}, false, func(ctx context.Context, h *holder.Holder, c *compare.Coalition, args []string) error {
+		q := c.Questions
+		group, err := typedRanges(q, q.Names()[:len(q.By)], args)
+		if err != nil {
+			return err
+		}
+		table, err := c.Table(ctx)
+		if err != nil {
+			return err
+		}
+		s := standing{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.Distribution(group)}
+		answer, counts, err := h.Answered(ctx, c)
+		if err != nil {
+			return err
+		}
+		if s.Answer = answer; answer != nil {
+			if s.Rank = s.Distribution.Rank(answer[compare.Value]); !counts {
+				session.Say("the coalition cannot count your answer now: dcann compare answer grants it")
+			}
+		}
+		return session.Show(s, func(w io.Writer) { s.print(w, c) })
+	})
+}
+
+func (s standing) print(w io.Writer, c *compare.Coalition) {
+	q, texts, who := c.Questions, c.Questions.Texts["en"], []string{}
+	for _, name := range q.Names() {
+		if span, ok := s.Group[name]; ok {
+			who = append(who, texts[name]+": "+q.By[name].Words(span[0], span[1]))
+		}
+	}
+	if len(who) == 0 {
+		who = []string{"All members"}
+	}
+	_ = cli.PrintLine(w, "%s, %s, by %s", texts["title"], s.Period, c.Party.Record.Name)
+	if s.Size < compare.MinGroup {
+		_ = cli.PrintLine(w, "%s. That is fewer than %d people: too few to compare.", strings.Join(who, "; "), compare.MinGroup)
+		return
+	}
+	_ = cli.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
+	const width = 30 // of the longest bar
+	rows := [][]string{{texts[compare.Value], fmt.Sprintf("People, ±%d", s.CountError), ""}}
+	for i, n := range s.Counts {
+		bar := strings.Repeat("█", int(max(n, 0)*width/slices.Max(s.Counts)))
+		if s.Answer != nil && s.Answer[compare.Value] == i {
+			bar += " ← you"
+		}
+		rows = append(rows, []string{q.Edges.Words(i, i), fmt.Sprint(max(n, 0)), bar})
+	}
+	cli.PrintTable(w, rows)
+	if r := s.Rank; r != nil {
+		_ = cli.PrintLine(w, "About %d%% have less than you: between %d%% and %d%%.", r.Percent, r.Low, r.High)
+	} else {
+		_ = cli.PrintLine(w, "To see your place: dcann compare answer")
+	}
+}

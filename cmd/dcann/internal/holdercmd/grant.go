@@ -1,0 +1,161 @@
+package holdercmd
+
+import (
+	"context"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+func NewGrantCommand(s *cli.Session) *cobra.Command {
+	return cli.Group("grant", "give, see and revoke permissions",
+		`A grant lets one company read, or add to, some of your strands, for a purpose and a time.
+Your vault keeps it and enforces it. No registry sees it.
+
+GRANT is the name of a grant, or its beginning as dcann grant list shows it. The name or
+identifier of a company stands for all grants to it that have not ended.`,
+		newGrantApproveCommand(s), newGrantDenyCommand(s), newGrantListCommand(s), newGrantShowCommand(s),
+		newGrantRenewCommand(s), newGrantRevokeCommand(s), newGrantConfirmCommand(s), newGrantOpenCommand(s))
+}
+
+// lifeFlag is --days.
+type lifeFlag struct{ days int }
+
+func (l *lifeFlag) add(c *cobra.Command, preset int, usage string) {
+	c.Flags().IntVar(&l.days, "days", preset, usage)
+}
+
+func (l *lifeFlag) life(c *cobra.Command) (registry.Days, error) {
+	if c.Flags().Changed("days") && (l.days < 1 || l.days > int(grant.MaxLife)) {
+		return 0, cli.Usagef("--days %d: expected 1 to %d", l.days, int(grant.MaxLife))
+	}
+	return registry.Days(l.days), nil
+}
+
+// readRequest returns the request in a link, or on standard input for "-". A link that was wrapped comes in parts.
+func readRequest(ctx context.Context, s *cli.Session, parts []string) (*grant.Request, error) {
+	link := strings.Join(parts, "")
+	if link == "-" {
+		text, err := s.ReadStdin(ctx, "the link", 4*grant.MaxText)
+		if err != nil {
+			return nil, err
+		}
+		link = string(text)
+	}
+	r, err := grant.ParseLink(input.Link(link))
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	return r, nil
+}
+
+func newGrantApproveCommand(s *cli.Session) *cobra.Command {
+	var strands []string
+	var showing holder.Showing
+	var days lifeFlag
+	c := holding(s, &cobra.Command{
+		Use:   "approve LINK",
+		Short: "answer a company's request; prints the link that takes the answer back",
+		Long: `Checks that the request in a link is signed by an accredited company, asks for no more than
+it is accredited for, and sends the answer to its own domain. It then shows the request in
+words, with the name that the registry has, and asks you. If you say yes, it signs the grant
+and hands it to your vault.
+
+If the request asks for one of your identity links, you see the values that it would show. A
+claim that the company calls optional is left out, unless you agree to it or name it with --show.
+
+It prints a link: open that in your browser to tell the company. If you say no, the link
+says so, and the exit code is 1. LINK may be - for standard input.`,
+		Example: `  dcann grant approve 'https://wallet.example/#request=eyJ…'
+  dcann grant approve --strand purchases --days 30 --yes "$link"`,
+		Args: cli.AtLeast("LINK"),
+	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
+		life, err := days.life(s.Command)
+		if err != nil {
+			return err
+		}
+		r, err := readRequest(ctx, s, args)
+		if err != nil {
+			return err
+		}
+		h.Showing, h.Showing.Ask = showing, !s.Yes && s.Interactive()
+		answer, err := h.Approve(ctx, r, strands, life)
+		if err != nil {
+			return err
+		}
+		if err := showAnswer(s, answer); err != nil || answer.Grant != nil {
+			return err
+		}
+		return holder.ErrDeclined
+	})
+	c.Flags().StringSliceVar(&strands, "strand", nil,
+		"the strands to grant, all in one vault (default: all that have only such data)")
+	c.Flags().StringSliceVar(&showing.Links, "link", nil,
+		"the identity links to show, as dcann link list names them (default: those that last longest)")
+	c.Flags().StringSliceVar(&showing.Claims, "show", nil, "optional claims that you agree to show, such as given_name")
+	days.add(c, 0, "a shorter life than the company asks for")
+	return c
+}
+
+func showAnswer(s *cli.Session, answer holder.Answer) error {
+	if g := answer.Grant; g != nil {
+		s.Say("granted. To take it back: dcann grant revoke %s", short(g))
+	}
+	s.Say("to tell the company, open this link:")
+	return s.Show(answer, func(w io.Writer) { _ = cli.PrintLine(w, "%s", answer.Link) })
+}
+
+func newGrantDenyCommand(s *cli.Session) *cobra.Command {
+	return holding(s, &cobra.Command{
+		Use:   "deny LINK",
+		Short: "say no to a company's request; prints the link that takes the answer back",
+		Long: `Prints the link that tells the company that your answer is no. It says nothing about you.
+You need not answer a request at all.`,
+		Example: `  dcann grant deny 'https://wallet.example/#request=eyJ…'`,
+		Args:    cli.AtLeast("LINK"),
+	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
+		r, err := readRequest(ctx, s, args)
+		if err != nil {
+			return err
+		}
+		answer, err := h.Deny(ctx, r)
+		if err != nil {
+			return err
+		}
+		return showAnswer(s, answer)
+	})
+}
+
+func newGrantOpenCommand(s *cli.Session) *cobra.Command {
+	var licence string
+	var days lifeFlag
+	c := holding(s, &cobra.Command{
+		Use:   "open STRAND… --licence URI",
+		Short: "let anyone read public strands under a licence; prints the grant's name",
+		Long: `Lets anyone read public strands without a token. Your vault names the licence in each answer,
+and writes no receipts of reads. Copies that were made stay when you revoke it.`,
+		Example: `  dcann grant open recipes --licence https://creativecommons.org/licenses/by/4.0/`,
+		Args:    cli.AtLeast("STRAND"),
+	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
+		life, err := days.life(s.Command)
+		if err != nil {
+			return err
+		}
+		g, err := h.Publish(ctx, args, licence, life)
+		if err != nil {
+			return err
+		}
+		return s.Show(g, func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Name) })
+	})
+	c.Flags().StringVar(&licence, "licence", "", "`URI` of the licence")
+	days.add(c, 365, "life of the grant")
+	cli.Required(c, "licence")
+	return c
+}

@@ -1,0 +1,39 @@
+package holdercmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+func TestSlipsInAnswers(t *testing.T) {
+	q := &compare.Questions{Edges: compare.Edges{-10, 0, 851, 2000}}
+	for typed, want := range map[string]string{
+		"850.50": "[1 1]", "850,99": "[1 1]", "1.234,50": "[2 2]", "2,000": "[3 3]", "-0.5": "[0 0]", "0.5..851.0": "[1 2]",
+		"1.234.50": "expected a number", "850 EUR": "without a unit", "-11": "begins at -10", "900..1": "lower number first",
+	} {
+		group, err := typedRanges(q, []string{compare.Value}, []string{compare.Value + "=" + typed})
+		if got := fmt.Sprint(group, err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, expected %s", typed, got, want)
+		}
+	}
+	if _, err := coalitionID("Rent Club"); err == nil || !strings.Contains(err.Error(), "dcann org list") {
+		t.Errorf("a name gives %v", err)
+	}
+}
+
+func TestSlipsInNamesOfOffers(t *testing.T) {
+	o := offers.Listed{Offer: new(grant.Offer), Party: new(grant.Party)}
+	o.ID, o.Party.Record = "ebike", &registry.Record{Domain: "shop.example"}
+	for typed, near := range map[string]bool{"ebik@shop.example": true, "ebike@shop.exmple": true, "car@shop.example": false} {
+		if got := nearOffers(typed, []offers.Listed{o}); slices.Contains(got, "ebike@shop.example") != near {
+			t.Errorf("%s: got %v", typed, got)
+		}
+	}
+}

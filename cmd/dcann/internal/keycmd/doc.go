@@ -1,0 +1,2 @@
+// Package keycmd has dcann key.
+package keycmd

@@ -1,0 +1,155 @@
+package keycmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func newKeySealCommand(s *cli.Session) *cobra.Command {
+	var newFile string
+	c := &cobra.Command{
+		Use:   "seal KEY…",
+		Short: "protect keys with a passphrase, or change their passphrase",
+		Long: `Replaces each key file by an age file with a passphrase, which age --decrypt opens too.
+All commands and servers take a sealed key where they take a key. They read the passphrase
+from --passphrase-file or DCANN_PASSPHRASE, or else ask for it at a terminal.
+
+Nobody can open the key without the passphrase. Older copies of the file stay as they are.`,
+		Example: `  dcann key seal alice.pem
+  dcann key seal --passphrase-file old.txt --new-passphrase-file new.txt sign.pem`,
+		Args: cli.AtLeast("KEY"),
+	}
+	c.Flags().StringVar(&newFile, "new-passphrase-file", "", "`file` with the passphrase that replaces the present one")
+	c.RunE = func(_ *cobra.Command, args []string) error {
+		keys, sealed, err := openToRewrite(s, args)
+		if err != nil {
+			return cli.Usage(err)
+		}
+		passphrase, err := s.Keyring().NewPassphrase(newFile, sealed)
+		if err != nil {
+			return err
+		}
+		return rewriteKeys(s, keys, "sealed", func(k *cli.KeyFile) ([]byte, error) {
+			k.Sealed = true
+			return keyfile.Seal(k.Plain, passphrase)
+		})
+	}
+	return c
+}
+
+func newKeyUnsealCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:     "unseal KEY…",
+		Short:   "take the passphrase off keys",
+		Long:    `Replaces each sealed key file by the file that was sealed, with mode 0600.`,
+		Example: `  dcann key unseal alice.pem`,
+		Args:    cli.AtLeast("KEY"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			keys, _, err := openToRewrite(s, args)
+			if err != nil {
+				return cli.Usage(err)
+			}
+			return rewriteKeys(s, keys, "took the passphrase off", func(k *cli.KeyFile) ([]byte, error) {
+				k.Sealed = false
+				return k.Plain, nil
+			})
+		},
+	}
+}
+
+// openToRewrite opens all keys before any is changed. sealed reports whether one of them has a passphrase.
+func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed bool, _ error) {
+	for _, name := range names {
+		file, _ := s.Keyring().KeyPath(name)
+		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+			return nil, false, fmt.Errorf("%s is not a regular file", file)
+		}
+		k, err := cli.PeekKey(file)
+		if err == nil && k.Sealed && k.Public.Multikey() != "" {
+			return nil, false, fmt.Errorf("%s has a passphrase of OpenSSH: change it with ssh-keygen -p", file)
+		} else if err == nil {
+			k, err = s.Keyring().Unsealed(k)
+		}
+		if err != nil {
+			return nil, false, err
+		}
+		if k.Private == nil {
+			return nil, false, fmt.Errorf("%s has only a public key, which is no secret", file)
+		}
+		keys, sealed = append(keys, k), sealed || k.Sealed
+	}
+	return keys, sealed, nil
+}
+
+// rewriteKeys replaces each file whole, also behind a symbolic link. The new file has the owner of the old one, so a
+// server can still read a key that root has sealed.
+func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*cli.KeyFile) ([]byte, error)) error {
+	var views []keyView
+	for _, k := range keys {
+		text, err := content(&k)
+		if err != nil {
+			return err
+		}
+		file, err := filepath.EvalSymlinks(k.Path)
+		if err != nil {
+			return err
+		}
+		before, err := os.Stat(file)
+		if err == nil {
+			err = durable.WriteFile(file, text, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+		if err := keepOwner(file, before); err != nil {
+			s.Say("WARNING: %s belongs to you now: %v", file, err)
+		}
+		s.Say("%s %s", did, k.Path)
+		views = append(views, viewOf(k))
+	}
+	return s.Show(views, func(io.Writer) {})
+}
+
+// createSealed writes a new key to the file out, or under a name in the wallet directory. The key is never on disk
+// without its seal.
+func createSealed(s *cli.Session, out, name string, key jws.PrivateKey) (file string, err error) {
+	if file = out; name != "" {
+		var ok bool
+		if file, ok = s.Wallet.KeyFile(name); !ok {
+			return s.Wallet.CreateKey(name, key) // it refuses, and says why
+		}
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			return "", err
+		}
+	}
+	exists := fmt.Errorf("%s exists: a key is never written over; name another file", file)
+	if _, err := os.Lstat(file); err == nil {
+		return "", exists // before the question
+	}
+	passphrase, err := s.Keyring().NewPassphrase("", false)
+	if err != nil {
+		return "", err
+	}
+	text, err := key.PEM()
+	if err == nil {
+		text, err = keyfile.Seal(text, passphrase)
+	}
+	if err == nil {
+		err = durable.Create(file, text, 0o600)
+	}
+	if errors.Is(err, fs.ErrExist) {
+		err = exists
+	}
+	return file, err
+}

@@ -1,0 +1,2 @@
+// Package lists answers a list of identifiers in batches, as text, JSON or CSV.
+package lists

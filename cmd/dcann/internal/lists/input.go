@@ -1,0 +1,214 @@
+package lists
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/table"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+)
+
+// Help is the help of all commands that take a list.
+const Help = `A list is a file, or - for standard input. It has one identifier a line, or is a CSV file as a
+spreadsheet saves it, with any title, header and other columns. The column with the identifiers
+is found; if there are several, name one with --column.`
+
+// Flags are the flags of a command that takes a list.
+type Flags struct {
+	column, Out string
+}
+
+func (l *Flags) AddColumn(f *pflag.FlagSet) {
+	f.StringVar(&l.column, "column", "", "`name`, number or letter of the column with the identifiers (default: found)")
+}
+
+func (l *Flags) Add(f *pflag.FlagSet) {
+	l.AddColumn(f)
+	f.StringVar(&l.Out, "out", "", "`file` for the answers to a list; after an interruption, the same command goes on where it ended")
+}
+
+// IsList reports whether an argument names a list, and not an identifier. A file that is not there counts if its
+// name looks like that of a file.
+func IsList(arg string) bool {
+	if strings.HasPrefix(strings.ToLower(input.Token(arg)), "did:") {
+		return false
+	}
+	_, err := os.Stat(arg)
+	return arg == "-" || err == nil || slices.Contains([]string{".csv", ".tsv", ".txt", ".xlsx", ".xls", ".ods"},
+		strings.ToLower(filepath.Ext(arg)))
+}
+
+// Item is a row of a list, with its identifier.
+type Item struct {
+	table.Row
+	Text string // the identifier; as it was written if it is none
+	ID   registry.ID
+	Err  error // why text is no identifier
+}
+
+func newItem(row table.Row, column int) Item {
+	text := strings.ToValidUTF8(row.Cell(column), "\uFFFD") // answers quote the text, and JSON is UTF-8
+	if text == "" {
+		return Item{Row: row, Err: registry.Errorf(registry.Invalid, "there is no identifier: the cell is empty")}
+	}
+	id, err := input.ID(text)
+	if err == nil {
+		text = string(id)
+	}
+	return Item{row, text, id, err}
+}
+
+// Reader reads the items that the arguments of a command name, one after the other. An identifier among the arguments
+// counts as a line, and the lines of each list are numbered on from there.
+type Reader struct {
+	session *cli.Session
+	column  string
+	Args    []string // those that are not begun
+
+	Table *table.Table // the list that is being read, or was read last
+	Name  string       // of that list
+	file  *os.File     // of that list; nil for standard input
+	ended bool         // that list has no more
+	size  int64        // of that list in bytes; 0 if it is not known
+	read  int64
+
+	offset, line int // the number of lines before that list, and of the last line
+}
+
+// Open begins the first list, if the arguments begin with one. Its errors are usage errors.
+func Open(s *cli.Session, args []string, flags Flags) (*Reader, error) {
+	l := &Reader{session: s, column: flags.column, Args: args, ended: true}
+	for _, arg := range args {
+		var info fs.FileInfo
+		var err error
+		if f, ok := s.Stdin.(fs.File); ok && arg == "-" {
+			info, _ = f.Stat() // reading it says what is wrong
+		} else if arg != "-" && IsList(arg) {
+			info, err = os.Stat(arg)
+		}
+		if err != nil {
+			return nil, cli.Usagef("%s: %w", arg, errors.Unwrap(err))
+		}
+		if out, err := os.Stat(flags.Out); err == nil && os.SameFile(info, out) {
+			return nil, cli.Usagef("--out %s is the list itself: expected another file", flags.Out)
+		}
+	}
+	if IsList(args[0]) {
+		if err := l.begin(); err != nil {
+			l.Close()
+			return nil, cli.Usagef("%s: %v", l.Name, err)
+		}
+	}
+	return l, nil
+}
+
+// begin opens the list that the next argument names.
+func (l *Reader) begin() (err error) {
+	l.Close()
+	in := l.session.Stdin
+	l.Name, l.Args, l.offset, l.size, l.read = l.Args[0], l.Args[1:], l.line, 0, 0
+	if l.Name == "-" {
+		if l.Name = "standard input"; l.session.Interactive() {
+			l.session.Say("type or paste the list, and end it with Ctrl-D")
+		}
+	} else if l.file, err = os.Open(l.Name); err != nil {
+		return errors.Unwrap(err)
+	} else {
+		in = l.file
+	}
+	if f, ok := in.(fs.File); ok {
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			l.size = info.Size()
+		}
+	}
+	l.Table, err = table.Open(counting{in, &l.read}, table.Identifiers(l.column))
+	if err != nil {
+		return err
+	}
+	if header := l.Table.Header; header.Cells != nil {
+		l.session.Say("%s: the identifiers are in column %s, below line %d", l.Name, table.Describe(header, l.Table.Key), header.Line)
+	}
+	l.ended = false
+	return nil
+}
+
+type counting struct {
+	io.Reader
+	bytes *int64
+}
+
+func (c counting) Read(p []byte) (int, error) {
+	n, err := c.Reader.Read(p)
+	*c.bytes += int64(n)
+	return n, err
+}
+
+// Next returns the next item, or io.EOF.
+func (l *Reader) Next() (Item, error) {
+	for {
+		var err error
+		switch {
+		case !l.ended:
+			var row table.Row
+			if row, err = l.Table.Next(); err == nil {
+				l.line = l.offset + row.Line
+				return newItem(table.Row{Line: l.line, Cells: row.Cells}, l.Table.Key), nil
+			}
+			l.ended, l.line = true, l.offset+l.Table.Lines()
+		case len(l.Args) == 0:
+			return Item{}, io.EOF
+		case IsList(l.Args[0]):
+			err = l.begin()
+		default:
+			l.line++
+			row := table.Row{Line: l.line, Cells: l.Args[:1]}
+			l.Args = l.Args[1:]
+			return newItem(row, 0), nil
+		}
+		if err != nil && err != io.EOF {
+			return Item{}, registry.Errorf(registry.Invalid, "%s: %v", l.Name, err)
+		}
+	}
+}
+
+// A batch has so many items at most, and ends with the row that takes it to so many bytes.
+const BatchItems, batchBytes = 1000, 4 << 20
+
+// batch returns the next items. They count also beside an error, which is io.EOF at the end.
+func (l *Reader) batch() (items []Item, err error) {
+	for size := 0; len(items) < BatchItems && size < batchBytes; {
+		it, err := l.Next()
+		if err != nil {
+			return items, err
+		}
+		items = append(items, it)
+		for _, cell := range it.Cells {
+			size += len(cell) + 16
+		}
+	}
+	return items, nil
+}
+
+// lines estimates how many lines there are in all. It returns 0 if that is not known.
+func (l *Reader) lines() int {
+	if l.size == 0 || l.read == 0 || len(l.Args) > 0 {
+		return 0
+	}
+	return l.offset + int(float64(l.Table.LinesAhead())*float64(l.size)/float64(l.read))
+}
+
+func (l *Reader) Close() {
+	if l.file != nil {
+		_ = l.file.Close() // it was only read
+		l.file = nil
+	}
+}

@@ -1,0 +1,231 @@
+package lists
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/table"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// IsOne reports whether a command is about one record, so that its result is no list.
+func IsOne(s *cli.Session, args []string, flags Flags) bool {
+	return len(args) == 1 && !IsList(args[0]) && s.Output != "csv" && flags.Out == ""
+}
+
+// Job is what a command does with a list.
+type Job struct {
+	Answer  Resolver
+	Task    string                // all that the answers depend on, apart from the list and the form of the output
+	Outcome string                // what has happened to an item that has a result, such as "resolved"
+	Columns []string              // that -o csv adds between the status and the detail
+	Cells   func(Answer) []string // the status, the cells of columns, and the detail
+	Lines   func(Answer) []string // for people
+}
+
+// listing answers a list of any length in batches, in the order of its lines.
+type listing struct {
+	session *cli.Session
+	Job
+	list     *Reader
+	out      *bufio.Writer
+	csv      *table.Writer // nil without -o csv
+	file     *table.Output // nil without --out
+	progress *cli.Progress
+	answered int
+	failed   map[string]int // by kind
+}
+
+// Run answers all items of l, to standard output or to the file out.
+func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) error {
+	r := &listing{session: s, Job: job, list: l, out: bufio.NewWriter(s.Stdout), failed: map[string]int{},
+		progress: s.Progress("answered")}
+	if err := r.begin(out); err != nil {
+		return cli.Usage(err)
+	}
+	err := r.answerAll(ctx)
+	r.progress.End()
+	if r.file != nil {
+		if err != nil && r.file.Rows > 0 {
+			err = fmt.Errorf("%w\nThe answers so far are kept in %s.partial: type the same command again to go on", err, out)
+		}
+		err = errors.Join(err, r.file.Close(err == nil))
+	}
+	if err != nil {
+		return err
+	}
+	if r.csv != nil && l.Table != nil && l.Table.Guessed() > 0 {
+		s.Say("%s is not UTF-8 (line %d), and was read as Windows-1252: if letters are wrong, save it as CSV UTF-8",
+			l.Name, l.Table.Guessed())
+	}
+	if r.answered == 0 {
+		s.Say("WARNING: %s is empty: it has no identifiers", l.Name)
+	} else if r.file != nil {
+		s.Say("%s has %s", out, render.Counted(r.answered, "answer", "answers"))
+	}
+	return r.failure()
+}
+
+// begin opens the output, and passes over the items that an earlier run has answered.
+func (r *listing) begin(out string) (err error) {
+	header, separator := []string{"passport"}, ""
+	if t := r.list.Table; r.session.Output == "csv" && (t != nil && len(r.list.Args) > 0 || slices.ContainsFunc(r.list.Args, IsList)) {
+		return errors.New("-o csv gives the rows of one list back: expected one file, or only identifiers")
+	} else if t != nil {
+		header, separator = t.Names("passport"), t.Separator()
+	}
+	if out != "" {
+		task := fmt.Sprintf("%s %s %q %q %s", r.session.Command.CommandPath(), r.session.Output, header, r.list.column, r.Task)
+		r.file, err = table.Create(out, task, r.session.Now(), func() (table.Row, error) {
+			it, err := r.list.Next()
+			return it.Row, err
+		})
+		if err != nil {
+			return fmt.Errorf("--out: %w", err)
+		}
+		r.out.Reset(r.file)
+		maps.Copy(r.failed, r.file.Counts)
+		if r.answered = r.file.Rows; r.answered > 0 {
+			r.session.Say("going on after the %s of the run that began at %s", render.Counted(r.answered, "answer", "answers"),
+				wire.Time(registry.MillisOf(r.file.Began)))
+		}
+	}
+	if r.session.Output != "csv" {
+		return nil
+	}
+	r.csv = table.NewWriter(r.out, separator, header, slices.Concat([]string{"dcann_status"}, r.Columns, []string{"dcann_detail"}))
+	if r.answered > 0 {
+		return nil
+	}
+	if r.onTerminal() {
+		r.csv.Escape = cli.Visible
+	} else {
+		_, _ = r.out.WriteString(table.Mark) // Flush returns the error
+	}
+	return r.csv.WriteHeader()
+}
+
+func (r *listing) onTerminal() bool { return r.file == nil && r.session.PrintsToTerminal() }
+
+func (r *listing) answerAll(ctx context.Context) error {
+	for {
+		items, unread := r.list.batch()
+		var rows []table.Row
+		var unwritten error
+		err := r.Answer.All(ctx, items, func(it Item, found Answer) error {
+			if unwritten = r.print(it, found); unwritten == nil {
+				rows = append(rows, it.Row)
+			}
+			return unwritten
+		})
+		if unwritten = cmp.Or(unwritten, r.flush()); unwritten == nil && r.file != nil {
+			unwritten = r.file.Save(rows, r.failed)
+		}
+		if unwritten != nil {
+			return cli.ConfigError(unwritten)
+		}
+		if ctx.Err() != nil && err != nil {
+			err = registry.Errorf(registry.Unavailable, "interrupted")
+		}
+		switch {
+		case err != nil && len(rows) < len(items):
+			return fmt.Errorf("line %d and those after it have no answer: %w", items[len(rows)].Line, err)
+		case err != nil || unread == io.EOF:
+			return err
+		case unread != nil:
+			return unread
+		}
+	}
+}
+
+func (r *listing) flush() error {
+	if r.csv != nil {
+		if err := r.csv.Flush(); err != nil {
+			return err
+		}
+	}
+	return r.out.Flush()
+}
+
+// print prints the answer to an item, and counts it.
+func (r *listing) print(it Item, found Answer) error {
+	refusal := found.Refusal()
+	if refusal != nil {
+		r.failed[string(refusal.Kind)]++
+	}
+	switch r.answered++; {
+	case r.onTerminal(): // the answers show the progress
+	case r.progress.Shown() && r.list.lines() > 0:
+		r.progress.Count(r.answered, min(float64(it.Line)/float64(r.list.lines()), 1))
+	case r.progress.Shown():
+		r.progress.Count(r.answered, 0)
+	case r.answered%10_000 == 0:
+		r.session.Say("%d answered", r.answered)
+	}
+	switch {
+	case r.session.Output == "json":
+		return PrintJSONLine(r.out, found)
+	case r.csv != nil && refusal != nil:
+		return r.csv.Write(it.Cells, slices.Concat([]string{string(refusal.Kind)}, make([]string, len(r.Columns)),
+			[]string{cli.Visible(refusal.Detail)}))
+	case r.csv != nil:
+		cells := r.Cells(found)
+		for i := range cells {
+			cells[i] = cli.Visible(cells[i])
+		}
+		return r.csv.Write(it.Cells, cells)
+	case refusal != nil:
+		return cli.PrintLine(r.out, "%s  %s: %s (line %d)", found.ID, refusal.Kind, refusal.Detail, found.Line)
+	}
+	for _, line := range r.Lines(found) {
+		if err := cli.PrintLine(r.out, "%s", line); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func PrintJSONLine(w io.Writer, v any) error {
+	text, err := wire.Encode(v)
+	if err == nil {
+		_, err = w.Write(append(text, '\n'))
+	}
+	return err
+}
+
+// failure returns an error that says how many items have no result, and why. It is nil if all have one. Its
+// kind is the most frequent reason, or one that says that another try may find some.
+func (r *listing) failure() error {
+	kind, total, why := Tally(r.failed)
+	if total == 0 {
+		return nil
+	}
+	for _, passing := range []registry.Kind{registry.Stale, registry.Unavailable} {
+		if r.failed[string(passing)] > 0 {
+			kind = string(passing)
+		}
+	}
+	return &registry.Error{Kind: registry.Kind(kind),
+		Detail: fmt.Sprintf("%d of %d identifiers were not %s: %s", total, r.answered, r.Outcome, why)}
+}
+
+// Tally returns the most frequent name, the sum of the counts, and a text with all of them.
+func Tally(counts map[string]int) (most string, total int, text string) {
+	var each []string
+	for _, name := range slices.SortedFunc(maps.Keys(counts), func(x, y string) int {
+		return cmp.Or(counts[y]-counts[x], strings.Compare(x, y))
+	}) {
+		most, total, each = cmp.Or(most, name), total+counts[name], append(each, fmt.Sprintf("%d %s", counts[name], name))
+	}
+	return most, total, strings.Join(each, ", ")
+}

@@ -1,0 +1,65 @@
+package orgcmd
+
+import (
+	"encoding"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+)
+
+// parseUse reads PURPOSE+…:CLASS+…,BOUND=VALUE,…. It completes terms that come without the address of their
+// vocabulary.
+func parseUse(s string) (registry.Purpose, error) {
+	parts := strings.Split(s, ",")
+	purposes, classes, ok := strings.Cut(strings.TrimSpace(parts[0]), ":")
+	if !ok || purposes == "" || classes == "" {
+		return registry.Purpose{}, cli.Usagef(
+			"--use %q: expected PURPOSE:CLASS, such as ServicePersonalisation:PurchasesAndSpendingHabit", s)
+	}
+	var use registry.Purpose
+	var err error
+	if use.Purpose, err = termsOfUse(input.Purposes, dpv.PurposePrefix, purposes); err != nil {
+		return use, err
+	}
+	if use.Class, err = termsOfUse(input.Classes, dpv.PersonalDataPrefix, classes); err != nil {
+		return use, err
+	}
+	if len(parts) == 1 {
+		return use, nil
+	}
+	use.Max = new(registry.Bounds)
+	unset := map[string]encoding.TextUnmarshaler{
+		"life": &use.Max.Life, "frequency": &use.Max.Frequency, "retention": &use.Max.Retention,
+	}
+	for _, part := range parts[1:] {
+		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
+		if name, value = strings.ToLower(input.Trim(name)), input.Days(value); name == "frequency" {
+			value = input.Frequency(value)
+		}
+		bound, ok := unset[name]
+		if !ok {
+			return use, cli.Usagef("--use %q: after a comma, expected life=, frequency= or retention=, each once; "+
+				"join classes with +, and give each use a --use of its own", s)
+		}
+		delete(unset, name)
+		if err := bound.UnmarshalText([]byte(value)); err != nil {
+			return use, cli.Usagef("--use: %s %v", name, err)
+		}
+	}
+	return use, nil
+}
+
+// termsOfUse returns the IRIs of TERM+TERM….
+func termsOfUse(v input.Vocabulary, base, typed string) (names []string, _ error) {
+	for word := range strings.SplitSeq(typed, "+") {
+		name, err := v.Term(word)
+		if err != nil {
+			return nil, cli.Usagef("--use: %q: %v", word, err)
+		}
+		names = append(names, name)
+	}
+	return cli.Expand(base, names), nil
+}

@@ -1,0 +1,2 @@
+// Package passportcmd has dcann passport, strand, sign and submit.
+package passportcmd

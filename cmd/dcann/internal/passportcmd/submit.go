@@ -1,0 +1,135 @@
+package passportcmd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func NewSubmitCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "submit FILE",
+		Short: "send an operation that dcann sign has signed",
+		Long: `Sends a signed operation from a file, or from standard input for -, and keeps its proof.
+It is safe to send the same file again: a registry takes an operation only once.`,
+		Example: `  dcann submit signed.txt`,
+		Args:    cli.Exactly("FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			op, err := readSigned(c.Context(), s, args[0])
+			if err != nil {
+				return err
+			}
+			if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == op.ID {
+				signing.UseRegistryOf(s, o)
+			}
+			return submit(c.Context(), s, op)
+		},
+	}
+}
+
+func readSigned(ctx context.Context, s *cli.Session, file string) (*registry.Operation, error) {
+	var text []byte
+	var err error
+	if file != "-" {
+		text, err = cli.ReadText(file, holder.MaxUnsigned)
+	} else {
+		text, err = s.ReadStdin(ctx, "the operation", holder.MaxUnsigned)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		var signed struct {
+			Operation string `json:"operation"`
+		}
+		if wire.Decode(text, &signed) != nil || signed.Operation == "" {
+			return nil, cli.Usagef("%s is not signed: expected what dcann sign has made of it", file)
+		}
+		text = []byte(signed.Operation)
+	}
+	op, err := registry.ParseOperation([]byte(strings.Join(strings.Fields(string(text)), "")))
+	if err != nil {
+		return nil, cli.Usagef("%s is no whole operation of dcann sign: %w", file, err)
+	}
+	return op, nil
+}
+
+func submit(ctx context.Context, s *cli.Session, op *registry.Operation) error {
+	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if op.Act != registry.Create {
+		if err := explainSubmission(ctx, s, c, op); err != nil {
+			return err
+		}
+	}
+	signed := false
+	sign := func(context.Context, time.Time) (wallet.Letter, error) {
+		if signed {
+			return wallet.Letter{}, registry.Errorf(registry.Conflict, "nothing was changed: prepare and sign the change anew")
+		}
+		signed = true
+		return wallet.Letter{ID: op.ID, Op: op.Name, Object: string(op.Bytes())}, nil
+	}
+	l, result, err := signing.Wallet(s).Send(ctx, c, wallet.Submission{Sign: sign})
+	if _, unknown := errors.AsType[wallet.Unanswered](err); unknown {
+		return fmt.Errorf("%w. It may have taken effect: type the same command again, which does nothing twice", err)
+	}
+	if err != nil {
+		return explainLate(ctx, s, c, op, err)
+	}
+	_ = holder.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
+	return signing.ShowChanged(s, result)
+}
+
+// explainSubmission says what an operation changes, and refuses one that follows an old state of its record.
+func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op *registry.Operation) error {
+	history, err := signing.Wallet(s).History(ctx, c, op.ID)
+	switch {
+	case errors.Is(err, registry.Gone): // by this operation, perhaps
+		return nil
+	case err != nil:
+		return err
+	case slices.ContainsFunc(history.Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name }):
+		s.Say("the registry has taken this operation before")
+	case op.Prev != history.Lineage().Head:
+		return registry.Errorf(registry.Conflict, "%s has changed since this was prepared, so nothing is sent: "+
+			"see dcann passport history, and prepare and sign the change anew", op.ID)
+	default:
+		s.Say("to be sent: %s", signing.InOneLine(signing.Inventory(ctx, s, c, history).Would(op.Content, op.Disclosures...)))
+	}
+	return nil
+}
+
+// explainLate adds advice to the refusal of an operation that is sent too early or too late.
+func explainLate(ctx context.Context, s *cli.Session, c *client.Client, op *registry.Operation, refusal error) error {
+	about, err := c.Registry(ctx)
+	if err != nil || !errors.Is(refusal, registry.Invalid) {
+		return refusal
+	}
+	switch from, until := sendingTime(op, about.Policy); {
+	case s.Now().Before(from):
+		return registry.Errorf(registry.Invalid, "it is too early: send it between %s and %s. If you have not asked for that, "+
+			"the clock of the machine that signed is wrong", from.Format(time.RFC3339), until.Format(time.RFC3339))
+	case s.Now().After(until):
+		return registry.Errorf(registry.Invalid, "it had to be sent by %s: sign the same file again, with --send-in for the "+
+			"time that the way takes, and look at the clock of that machine", until.Format(time.RFC3339))
+	}
+	return refusal
+}

@@ -1,0 +1,2 @@
+// Package proving finds the trust file or root zone of a command, and resolves records with proof.
+package proving

@@ -1,0 +1,250 @@
+package proving
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// SignKeyOf finds the id under which a company lists a key.
+func SignKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
+	if own.Status != registry.Active {
+		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
+	}
+	for _, k := range own.Keys() {
+		if k.Key == key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil {
+			return grant.Signer{ID: own.ID, KeyID: k.ID, Key: key}, nil
+		}
+	}
+	return grant.Signer{}, registry.Errorf(registry.Forbidden,
+		"%s is not a sign key that %s has in use: name one that is, or list it with dcann org update --sign-key",
+		key.File, own.ID)
+}
+
+// Prover is dcann resolve with a trust file.
+type Prover struct {
+	session  *cli.Session
+	Resolver *resolver.Resolver
+	trust    resolver.Trust
+	dir      resolver.Dir // empty without a wallet directory
+	Waited   sync.Map     // by country: a function that waits once for the next checkpoint
+	saying   sync.Mutex
+
+	Hint     registry.Country     // --hint
+	Follower *federation.Follower // nil without a root zone
+}
+
+// resolverTrust returns errNoTrust if there is neither a root zone nor a trust file.
+func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
+	s := p.session
+	file, err := Trust(s, "")
+	if err != nil && !errors.Is(err, ErrNoTrust) {
+		return nil, err
+	}
+	if zone, err := s.Zone.Follow(ctx, s); !errors.Is(err, cli.ErrNoZone) {
+		p.Follower = zone
+		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
+	}
+	if err != nil {
+		return nil, err
+	}
+	nodes := strings.Split(s.Registry, ",")
+	if !s.Command.Flags().Changed("registry") && slices.ContainsFunc(file.Logs(),
+		func(l proof.Log) bool { return len(l.URLs) > 0 }) {
+		nodes = nil
+	}
+	trust, err := resolver.Pinned(file.Text, nodes...)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	return trust, nil
+}
+
+func New(ctx context.Context, s *cli.Session) (*Prover, error) { return NewWithBackoff(ctx, s, false) }
+
+// NewWithBackoff is newProving. With backoff, a country that does not answer is asked less and less often.
+func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool) (p *Prover, err error) {
+	p = &Prover{session: s, dir: s.ResolverDir()}
+	if p.trust, err = p.resolverTrust(ctx); err != nil {
+		return nil, err
+	}
+	o := resolver.Options{Refresh: -1, Backoff: backoff, Timeout: s.Timeout, Now: s.Now}
+	if o.Transport, err = s.Network().Transport(); err != nil {
+		return nil, err
+	}
+	if p.dir != "" {
+		o.Cache = p.dir
+	}
+	p.Resolver = resolver.New(p.trust, o)
+	return p, nil
+}
+
+// sealWait is how long dcann resolve waits for the newest changes to be published.
+const sealWait = 3 * time.Second
+
+// awaitSeal lets a person see a change that was made a moment ago. It returns false if its time has run out.
+func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
+	wait, _ := p.Waited.LoadOrStore(country, sync.OnceValue(func() bool {
+		ctx, cancel := context.WithTimeout(ctx, sealWait)
+		defer cancel()
+		home, _ := p.trust.Registry(ctx, country)
+		transport, _ := p.session.Network().Transport()
+		if c, err := client.New(strings.Join(home.Nodes, ","),
+			client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}); err == nil {
+			defer c.Close()
+			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true) // the resolver reports what is wrong with a node
+		}
+		return ctx.Err() == nil
+	}))
+	return wait.(func() bool)()
+}
+
+// Resolve returns a proved record, also one that is gone. It tries again for so long if no node answers.
+func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duration) (*resolver.Result, error) {
+	return p.resolveIn(ctx, nil, id, retry)
+}
+
+// resolveIn is resolve for an identifier of a batch, which can be nil.
+func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID,
+	retry time.Duration) (*resolver.Result, error) {
+	var current bool
+	q := resolver.Query{Hint: p.Hint, Batch: batch, Miss: func(country registry.Country) error {
+		current = p.awaitSeal(ctx, country)
+		return nil
+	}}
+	r, err := p.Resolver.Find(ctx, string(id), q)
+	for end := time.Now().Add(retry); errors.Is(err, resolver.Unreachable) && ctx.Err() == nil && time.Now().Before(end); {
+		time.Sleep(200 * time.Millisecond)
+		r, err = p.Resolver.Find(ctx, string(id), q)
+	}
+	e, failed := errors.AsType[*resolver.Error](err)
+	if failed {
+		r = e.Result
+	}
+	if r != nil {
+		p.saying.Lock()
+		defer p.saying.Unlock()
+		for _, refusal := range r.Refused {
+			p.session.Say("WARNING: another node was asked, because an answer was wrong: %v", refusal)
+		}
+	}
+	switch {
+	case !failed || e.Kind == resolver.Gone:
+		return r, nil
+	case e.Lie != nil && p.dir != "":
+		path := p.dir.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
+		e.Detail += ". Anybody with the trust file can check that: dcann evidence " + path
+	case e.Lie != nil:
+		e.Detail += ". There is no wallet directory for the evidence, which is: " + strings.TrimSpace(string(e.Lie.Evidence.Line()))
+	case e.Kind == resolver.Absent && !current:
+		e.Kind, e.Detail = resolver.Stale, e.Detail+"; but the registry is late in publishing, so try again"
+	case e.Kind == resolver.CacheFailed:
+		return nil, registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir)
+	}
+	return nil, e.Refusal()
+}
+
+// Show prints one record, or its DID document.
+func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
+	id, err := cli.ParseID(arg)
+	if err != nil {
+		return err
+	}
+	r, err := p.Resolve(ctx, id, p.session.Retry)
+	if err != nil {
+		return err
+	}
+	if document {
+		p.session.Say("proved %s", strings.Join(provedWords(r.Proof), "; "))
+		return cli.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
+	}
+	return p.session.Show(r, func(w io.Writer) {
+		render.WriteRecord(w, recordOf(r))
+		for i, text := range provedWords(r.Proof) {
+			_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "proved"), text)
+		}
+	})
+}
+
+func provedWords(p resolver.Proof) []string {
+	words := []string{
+		fmt.Sprintf("all of this, and that no change is missing, as of %s", p.AsOf),
+		fmt.Sprintf("by the log %s at size %d, cosigned by the quorum %q", p.Origin, p.Size, p.Quorum),
+	}
+	if p.Quorum == "none" {
+		words[1] = fmt.Sprintf("by the log %s at size %d alone: the trust file demands no witness", p.Origin, p.Size)
+	}
+	if p.Restarted != "" {
+		words = append(words, fmt.Sprintf("restarted: the registry was restored after its log %s, and may have lost changes",
+			p.Restarted))
+	}
+	if p.ZoneStale {
+		words = append(words, "zoneStale: the root zone was not confirmed for over a day")
+	}
+	return words
+}
+
+// provingAtOnce is how many identifiers of a list are under way.
+const provingAtOnce = 16
+
+// Each is a listResolver. With keepGoing, it tries each identifier once, and an outage is its answer. Otherwise an outage
+// ends the list.
+func (p *Prover) Each(keepGoing bool) lists.Resolver {
+	retry := max(p.session.Retry, time.Second) // nodes limit the rate
+	if keepGoing {
+		retry = p.session.Retry
+	}
+	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
+		r, err := p.resolveIn(ctx, batch, it.ID, retry)
+		switch {
+		case ctx.Err() != nil, !keepGoing && cli.ExitCode(err) == cli.ExitUnavailable:
+			return lists.Answer{}, cmp.Or(ctx.Err(), err)
+		case err != nil:
+			return lists.RefusedLine(it.Text, err), nil
+		}
+		shown := recordOf(r)
+		shown.Proof = &r.Proof
+		return lists.Answer{ID: it.Text, Status: http.StatusOK, Record: r, Shown: &shown}, nil
+	}
+	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+		dids := make([]string, len(items))
+		for i, it := range items {
+			dids[i] = string(it.ID)
+		}
+		batch := p.Resolver.NewBatch(dids)
+		defer batch.Close()
+		return lists.InOrder(ctx, items, provingAtOnce,
+			func(ctx context.Context, it lists.Item) (lists.Answer, error) { return one(ctx, batch, it) }, report)
+	}
+}
+
+// recordOf returns a result in the form that is printed for people.
+func recordOf(r *resolver.Result) wire.Record {
+	return wire.Record{
+		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To,
+		Head: r.Head, Seq: r.Seq, Created: r.Created, Updated: r.Updated,
+		FinalAt: r.FinalAt, Record: r.Record, Strands: r.Strands, Organisation: r.Organisation, AccreditedUses: r.AccreditedUses,
+	}
+}

@@ -1,0 +1,107 @@
+package proving
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/resolver"
+)
+
+var ErrNoTrust = cli.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with " +
+	"--trust. For a trial, dcann trust > trust.txt takes the registry's own word")
+
+// Trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
+// with the proof of id. id can be empty. The error is errNoTrust if there is none of them.
+func Trust(s *cli.Session, id registry.ID) (wallet.Trusted, error) {
+	if s.TrustFile != "" {
+		return ReadTrust(s.TrustFile)
+	}
+	if s.Wallet == "" {
+		return wallet.Trusted{}, ErrNoTrust
+	}
+	t, err := ReadTrust(s.Wallet.TrustFile())
+	if errors.Is(err, fs.ErrNotExist) && id != "" {
+		_, pinned := s.Wallet.ProofFiles(id)
+		t, err = ReadTrust(pinned)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = ErrNoTrust
+	}
+	return t, err
+}
+
+// TrustText returns the file of --trust, or else the wallet's trust file, without parsing it.
+func TrustText(s *cli.Session) (text []byte, path string, err error) {
+	if path = s.TrustFile; path == "" && s.Wallet != "" {
+		path = s.Wallet.TrustFile()
+	}
+	if text, err = cli.ReadTrust(path); s.TrustFile == "" && errors.Is(err, fs.ErrNotExist) {
+		err = ErrNoTrust
+	}
+	return text, path, err
+}
+
+func ReadTrust(path string) (wallet.Trusted, error) {
+	text, err := cli.ReadTrust(path)
+	if err != nil {
+		return wallet.Trusted{}, err
+	}
+	trust, err := proof.ParseTrust(text)
+	if err != nil {
+		return wallet.Trusted{}, cli.Usagef("%s: %w", path, err)
+	}
+	return wallet.Trusted{Trust: trust, Text: text, From: path}, nil
+}
+
+// DemandedTrust returns what the user wants a bundle to be checked against: --trust, or else the root zone, or
+// else what trust finds for all records.
+func DemandedTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Trusted, error) {
+	if s.TrustFile == "" {
+		if t, err := zoneTrust(ctx, s, b); !errors.Is(err, cli.ErrNoZone) {
+			return t, err
+		}
+	}
+	t, err := Trust(s, "")
+	if errors.Is(err, ErrNoTrust) {
+		err = wallet.ErrNoTrust
+	}
+	return t, err
+}
+
+// zoneTrust returns what the root zone demands of a bundle. Its text also names the countries that the
+// passport has left, so that the bundle can be verified later without the zone.
+func zoneTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Trusted, error) {
+	z, signers, err := InZone(ctx, s, b.Country())
+	if err != nil {
+		return wallet.Trusted{}, err
+	}
+	t := wallet.Trusted{Trust: signers, Text: z.TrustFile(z.Find(b.Country())), From: "the root zone"}
+	named := map[registry.Country]bool{b.Country(): true}
+	for _, closing := range b.Record.Closings {
+		if donor := z.Find((&proof.Bundle{Log: closing.Log}).Country()); donor != nil && !named[donor.Code] {
+			named[donor.Code], t.Text = true, append(t.Text, donor.EverLines()...)
+		}
+	}
+	return t, nil
+}
+
+// InZone returns the root zone, and the signers of a country that it has not suspended. The error can be
+// cli.ErrNoZone.
+func InZone(ctx context.Context, s *cli.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
+	f, err := s.Zone.Follow(ctx, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer f.Close()
+	home, err := f.Registry(ctx, country)
+	if e, ok := errors.AsType[*resolver.Error](err); ok {
+		err = e.Refusal()
+	}
+	return f.Zone(), home.Signers, err
+}

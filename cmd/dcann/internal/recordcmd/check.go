@@ -1,0 +1,216 @@
+package recordcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// checker is one run of dcann passport check or dcann org check.
+type checker struct {
+	session *cli.Session
+	of      string // passport or org
+	id      registry.ID
+	accept  bool
+	mine    []string
+	hook    string
+	tryHook bool
+	grace   time.Duration
+
+	news *holder.Notice // nil if there are none
+}
+
+func NewCheckCommand(s *cli.Session, of string) *cobra.Command {
+	k := checker{session: s, of: of}
+	c := &cobra.Command{
+		Use:   "check DID",
+		Short: "compare what your wallet knows of a record with what is proved today",
+		Long: `Fetches and verifies the proof of a record, and compares it with the proof that your wallet
+directory kept at the last change or check. It finds operations that were made without this
+wallet, and a registry that has lost or rewritten what it proved. It needs no key. Run it from
+a timer with --hook: what a thief did can be undone for 72 hours only.
+
+The hook is a program, which no shell starts. It gets a subject and a message as its two
+arguments, the message also on standard input, and these variables: NOTICE_EVENT (changed,
+unchecked or test), NOTICE_ID, and NOTICE_UNDO_UNTIL if anything can be undone. It is run for
+a change that you have not confirmed, and for a check that fails. It is run again each day
+while that lasts, and at the next check if it has failed itself.
+
+Without a trust file (see dcann trust), the wallet takes the registry's word for its key
+at the first proof of each record, and demands the same key for that record from then on.
+
+The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
+		Example: fmt.Sprintf(`  dcann %s check did:dcann:xz:b…
+  dcann %[1]s check --hook notify-send did:dcann:xz:b…
+  dcann %[1]s check --mine b… did:dcann:xz:b…`, of),
+		Args: cli.Exactly("DID"),
+	}
+	f := c.Flags()
+	f.BoolVar(&k.accept, "accept", false, "all changes that the wallet does not know are yours: keep the new proof")
+	f.StringSliceVar(&k.mine, "mine", nil, "these `operations` were yours; any others stay news")
+	f.StringVar(&k.hook, "hook", "", "`program` that tells you of a change, or of checks that fail")
+	f.BoolVar(&k.tryHook, "try-hook", false, "also run the hook with a message for a test")
+	f.DurationVar(&k.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
+	s.Zone.Add(f)
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		if k.id, err = cli.ParseID(args[0]); err != nil {
+			return err
+		}
+		if s.Wallet == "" {
+			return cli.Usagef("there is no wallet directory to compare with: name one with --wallet")
+		}
+		if f.Changed("hook") || k.tryHook || f.Changed("grace") {
+			return k.checkAndTell(c.Context())
+		}
+		return k.check(c.Context())
+	}
+	return c
+}
+
+func (k *checker) check(ctx context.Context) error {
+	c, err := k.session.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	w := signing.Wallet(k.session)
+	t, err := w.Prove(ctx, c, k.id)
+	if err != nil {
+		return err
+	}
+	if t.Answer.Record(k.id).Status() == "" {
+		return registry.Errorf(registry.NotFound, "the log %s proves that %s does not exist", t.Answer.Origin, k.id)
+	}
+	if err := k.claim(&t); err != nil {
+		return err
+	}
+	v := render.ViewOfProof(t.Bundle, t.Answer)
+	switch {
+	case t.Kept.Proof == nil:
+		v.AddNotProved("that you made all its operations: this wallet had no proof to compare with, so read its history once")
+	case !t.News.Erasure && len(t.News.Operations) == 0:
+		v.AddProved("no operation stands that this wallet does not know")
+	default:
+		k.sayNews(ctx, c, t)
+	}
+	w.Say = nil // sayNews has said more
+	keep := w.KeepKnown
+	if k.accept {
+		keep, k.news = w.Accept, nil
+	}
+	if err := keep(t); err != nil {
+		return cli.ConfigError(err)
+	}
+	return k.session.Show(v, v.Write)
+}
+
+// claim notes the operations of --mine as the wallet's own, and takes them out of the news.
+func (k *checker) claim(t *wallet.Proved) error {
+	var all []registry.Accepted
+	if history := t.Answer.Record(k.id).History(); history != nil {
+		all = history.Operations()
+	}
+	for _, typed := range k.mine {
+		name, _ := input.OpID(typed)
+		named := func(o registry.Accepted) bool { return o.Operation.Name == name }
+		at := slices.IndexFunc(all, named)
+		if at < 0 {
+			return cli.Usagef("--mine %.80q: expected an operation of the record: see dcann %s history", typed, k.of)
+		}
+		if err := k.session.Wallet.NoteMade(all[at].Operation); err != nil {
+			return err
+		}
+		t.News.Operations = slices.DeleteFunc(t.News.Operations, named)
+	}
+	return nil
+}
+
+// sayNews tells of news in words, and keeps them for the hook.
+func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved) {
+	var inv *holder.Inventory
+	if t.News.Erasure {
+		k.session.Say("%s: new to this wallet: its erasure, which cannot be undone", k.id)
+	} else {
+		inv = signing.Inventory(ctx, k.session, c, t.Answer.Record(k.id).History(), publicStrands(t)...)
+		_ = signing.FetchGranted(ctx, k.session, c, inv, "") // fails only for --key
+	}
+	for _, o := range t.News.Operations {
+		op := o.Operation
+		k.session.Say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", k.id, op.Seq, op.Act, op.Name,
+			wire.Time(o.Time), op.Signer)
+		lines, _ := inv.Explain(o, k.session.Now())
+		for _, line := range lines {
+			k.session.Say("%s", line)
+		}
+	}
+	news := holder.NoticeOfNews(k.id, t.News, inv, k.session.Now(), k.claiming)
+	k.news = &news
+}
+
+func publicStrands(t wallet.Proved) (list []registry.Disclosure) {
+	for _, s := range t.Bundle.Strands {
+		if d, err := registry.ParseDisclosure(s.Disclosure); err == nil {
+			list = append(list, d)
+		}
+	}
+	return list
+}
+
+// claiming returns the command that says that operations were hers. It works in any directory, and without the
+// variables of a timer.
+func (k *checker) claiming(ops []string) string {
+	args := []string{k.of, "check", "--registry", k.session.Registry, "--wallet", cli.Absolute(string(k.session.Wallet))}
+	for _, name := range []string{"ca", "trust", "zone-root"} {
+		if path := k.session.Command.Flags().Lookup(name).Value.String(); path != "" {
+			args = append(args, "--"+name, cli.Absolute(path))
+		}
+	}
+	places, _ := k.session.Command.Flags().GetStringSlice("zone")
+	for _, place := range places {
+		if !strings.Contains(place, "://") {
+			place = cli.Absolute(place)
+		}
+		args = append(args, "--zone", place)
+	}
+	return cli.CommandLine(append(args, "--mine", strings.Join(ops, ","), string(k.id)))
+}
+
+// checkAndTell is check with a hook.
+func (k *checker) checkAndTell(ctx context.Context) error {
+	tell, err := k.findHook(ctx)
+	if err != nil {
+		return err
+	}
+	if k.tryHook {
+		if err := tell(holder.Notice{Event: holder.EventTest, Subject: "A test of your data passport's check",
+			Lines: []string{"This is how you are told of changes of " + string(k.id) + "."}}); err != nil {
+			return err
+		}
+	}
+	err = k.check(ctx)
+	m := holder.Monitor{Dir: k.session.Wallet, Record: k.id, Now: k.session.Now(), Grace: k.grace, Tell: tell}
+	switch {
+	case ctx.Err() != nil:
+		return err
+	case k.news != nil:
+		return errors.Join(err, m.Changed(*k.news))
+	case err != nil:
+		return errors.Join(err, m.Failed(err))
+	}
+	return m.Passed()
+}

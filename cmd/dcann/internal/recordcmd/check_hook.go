@@ -1,0 +1,62 @@
+package recordcmd
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+)
+
+const (
+	hookTimeout = 2 * time.Minute
+
+	// maxHookArgument is the most of a message that is passed as an argument, in bytes. Systems limit their length.
+	maxHookArgument = 16 << 10
+)
+
+// findHook returns the function that runs the program of --hook.
+func (k *checker) findHook(ctx context.Context) (func(holder.Notice) error, error) {
+	if k.hook == "" {
+		return nil, cli.Usagef("expected --hook with the program that tells you")
+	}
+	program, err := exec.LookPath(k.hook)
+	if err != nil {
+		return nil, cli.Usagef("--hook: %w: expected one program without arguments; put a command line into a script, "+
+			"and make that executable", err)
+	}
+	return func(n holder.Notice) error { return k.runHook(ctx, program, n) }, nil
+}
+
+// runHook passes a notice as data only. Names in it are chosen by others, so control characters are escaped.
+func (k *checker) runHook(ctx context.Context, program string, n holder.Notice) error {
+	var message strings.Builder
+	for _, line := range n.Lines {
+		_ = cli.PrintLine(&message, "%s", outbound.Redact(line))
+	}
+	argument := strings.TrimSpace(message.String())
+	if len(argument) > maxHookArgument {
+		argument = strings.ToValidUTF8(argument[:maxHookArgument], "") + "…"
+	}
+	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
+	defer cancel()
+	hook := exec.CommandContext(ctx, program, n.Subject, argument)
+	for name, value := range k.session.Env {
+		hook.Env = append(hook.Env, name+"="+value)
+	}
+	until := ""
+	if !n.UndoUntil.IsZero() {
+		until = n.UndoUntil.UTC().Format(time.RFC3339)
+	}
+	hook.Env = append(hook.Env, "NOTICE_EVENT="+n.Event, "NOTICE_ID="+string(k.id), "NOTICE_UNDO_UNTIL="+until)
+	hook.Stdin, hook.Stdout, hook.Stderr = strings.NewReader(message.String()), k.session.Stderr, k.session.Stderr
+	hook.WaitDelay = 5 * time.Second // a mailer may leave a child behind that holds the pipes
+	if err := hook.Run(); err != nil && (hook.ProcessState == nil || !hook.ProcessState.Success()) {
+		return fmt.Errorf("the hook %s has failed, so you were not told: %w", program, err)
+	}
+	return nil
+}

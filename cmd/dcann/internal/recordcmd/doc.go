@@ -1,0 +1,2 @@
+// Package recordcmd has the commands that passports and organisations share: history, check, deactivate and erase.
+package recordcmd

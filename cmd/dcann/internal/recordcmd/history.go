@@ -1,0 +1,78 @@
+package recordcmd
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// historyLine is an operation as dcann … history shows it: the registry's entry, with details from the replay
+// on this machine.
+type historyLine struct {
+	wire.HistoryEntry
+	Act    registry.Act  `json:"act"`
+	Signer jws.Multikey  `json:"signer"`
+	Undo   registry.OpID `json:"undo,omitzero"`
+
+	Changes []string `json:"changes"` // in words
+}
+
+func NewHistoryCommand(s *cli.Session, of string) *cobra.Command {
+	var keyFile string
+	c := &cobra.Command{
+		Use:   "history DID",
+		Short: "list and verify all operations of a record",
+		Long: `Lists every operation of a record, oldest first, undone ones too, and says in words what it
+has changed. Each signature and the whole chain, from the create whose hash is the identifier,
+are verified on this machine.`,
+		Example: fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
+		Args:    cli.Exactly("DID"),
+		RunE: func(c *cobra.Command, args []string) error {
+			id, err := cli.ParseID(args[0])
+			if err != nil {
+				return err
+			}
+			reg, err := s.Network().ClientThatReads(wire.Linearizable)
+			if err != nil {
+				return err
+			}
+			defer reg.Close()
+			history, entries, err := reg.Replay(c.Context(), id)
+			if err != nil {
+				return err
+			}
+			inv := signing.Inventory(c.Context(), s, reg, history)
+			if err := signing.FetchGranted(c.Context(), s, reg, inv, keyFile); err != nil {
+				return err
+			}
+			lines := make([]historyLine, len(entries))
+			for i, accepted := range history.Operations() {
+				op := accepted.Operation
+				lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.Did(op.Seq).Texts()}
+			}
+			return s.Show(lines, func(w io.Writer) {
+				for _, l := range lines {
+					note := ""
+					if l.Undone {
+						note = "  (undone)"
+					}
+					_ = cli.PrintLine(w, "%3d  %s  %-10s  %s  by %s%s", l.Seq, l.Time, l.Act, l.Op, l.Signer, note)
+					for _, change := range l.Changes {
+						_ = cli.PrintLine(w, "       %s", change)
+					}
+				}
+			})
+		},
+	}
+	if of == "passport" {
+		c.Flags().StringVar(&keyFile, "key", "", signing.SeeingKeyHelp)
+	}
+	return c
+}

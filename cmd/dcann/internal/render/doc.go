@@ -1,0 +1,2 @@
+// Package render prints records, proofs and tables for people.
+package render

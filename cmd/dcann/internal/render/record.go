@@ -1,0 +1,154 @@
+package render
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// FormatUse returns a use as --use takes it.
+func FormatUse(u registry.Purpose) string {
+	text := strings.ReplaceAll(strings.Join(u.Purpose, "+"), dpv.PurposePrefix, "") + ":" +
+		strings.ReplaceAll(strings.Join(u.Class, "+"), dpv.PersonalDataPrefix, "")
+	if u.Max == nil {
+		return text
+	}
+	if u.Max.Life != 0 {
+		text += ",life=" + u.Max.Life.String()
+	}
+	if !u.Max.Frequency.IsZero() {
+		text += ",frequency=" + u.Max.Frequency.String()
+	}
+	if u.Max.Retention != 0 {
+		text += ",retention=" + u.Max.Retention.String()
+	}
+	return text
+}
+
+// shownRecord is the part of a signed record that is shown to people. It is not verified. A wallet builds on
+// the verified history instead (client.Replay).
+type shownRecord struct {
+	Rotation []jws.Multikey `json:"rotation"`
+	Keys     []registry.Key `json:"keys"`
+	Strands  []struct{}     `json:"strands"`
+
+	Name         string              `json:"name"`
+	LEI          string              `json:"lei"`
+	Jurisdiction string              `json:"jurisdiction"`
+	Roles        []string            `json:"roles"`
+	Domain       string              `json:"domain"`
+	Endpoints    []registry.Endpoint `json:"endpoints"`
+	Uses         []registry.Purpose  `json:"uses"`
+}
+
+func Shown(r wire.Record) (s shownRecord) {
+	if len(r.Record) > 0 {
+		_ = wire.Decode(r.Record, &s) // unreadable parts are not shown
+	}
+	return s
+}
+
+func ShowRecord(ctx context.Context, s *cli.Session, arg string) error {
+	id, err := cli.ParseID(arg)
+	if err != nil {
+		return err
+	}
+	c, err := s.Network().Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	r, err := c.Record(ctx, id)
+	if err != nil {
+		return err
+	}
+	return s.Show(r, func(w io.Writer) { WriteRecord(w, r) })
+}
+
+func WriteRecord(w io.Writer, r wire.Record) {
+	_ = cli.PrintLine(w, "%s", r.ID)
+	line := func(name, format string, args ...any) {
+		_ = cli.PrintLine(w, "  %-10s %s", name, fmt.Sprintf(format, args...))
+	}
+	line("kind", "%s, %s", r.Kind, r.Status)
+	if r.To != "" {
+		line("moving", "to country %s", r.To)
+	}
+	if r.Proof != nil && r.Proof.Stale {
+		line("STALE", "as of %s: the resolver cannot reach its country", r.Proof.AsOf)
+	}
+	if r.Head == "" { // a proof of erasure says no more
+		return
+	}
+	line("head", "%s (operation %d)", r.Head, r.Seq)
+	line("created", "%s, changed %s", r.Created, r.Updated)
+	if r.FinalAt != 0 {
+		line("undoable", "by a stronger key until %s", r.FinalAt)
+	}
+	s := Shown(r)
+	if o := r.Organisation; o != nil {
+		line("status", "%s, epoch %d%s", o.Status, o.Epoch, After(", ", o.Reason))
+		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, After(", ", s.Domain), After(", LEI ", s.LEI))
+		line("roles", "%s", strings.Join(s.Roles, ", "))
+	}
+	for _, e := range s.Endpoints {
+		line("endpoint", "%s (%s)", e.URL, e.Protocol)
+	}
+	for i, u := range s.Uses {
+		standing := "not accredited"
+		if slices.ContainsFunc(r.AccreditedUses, u.Equal) {
+			standing = "accredited"
+		}
+		line(cli.First(i, "uses"), "%s (%s)", FormatUse(u), standing)
+	}
+	for i, k := range s.Rotation {
+		line(cli.First(i, "rotation"), "%d %s", i+1, k)
+	}
+	for i, k := range s.Keys {
+		retired := ""
+		if k.Retired != nil {
+			retired = ", retired"
+		}
+		line(cli.First(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, Uses(k.Use), retired)
+	}
+	if r.Kind == registry.Passport && r.Record != nil {
+		line("strands", "%d shown, among %d digests", len(r.Strands), len(s.Strands))
+	}
+	var rows [][]string
+	for _, strand := range r.Strands {
+		rows = append(rows, []string{"    " + strand.ID, LeadsTo(strand)}, []string{"", strings.Join(append(strand.Class, strand.Tags...), " ")})
+	}
+	cli.PrintNamed(w, 16, rows)
+}
+
+// LeadsTo returns the endpoints of a strand, or the reason why they are withheld.
+func LeadsTo(s wire.Strand) string {
+	if s.Withheld != "" {
+		return fmt.Sprintf("withheld: %s (provider %s)", s.Withheld, s.Provider)
+	}
+	return strings.Join(s.Endpoint, " ")
+}
+
+func OrganisationLine(r wire.Record) string {
+	s, status := Shown(r), registry.OrgStatus(r.Status)
+	if r.Organisation != nil {
+		status = r.Organisation.Status
+	}
+	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, status, s.Name, strings.Join(s.Roles, ","))
+}
+
+func Uses(list []registry.Use) string {
+	texts := make([]string, len(list))
+	for i, u := range list {
+		texts[i] = string(u)
+	}
+	return strings.Join(texts, ", ")
+}

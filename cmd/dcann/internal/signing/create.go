@@ -1,0 +1,79 @@
+package signing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Create signs and submits the create operation of record. It pads a passport with decoys. Without country it
+// uses the registry's country. An organisation without a jurisdiction gets the same country.
+func Create(ctx context.Context, session *cli.Session, record *registry.Record, rotate []string, keyFile, country string,
+	disclosures []registry.Disclosure) (client.Result, error) {
+	keys, strongest, err := session.Keyring().Rotation(rotate)
+	if err != nil {
+		return client.Result{}, err
+	}
+	record.Rotation = keys
+	switch {
+	case keyFile != "":
+		key, err := session.Keyring().Key(keyFile)
+		if err != nil {
+			return client.Result{}, err
+		}
+		strongest = &key
+	case strongest == nil:
+		return client.Result{}, cli.Usagef("no key to sign with: expected a key file in --rotation, or --key")
+	}
+	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
+		for _, s := range disclosures {
+			if err := CheckProvider(ctx, session, at, s.Strand.Provider); err != nil {
+				return wallet.Letter{}, err
+			}
+		}
+		d := wallet.Create(registry.Country(country), record)
+		if country == "" {
+			who, err := at.Registry(ctx)
+			if err != nil {
+				return wallet.Letter{}, err
+			}
+			d.Country = who.Country
+		}
+		if record.Kind == registry.Passport {
+			if err := d.Pad(at.Key, disclosures...); err != nil {
+				return wallet.Letter{}, err
+			}
+		} else if record.Jurisdiction == "" {
+			d.Record.Jurisdiction = d.Country
+		}
+		return at.Sign(d)
+	}
+	_, result, err := Write(ctx, session, Submission{Key: *strongest, Sign: sign})
+	return result, err
+}
+
+// CheckProvider asks the registry whether id is a provider. Nobody could accept a strand whose provider is
+// mistyped. It only warns, because a provider may register later, or in a country to which the registry cannot
+// refer (DESIGN 14).
+func CheckProvider(ctx context.Context, s *cli.Session, at Context, id registry.ID) error {
+	r, err := at.Record(ctx, id)
+	switch {
+	case registry.KindOf(err) == registry.Misdirected:
+		s.Say("provider %s is of another country: this registry does not know whether it exists, and cannot lead to it yet", id)
+	case registry.KindOf(err) == registry.NotFound:
+		s.Say("WARNING: --provider %s is not known to the registry, so the strand leads nowhere: "+
+			"see dcann org list --role provider", id)
+	case err != nil:
+		return fmt.Errorf("--provider: %w", err)
+	case !slices.Contains(render.Shown(r).Roles, string(registry.RoleProvider)):
+		s.Say("WARNING: --provider %s is no organisation with the role provider, so the strand leads nowhere: "+
+			"see dcann org list --role provider", id)
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package signing
+
+import (
+	"context"
+	"slices"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func UseRegistryOf(s *cli.Session, o holder.Owner) {
+	if !s.Command.Flags().Changed("registry") && o.Registry != "" {
+		s.Registry = o.Registry
+	}
+}
+
+const SeeingKeyHelp = "a rotation key, to which the registry shows the granted strands (default: one in your wallet directory)"
+
+// FetchGranted adds the granted strands to an inventory, by the key of --key or a rotation key in the wallet directory.
+// Only the failure of --key is an error.
+func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *holder.Inventory, keyFile string) error {
+	record := inv.History.InForce()
+	if record.Kind != registry.Passport {
+		return nil
+	}
+	if keyFile != "" {
+		key, err := s.Keyring().Key(keyFile)
+		if err != nil {
+			return err
+		}
+		return inv.Fetch(ctx, c, key.PrivateKey)
+	}
+	if key, ok := KeyAmong(s, record.Rotation); ok {
+		if err := inv.Fetch(ctx, c, key); err != nil {
+			s.Say("WARNING: the granted strands of your other devices are not known: %v", err)
+		}
+	}
+	return nil
+}
+
+// KeyAmong finds one of these keys in the wallet directory. It asks for no passphrase.
+func KeyAmong(s *cli.Session, rotation []jws.Multikey) (jws.PrivateKey, bool) {
+	names, _ := s.Wallet.Keys()
+	for _, name := range names {
+		if key, err := s.Wallet.Key(name); err == nil && slices.Contains(rotation, key.Public().Multikey()) {
+			return key, true
+		}
+	}
+	return jws.PrivateKey{}, false
+}
+
+// Inventory returns what this device knows of the strands of a record. It names providers as c does, unverified.
+func Inventory(ctx context.Context, s *cli.Session, c *client.Client, history *registry.Replay,
+	more ...registry.Disclosure) *holder.Inventory {
+	inv, err := holder.NewInventory(history, s.Wallet, more...)
+	if err != nil { // it must not stand in the way of a recovery
+		s.Say("WARNING: %v", err)
+	}
+	names := map[registry.ID]string{}
+	inv.Name = func(id registry.ID) string {
+		if names[id] == "" {
+			names[id] = nameAt(ctx, c, id)
+		}
+		return names[id]
+	}
+	return inv
+}
+
+// nameAt returns the name of an organisation, or else its identifier.
+func nameAt(ctx context.Context, c *client.Client, id registry.ID) string {
+	r, err := c.Record(ctx, id)
+	if next := c.Follow(err); next != nil {
+		r, err = next.Record(ctx, id)
+	}
+	if err != nil || render.Shown(r).Name == "" {
+		return string(id)
+	}
+	return render.Shown(r).Name
+}

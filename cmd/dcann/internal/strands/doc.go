@@ -1,0 +1,2 @@
+// Package strands has the flags that describe or name a strand.
+package strands

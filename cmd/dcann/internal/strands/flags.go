@@ -1,0 +1,65 @@
+package strands
+
+import (
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+)
+
+// Flags are the flags that describe a strand.
+type Flags struct {
+	id, Provider, path, Visibility string
+	Class, Tags                    []string
+}
+
+func (s *Flags) Add(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
+	f.StringVar(&s.Provider, "provider", "", "identifier of the vault provider")
+	f.StringVar(&s.path, "path", "", "where in the vault, such as s/8f3c")
+	s.AddDescription(c)
+}
+
+// AddDescription adds the flags that say what a strand holds, and who may know of it.
+func (s *Flags) AddDescription(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&s.Visibility, "visibility", string(registry.Granted), "public (needs --class), or granted: shown only with your permission")
+	f.StringSliceVar(&s.Class, "class", nil, "kinds of data, terms of "+dpv.PersonalDataPrefix+" (which may be left out)")
+	f.StringSliceVar(&s.Tags, "tag", nil, "words of your own, such as frequent-flyer")
+	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))
+}
+
+func (s *Flags) Given() bool { return s.id != "" || s.Provider != "" || s.path != "" }
+
+func (s *Flags) Disclosure() (registry.Disclosure, error) {
+	if s.id == "" || s.Provider == "" || s.path == "" {
+		return registry.Disclosure{}, cli.Usagef("a strand needs --id, --provider and --path")
+	}
+	strand := registry.Strand{
+		ID: s.id, Provider: registry.ID(s.Provider), Path: s.path,
+		Visibility: registry.Visibility(s.Visibility), Class: cli.Expand(dpv.PersonalDataPrefix, s.Class), Tags: s.Tags,
+	}
+	d, err := registry.NewDisclosure(strand)
+	if err != nil {
+		return d, cli.Usage(err)
+	}
+	return d, nil
+}
+
+// Which is how --id or --strand names a strand of a passport.
+type Which struct{ ID, Digest string }
+
+func (w *Which) Add(f *pflag.FlagSet) {
+	f.StringVar(&w.ID, "id", "", "name of the strand: a public one, or one that your wallet directory keeps")
+	f.StringVar(&w.Digest, "strand", "", "digest of the strand, instead of --id")
+}
+
+func (w *Which) Check() error {
+	if (w.ID == "") == (w.Digest == "") {
+		return cli.Usagef("name the strand either by --id or by its digest, --strand, not both")
+	}
+	return nil
+}

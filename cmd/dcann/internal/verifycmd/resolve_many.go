@@ -1,0 +1,93 @@
+package verifycmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists.Flags, resolve lists.Resolver, verified bool) error {
+	l, err := lists.Open(s, args, flags)
+	if err != nil {
+		return err
+	}
+	defer l.Close()
+	return lists.Run(ctx, s, l, flags.Out, lists.Job{
+		Answer: resolve, Task: fmt.Sprint(verified), Outcome: "resolved",
+		Columns: []string{"dcann_endpoints", "dcann_withheld", "dcann_grant_keys", "dcann_proved_as_of"},
+		Cells:   func(found lists.Answer) []string { return recordCells(found.Shown, verified) },
+		Lines:   func(found lists.Answer) []string { return recordLines(found.ID, found.Shown, verified) },
+	})
+}
+
+// believing returns the listResolver that asks a node in batches, and verifies nothing.
+func believing(c *client.Client) lists.Resolver {
+	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+		ids := make([]registry.ID, len(items))
+		for i, it := range items {
+			ids[i] = it.ID
+		}
+		return c.Resolve(ctx, ids, func(l wire.ResolveLine) error {
+			return report(lists.Answer{ID: l.ID, Status: l.Status, Record: l.Record, Problem: l.Problem, Shown: l.Record})
+		})
+	}
+}
+
+// recordLines returns a record as a part of a list. The proof of a record that is not verified is only a server's word.
+func recordLines(id string, r *wire.Record, verified bool) []string {
+	proved := ""
+	if p := r.Proof; verified {
+		proved = fmt.Sprintf(", proved as of %s with quorum %s%s", p.AsOf, p.Quorum, render.After(", restarted after ", p.Restarted))
+		if p.ZoneStale {
+			proved += ", zoneStale"
+		}
+	}
+	lines := []string{fmt.Sprintf("%s  %s %s%s", id, r.Status, r.Kind, proved)}
+	for _, s := range r.Strands {
+		lines = append(lines, fmt.Sprintf("  %-12s %s", s.ID, render.LeadsTo(s)))
+	}
+	return lines
+}
+
+// recordCells returns the cells that -o csv adds for a record. An organisation is active only if it is accredited.
+func recordCells(r *wire.Record, verified bool) []string {
+	status, content, asOf := string(r.Status), render.Shown(*r), ""
+	var endpoints, withheld, keys, details []string
+	for _, s := range r.Strands {
+		for _, url := range s.Endpoint {
+			endpoints = append(endpoints, s.ID+"="+url)
+		}
+		if s.Withheld != "" {
+			withheld = append(withheld, s.ID+"="+string(s.Withheld))
+		}
+	}
+	for _, e := range content.Endpoints {
+		endpoints = append(endpoints, e.URL)
+	}
+	for _, k := range content.Keys {
+		if k.Has(registry.UseGrant) && k.Retired == nil {
+			keys = append(keys, k.ID+"="+string(k.Key))
+		}
+	}
+	if o := r.Organisation; o != nil && r.Status == registry.Active {
+		status, details = string(o.Status), append(details, "organisation "+content.Name)
+	}
+	if r.To != "" {
+		details = append(details, "moves to country "+string(r.To))
+	}
+	if p := r.Proof; p != nil && p.Stale {
+		details = append(details, "stale, as of "+p.AsOf.String())
+	}
+	if verified {
+		asOf = r.Proof.AsOf.String()
+	}
+	return []string{status, strings.Join(endpoints, " "), strings.Join(withheld, " "), strings.Join(keys, " "), asOf,
+		strings.Join(details, ", ")}
+}

@@ -1,0 +1,74 @@
+package verifycmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+func NewTrustCommand(s *cli.Session) *cobra.Command {
+	var keyArg, origin string
+	c := &cobra.Command{
+		Use:   "trust [--key KEY --origin ORIGIN]",
+		Short: "print a trust file for the log of a registry",
+		Long: `Prints a trust file (C2SP tlog-policy) that names the key of a registry's log, and demands
+no witness. Proofs are checked against such a file: the one of --trust, or trust.txt in
+your wallet directory.
+
+Without flags, the registry is asked for its key. Compare that key with the one that the
+operator has published elsewhere. An operator makes the file from the checkpoint key itself.`,
+		Example: `  dcann trust > trust.txt
+  dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
+		Args: cli.Exactly(),
+	}
+	c.Flags().StringVar(&keyArg, "key", "", "the checkpoint key: a key file or a Multikey")
+	c.Flags().StringVar(&origin, "origin", "", "with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/EPOCH after a restore")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		key, err := logKey(c.Context(), s, keyArg, origin)
+		if err != nil {
+			return err
+		}
+		text, err := proof.TrustOnly(key)
+		if err != nil {
+			return cli.ConfigError(err)
+		}
+		return s.Show(map[string]string{"key": key, "trust": string(text)}, func(w io.Writer) { fmt.Fprint(w, cli.VisibleLines(string(text))) })
+	}
+	return c
+}
+
+// logKey returns the verifier key that the flags describe or, without them, the one that the registry states.
+func logKey(ctx context.Context, s *cli.Session, keyArg, origin string) (string, error) {
+	if (keyArg == "") != (origin == "") {
+		return "", cli.Usagef("dcann trust needs both --key and --origin, or neither")
+	}
+	if keyArg != "" {
+		text, _, err := s.Keyring().PublicKey(keyArg)
+		if err != nil {
+			return "", err
+		}
+		public, err := jws.ParseMultikey(string(text))
+		if err != nil {
+			return "", err
+		}
+		key, err := notary.VerifierKey(origin, public)
+		return key, cli.ConfigError(err)
+	}
+	c, err := s.Network().Client()
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	key, err := c.CheckpointKey(ctx)
+	if err == nil {
+		s.Say("this key is the registry's own word: compare it with the one that its operator has published")
+	}
+	return key, err
+}

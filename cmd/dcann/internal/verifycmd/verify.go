@@ -1,0 +1,195 @@
+package verifycmd
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func NewProveCommand(s *cli.Session) *cobra.Command {
+	var version string
+	c := &cobra.Command{
+		Use:   "prove DID",
+		Short: "fetch the proof of a record, for dcann verify",
+		Long: `Prints the bundle that proves what a record is, or that it does not exist. The bundle covers
+everything that the registry has acknowledged before the call. A long history has several
+pages, one a line. This command checks nothing: dcann verify does.`,
+		Example: `  dcann prove did:dcann:xz:b… > bundle.json
+  dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
+		Args: cli.Exactly("DID"),
+	}
+	c.Flags().StringVar(&version, "version", "", "an operation of the record: prove the record as that operation left it")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		id, err := cli.ParseID(args[0])
+		if err != nil {
+			return err
+		}
+		var q proof.Query
+		if c.Flags().Changed("version") {
+			if q.Version, err = registry.ParseOpID(version); err != nil {
+				return cli.Usagef("--version: %w", err)
+			}
+		}
+		reg, err := s.Network().ClientThatReads(wire.Linearizable)
+		if err != nil {
+			return err
+		}
+		defer reg.Close()
+		_, pages, err := reg.Bundle(c.Context(), id, q, true)
+		if err == nil {
+			_, err = s.Stdout.Write(pages)
+		}
+		return err
+	}
+	return c
+}
+
+func NewVerifyCommand(s *cli.Session) *cobra.Command {
+	var at string
+	c := &cobra.Command{
+		Use:   "verify BUNDLE…",
+		Short: "check proofs offline, and say what they prove and what not",
+		Long: `Checks bundles against a trust file (--trust, or see dcann trust), without asking anybody.
+A bundle comes from dcann prove, from GET /v1/records/DID/bundle, or from proofs/ in your
+wallet directory. BUNDLE - reads standard input.
+
+To prove where the strands of a passport lead, name the bundles of their providers first.
+
+A bundle that is older than 5 minutes is refused, because the record may have changed. With
+--at seal, an old one proves what was true at its time.
+
+The exit code is 0 if all bundles are good, and 1 if one is refused.`,
+		Example: `  dcann verify --trust trust.txt bundle.json
+  dcann verify --trust trust.txt vault.json alice.json
+  dcann verify --trust trust.txt --at seal last-year.json`,
+		Args: cobra.ArbitraryArgs,
+	}
+	c.Flags().StringVar(&at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
+	cli.Choices(c, "at", "now", "seal")
+	c.RunE = func(_ *cobra.Command, files []string) error {
+		switch {
+		case len(files) == 0:
+			return cli.Usagef("dcann verify expects the file of a bundle, or - for standard input: dcann prove DID fetches one")
+		case at != "now" && at != "seal":
+			return cli.Usagef("--at %q: expected now or seal", at)
+		}
+		var earlier []verified
+		var all []render.ProvedView
+		for _, file := range files {
+			v, err := verifyFile(s, file, earlier, at == "seal")
+			if err != nil {
+				return fmt.Errorf("%s: %w", file, err)
+			}
+			earlier, all = append(earlier, v), append(all, render.ViewOfProof(v.bundle, v.Answer))
+		}
+		return s.Show(all, func(w io.Writer) {
+			for _, v := range all {
+				v.Write(w)
+			}
+		})
+	}
+	return c
+}
+
+// verifyFile checks one bundle. It builds on what earlier bundles of the same command have proved.
+func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (verified, error) {
+	b, err := readBundle(s, file)
+	if err != nil {
+		return verified{}, err
+	}
+	var id registry.ID
+	if b.Record != nil {
+		id, _ = registry.ParseID(string(b.Record.ID))
+	}
+	trust, err := proving.Trust(s, id)
+	if err != nil {
+		return verified{}, err
+	}
+	sealed := b.Seal.Time.Time()
+	now := s.Now()
+	if atSeal && sealed.Before(now) {
+		now = sealed
+	}
+	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
+	if err != nil { // a bundle hides nothing if it only lacks what came after its seal
+		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
+		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
+	}
+	if err != nil && now.Sub(sealed) > proof.MaxAge {
+		err = fmt.Errorf("%w (--at seal checks an old bundle as of its own time)", err)
+	}
+	v := verified{answer, b}
+	for _, e := range earlier {
+		if err == nil {
+			err = checkAgreement(e, v)
+		}
+	}
+	return v, err
+}
+
+// verified is a bundle with what it proves.
+type verified struct {
+	*proof.Answer
+	bundle *proof.Bundle
+}
+
+// whole returns the record of which the bundle has the whole history, or "" if there is none.
+func (v verified) whole() registry.ID {
+	if r := v.bundle.Record; r != nil && r.From == 0 && (len(r.Entries) > 0 || v.Record(r.ID).History() == nil) {
+		return r.ID
+	}
+	return ""
+}
+
+// checkAgreement refuses two bundles that contradict each other, in whichever order they come.
+func checkAgreement(a, b verified) error {
+	if a.bundle.Seal.Time > b.bundle.Seal.Time {
+		a, b = b, a
+	}
+	if a.Origin == b.Origin && a.Size >= b.Size { // whether a longer log extends a shorter one, only tiles show
+		return b.Extends(a.Checkpoint, nil)
+	}
+	if id := a.whole(); id != "" && id == b.whole() {
+		return wallet.Compare(a.bundle, b.bundle)
+	}
+	return nil
+}
+
+func readBundle(s *cli.Session, file string) (_ *proof.Bundle, err error) {
+	var pages []byte
+	if file == "-" {
+		pages, err = s.ReadStdin(s.Command.Context(), "standard input", proof.MaxPagesBytes)
+	} else {
+		pages, err = cli.ReadText(file, proof.MaxPagesBytes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if plain, err := input.JSON(pages); err == nil { // otherwise the parser says what is wrong
+		pages = plain
+	}
+	return proof.ParsePages(pages)
+}
+
+func knownFrom(answers []verified) proof.Known {
+	return func(k merkle.Key) *proof.Subject {
+		for _, a := range slices.Backward(answers) {
+			if s := a.Subject(k); s != nil {
+				return s
+			}
+		}
+		return nil
+	}
+}

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+)
+
+// run executes one command line and returns its exit code. env has the form of os.Environ. Tests call run in
+// place of main.
+func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, env []string) int {
+	s := &cli.Session{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr, Env: map[string]string{}, Now: time.Now,
+		Version: buildVersion()}
+	for _, entry := range env {
+		if name, value, ok := strings.Cut(entry, "="); ok {
+			s.Env[name] = value
+		}
+	}
+	err := execute(ctx, s)
+	if err != nil {
+		cli.Explain(s, err)
+	}
+	if s.AtEnd != nil {
+		s.AtEnd()
+	}
+	return cli.ExitCode(err)
+}
+
+func execute(ctx context.Context, s *cli.Session) error {
+	root := newRootCommand(s)
+	root.SetArgs(s.Args)
+	if c, _, err := root.Find(s.Args); err == nil {
+		cli.TakeTyped(c)
+	}
+	c, err := root.ExecuteContextC(ctx)
+	if cli.ExitCode(err) == cli.ExitUsage {
+		err = cmp.Or(cli.WrongDashes(c, s.Args), err)
+	}
+	signing.CloseOutbox(s, err == nil)
+	return err
+}
+
+// again runs another command in this process, with this output and without the environment's settings. Its
+// messages are dropped, and its error is returned.
+func again(ctx context.Context, s *cli.Session, stdout io.Writer, args ...string) error {
+	return execute(ctx, &cli.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
+		Version: s.Version})
+}
