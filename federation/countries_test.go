@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -22,7 +23,7 @@ import (
 // public returns the first proposal of a zone that is no test network.
 func public(w *world, codes ...registry.Country) *board.Proposal {
 	p := w.founding()
-	p.Countries.Auditors = []federation.Cosigner{cosigner("auditor.example", rogue.NewKey())}
+	p.Countries.Auditors = []federation.Cosigner{cosigner("auditor.example", testkit.Key())}
 	p.Countries.Quorum = federation.Quorum{Witnesses: 2, Auditors: 1}
 	for _, code := range codes {
 		p.SetCountry(country(code), w.period(""))
@@ -35,7 +36,7 @@ func TestRulesForAZone(t *testing.T) {
 	w := newWorld(t)
 	type P = *board.Proposal
 	type C = *federation.Country
-	shared := rogue.NewKey()
+	shared := testkit.Key()
 	for want, change := range map[string]func(p P, de, fr C){
 		"the accreditation of country de already": func(_ P, de, fr C) { fr.Accreditation = de.Accreditation },
 		"the cosigner of country de already":      func(_ P, de, fr C) { de.Cosigner, fr.Cosigner = cosigner("a", shared), cosigner("b", shared) },

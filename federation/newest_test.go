@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -26,7 +27,7 @@ func (w *world) decide(edit func(*federation.Country)) {
 
 // rotateLog has the registry sign with a new key, which the board admits.
 func (w *world) rotateLog() {
-	w.registry.LogKey = rogue.NewKey()
+	w.registry.LogKey = testkit.Key()
 	w.decide(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: w.registry.Key()}) })
 }
 
@@ -54,7 +55,7 @@ func TestACheckpointKeyOfALaterZoneIsNoLie(t *testing.T) {
 	after(time.Second, true) // the budget is used up
 	after(5*time.Second, false)
 
-	w.registry.LogKey = rogue.NewKey()
+	w.registry.LogKey = testkit.Key()
 	for _, later := range []time.Duration{time.Minute, 0} { // the second time takes no refresh
 		w.refuses(failure(resolve(later)), resolver.Unverifiable, "a key of the trust file")
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
@@ -32,9 +32,9 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 			w.must(p.SetStatus("ee", w.period(federation.Left)))
 			w.must(p.SetStatus("de", w.period(federation.Left)))
 		}, []string{"fr cannot meet the quorum of 2 countries, since no country witnesses it"}},
-		"a witness's new key": {func(p P) { p.Countries.Find("fr").Cosigner = cosigner("fr.example/witness", rogue.NewKey()) },
+		"a witness's new key": {func(p P) { p.Countries.Find("fr").Cosigner = cosigner("fr.example/witness", testkit.Key()) },
 			[]string{"de cannot meet the quorum until a new witness", "ee cannot"}},
-		"another auditor in place of the first": {func(p P) { p.Countries.Auditors[0] = cosigner("other.example", rogue.NewKey()) },
+		"another auditor in place of the first": {func(p P) { p.Countries.Auditors[0] = cosigner("other.example", testkit.Key()) },
 			[]string{"no country can meet the quorum until a new auditor"}},
 	} {
 		p := board.Propose(base, w.now)

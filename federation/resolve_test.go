@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -158,7 +159,7 @@ func TestACompanyDemandsMoreThanTheZone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	under := func(log string) error {
-		text := "log " + log + "\nwitness own " + cosigner("shop.example", rogue.NewKey()).Key + "\nquorum own"
+		text := "log " + log + "\nwitness own " + cosigner("shop.example", testkit.Key()).Key + "\nquorum own"
 		return failure(w.resolving(resolver.Demanding(w.follower, rogue.Must(proof.ParseTrust([]byte(text)))))(0))
 	}
 	w.refuses(under(w.registry.Key()), resolver.Unreachable, `quorum "own"`)

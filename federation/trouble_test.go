@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 )
@@ -149,7 +150,7 @@ func TestAnyRotationOfTheOnlineKeyEndsHighVersions(t *testing.T) {
 	w.must(w.refresh())
 	restore()
 	for _, key := range []string{"new", "first"} { // the follower sees both roots at once
-		w.keys["new"], w.keys["first"] = rogue.NewKey(), first
+		w.keys["new"], w.keys["first"] = testkit.Key(), first
 		p := w.propose()
 		p.Board = board.Of(w.published())
 		w.keys["online"], p.Board.Online = w.keys[key], w.public(key)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/witness"
@@ -62,7 +63,7 @@ func (w *world) founding() *board.Proposal {
 
 func (w *world) public(name string) jws.Multikey {
 	if _, ok := w.keys[name]; !ok {
-		w.keys[name] = rogue.NewKey()
+		w.keys[name] = testkit.Key()
 	}
 	return w.keys[name].Public().Multikey()
 }
@@ -75,8 +76,8 @@ func country(code registry.Country) federation.Country {
 	host := string(code) + ".example"
 	return federation.Country{
 		Code: code, Operator: "Registry", Contact: "ops@" + host, Endpoints: []string{"https://" + host},
-		Logs:          []federation.Log{{Key: rogue.Must(notary.VerifierKey(proof.Origin(host, code, 0), rogue.NewKey().Public()))}},
-		Accreditation: []jws.Multikey{rogue.NewKey().Public().Multikey()}, Cosigner: cosigner(host+"/witness", rogue.NewKey()),
+		Logs:          []federation.Log{{Key: rogue.Must(notary.VerifierKey(proof.Origin(host, code, 0), testkit.Key().Public()))}},
+		Accreditation: []jws.Multikey{testkit.Key().Public().Multikey()}, Cosigner: cosigner(host+"/witness", testkit.Key()),
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -86,7 +87,7 @@ func (s *eventSource) read(res *http.Response) {
 func TestEventSourceGetsOverARestart(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
-	address := quietAddress(t) // nobody takes it during the restart
+	address := testkit.Address(t) // nobody takes it during the restart
 	n := runNode(t, func(c *Config) { c.Data, c.HTTP = data, address })
 	source := &eventSource{url: n.URL() + wire.PathEvents, reconnection: 3 * time.Second, events: make(chan string)}
 	ctx, stop := context.WithCancel(t.Context())
@@ -135,9 +136,8 @@ func TestEventSourceGetsOverARestart(t *testing.T) {
 	}
 	server := &http.Server{Handler: opening.publicHandler()}
 	go func() { _ = server.Serve(l) }()
-	for before := source.answers.Load(); source.answers.Load() < before+2 && len(ended) == 0; {
-		time.Sleep(time.Millisecond)
-	}
+	before := source.answers.Load()
+	testkit.Eventually(t, "two more answers", func() bool { return source.answers.Load() >= before+2 || len(ended) > 0 })
 	if err := server.Close(); err != nil {
 		t.Error(err)
 	}

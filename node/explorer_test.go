@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -8,28 +9,28 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/proof"
 )
 
 // explore returns a page of the explorer as soon as it has want.
 func (r *running) explore(t *testing.T, route, want string) (status int, page string) {
 	t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+	testkit.Until(t, func() error {
 		answer, err := http.Get(r.URL() + "/explorer" + route)
 		if err != nil {
 			t.Fatal(err)
 		}
 		text, _ := io.ReadAll(answer.Body)
 		answer.Body.Close()
-		if strings.Contains(string(text), want) {
-			return answer.StatusCode, string(text)
+		status, page = answer.StatusCode, string(text)
+		if !strings.Contains(page, want) {
+			return fmt.Errorf("%s: %d %s\nexpected %q", route, status, page, want)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("%s: %d %s\nexpected %q", route, answer.StatusCode, text, want)
-		}
-	}
+		return nil
+	})
+	return status, page
 }
 
 // The journeys of scripts/browser show the explorer with a root zone, witnesses and organisations.

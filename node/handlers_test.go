@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -31,9 +32,7 @@ func TestRunWaitsForHandlers(t *testing.T) {
 	if _, err := w.Write(bytes.Repeat([]byte("1\n"), 100)); err != nil {
 		t.Fatal(err)
 	}
-	for !n.busy() {
-		time.Sleep(time.Millisecond)
-	}
+	testkit.Eventually(t, "the request is being handled", func() bool { return n.busy() })
 	n.stop()
 	n.wait(t)
 	if n.busy() {

@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/peer"
@@ -184,10 +185,11 @@ func TestMetricsOfANodeAlone(t *testing.T) {
 		}
 		return got
 	}
-	got := gather()
-	for end := time.Now().Add(patience); got["dcann_raft_apply_lag_entries"] > 0 && time.Now().Before(end); got = gather() {
-		time.Sleep(time.Millisecond) // a seal is being applied
-	}
+	var got map[string]float64
+	testkit.Eventually(t, "the last seal is applied", func() bool {
+		got = gather()
+		return got["dcann_raft_apply_lag_entries"] <= 0
+	})
 	for name, want := range map[string]float64{
 		"dcann_node_ready": 1, "dcann_raft_leader": 1, "dcann_raft_leader_known": 1, "dcann_raft_voters": 1, "dcann_raft_nonvoters": 0,
 		"dcann_staleness_seconds": 0, "dcann_raft_apply_lag_entries": 0, "dcann_member_healthy": 1, "dcann_disk_low": 0, "dcann_state_level": state.MaxLevel,

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -27,7 +28,7 @@ import (
 )
 
 // patience bounds how long a test waits for something that must come.
-const patience = 90 * time.Second
+const patience = testkit.Patience
 
 // running is a node that answers, and how to stop it.
 type running struct {
@@ -115,10 +116,7 @@ func (r *running) client(t *testing.T) *client.Client {
 // newPassport returns an operation that creates a passport with a new key.
 func newPassport(t *testing.T) *registry.Operation {
 	t.Helper()
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.Key()
 	op, err := registry.Content{
 		Act: registry.Create, Country: DefaultDevCountry, Iat: time.Now().Unix(),
 		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)},

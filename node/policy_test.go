@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -15,10 +16,7 @@ import (
 // signedPolicy writes a policy for country into a file and returns both.
 func signedPolicy(t *testing.T, country registry.Country) (path string, p *registry.Policy) {
 	t.Helper()
-	key, err := jws.GenerateKey(jws.ES256)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.KeyOf(jws.ES256)
 	policy := registry.DefaultPolicy(country)
 	policy.Accreditation, policy.Iat = []jws.Multikey{key.Public().Multikey()}, 1_795_000_000
 	signed, err := policy.Sign(key)

@@ -3,35 +3,15 @@ package node
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"net"
-	"runtime"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/peer"
 )
-
-// quietAddress returns a free address that stays free until a node uses it. The system gives such a port to
-// no outgoing connection. On Linux, the host is a random loopback address, on which no other program listens.
-func quietAddress(t *testing.T) string {
-	t.Helper()
-	host := "127.0.0.1"
-	if runtime.GOOS == "linux" {
-		host = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-	}
-	for range 1000 {
-		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(20000))
-		if l, err := net.Listen("tcp", address); err == nil {
-			l.Close()
-			return address
-		}
-	}
-	t.Fatal("no free port")
-	return ""
-}
 
 // runNodes runs a registry of three nodes. It calls prepare with each node before the node runs.
 func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
@@ -40,7 +20,7 @@ func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 	policy, _ := signedPolicy(t, DefaultDevCountry)
 	var members []calls.Peer
 	for i := range 3 {
-		members = append(members, calls.Peer{Name: fmt.Sprintf("n%d", i+1), Address: quietAddress(t)})
+		members = append(members, calls.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.Address(t)})
 	}
 	for _, m := range members {
 		nodes = append(nodes, launch(t, func(c *Config) {
@@ -83,17 +63,16 @@ func TestSilentStrangersPreventNoElection(t *testing.T) {
 	role := func(n *running) string { return n.current.Load().cluster.Status().Role }
 	leads := func(n *running) bool { return role(n) == "leader" }
 	var leader int
-	for leader = -1; leader < 0; time.Sleep(10 * time.Millisecond) {
+	testkit.Eventually(t, "a leader", func() bool {
 		leader = slices.IndexFunc(nodes, leads)
-	}
+		return leader >= 0
+	})
 	others := slices.Delete(slices.Clone(nodes), leader, leader+1)
 	for _, n := range others {
 		crowd(t, n.mesh.Addr(), 2*n.descriptors.strangers())
 	}
 	for _, n := range others {
-		for _, gaveWay := n.mesh.Strangers(); gaveWay == 0; _, gaveWay = n.mesh.Strangers() {
-			time.Sleep(10 * time.Millisecond)
-		}
+		testkit.Eventually(t, "a stranger gives way", func() bool { _, gaveWay := n.mesh.Strangers(); return gaveWay > 0 })
 	}
 	_ = nodes[leader].mesh.Close() // the other nodes no longer hear from the leader
 	c := others[0].client(t)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -39,13 +40,13 @@ func key(tb testing.TB, name string) testKey {
 	tb.Helper()
 	var k testKey
 	var err error
-	seed := sha256.Sum256([]byte("dcann test key " + name))
+	seed := testkit.Seed(name)
 	if strings.HasPrefix(name, "p256") {
-		k.p256, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), seed[:])
+		k.p256, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), seed)
 		check(tb, err)
 		k.public, err = jws.NewPublicKey(&k.p256.PublicKey)
 	} else {
-		k.ed = ed25519.NewKeyFromSeed(seed[:])
+		k.ed = ed25519.NewKeyFromSeed(seed)
 		k.public, err = jws.NewPublicKey(k.ed.Public())
 	}
 	check(tb, err)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -27,7 +28,7 @@ func (w *world) list() (dids []string) {
 	w.options.Now = func() time.Time { return now.Add(time.Duration(w.ahead.Load())) }
 	w.restart()
 	for i := range 10 {
-		key := registry.Key{ID: fmt.Sprint("grant-", i), Key: rogue.NewKey().Public().Multikey(),
+		key := registry.Key{ID: fmt.Sprint("grant-", i), Key: testkit.Key().Public().Multikey(),
 			Use: []registry.Use{registry.UseGrant}}
 		dids = append(dids, string(w.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/notary"
@@ -28,10 +29,10 @@ import (
 // witnessedNode runs a real node with two real witnesses in this process. It returns a trust file that
 // demands both.
 func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditation jws.PrivateKey) {
-	key, quiet, data := rogue.NewKey(), slog.New(slog.DiscardHandler), b.TempDir()
+	key, quiet, data := testkit.Key(), slog.New(slog.DiscardHandler), b.TempDir()
 	trustFile = fmt.Appendf(nil, "log %s\n", rogue.Must(notary.VerifierKey("localhost/xz", key.Public())))
 	for _, name := range []string{"one", "two"} {
-		cosigner := rogue.Must(witness.NewCosigner(name+".example", rogue.NewKey()))
+		cosigner := rogue.Must(witness.NewCosigner(name+".example", testkit.Key()))
 		config := witness.Config{Data: b.TempDir(), Trust: rogue.Must(proof.ParseLogs(trustFile)), Cosigner: cosigner, Now: time.Now,
 			Log: quiet}
 		server := httptest.NewServer(rogue.Must(witness.Open(config)).Handler())
@@ -55,9 +56,9 @@ func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditat
 // (cold), and from the cache (warm).
 func BenchmarkResolve(b *testing.B) {
 	trustFile, c, accreditation := witnessedNode(b)
-	ctx, key, now := b.Context(), rogue.NewKey(), time.Now().Unix()
+	ctx, key, now := b.Context(), testkit.Key(), time.Now().Unix()
 	submit := func(object string) registry.ID { return rogue.Must(c.Submit(ctx, []byte(object))).ID }
-	owner := rogue.NewKey()
+	owner := testkit.Key()
 	vault := submit(string(rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: now,
 		Record: &registry.Record{
 			Kind: registry.Organisation, Name: "Vault", Jurisdiction: rogue.Country, Roles: []registry.Role{registry.RoleProvider},

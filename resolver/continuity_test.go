@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -112,7 +113,7 @@ func TestANewKeyIsNoNewLog(t *testing.T) {
 		w.Grow(1)
 		w.publish()
 		w.resolves(w.Alice)
-		other.LogKey = rogue.NewKey()
+		other.LogKey = testkit.Key()
 		other.Grow(5)
 		w.node.Show(other.Seal())
 		w.trustFile = "log " + other.Key() + "\nquorum none"

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -16,14 +17,14 @@ import (
 
 // UsualPassport has two rotation keys, a key for grants, and one strand among eight digests.
 func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosure) {
-	key := rogue.NewKey()
+	key := testkit.Key()
 	d := rogue.Must(registry.NewDisclosure(registry.Strand{
 		ID: "purchases", Provider: provider, Path: "s/" + rand.Text()[:8], Visibility: registry.Public, Class: []string{"https://w3id.org/dpv/pd#Interest"},
 	}))
 	return rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(),
 		Record: &registry.Record{
-			Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey(), rogue.NewKey().Public().Multikey()},
-			Keys:    []registry.Key{{ID: "grant-1", Key: rogue.NewKey().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
+			Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey(), testkit.Key().Public().Multikey()},
+			Keys:    []registry.Key{{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
 			Strands: registry.PadStrands([]registry.Digest{d.Digest}),
 		}}.Sign(key, d)), d
 }

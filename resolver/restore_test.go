@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -111,7 +112,7 @@ func TestNoBundleShowsWhatARestoreHasUndone(t *testing.T) {
 
 // proveRemoval lets the resolver remember a second policy, which has replaced the registry's key now.
 func (w *world) proveRemoval() {
-	history, key := new(proof.History), rogue.NewKey()
+	history, key := new(proof.History), testkit.Key()
 	for i, keys := range [][]jws.Multikey{w.Accreditation(), {key.Public().Multikey()}} {
 		p := registry.DefaultPolicy(rogue.Country)
 		p.Version, p.Accreditation, p.Iat = uint64(i+1), keys, time.Now().Unix()
@@ -143,8 +144,8 @@ func TestARestoreBringsNoRemovedKeyBack(t *testing.T) {
 
 func TestRemovedKeysCountUntilThePolicyHasCaughtUp(t *testing.T) {
 	t.Parallel()
-	s, signer := newStore(NewMemory(0)).shelves(rogue.Country, nil), rogue.NewKey()
-	key := func() jws.Multikey { return rogue.NewKey().Public().Multikey() }
+	s, signer := newStore(NewMemory(0)).shelves(rogue.Country, nil), testkit.Key()
+	key := func() jws.Multikey { return testkit.Key().Public().Multikey() }
 	first, stolen, next, successor := key(), key(), key(), key()
 	for i, step := range []struct {
 		held     []jws.Multikey // one key for each policy

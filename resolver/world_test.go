@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
@@ -106,7 +107,7 @@ func (w *world) failsWith(q Query, id registry.ID, kind Kind, text string) *Erro
 
 // addWitness adds a witness to the trust file, and returns it with its server.
 func (w *world) addWitness(name string) (*witness.Cosigner, *rogue.Node) {
-	c, n := rogue.Must(witness.NewCosigner(name+".example", rogue.NewKey())), newNode(w.T)
+	c, n := rogue.Must(witness.NewCosigner(name+".example", testkit.Key())), newNode(w.T)
 	w.trustFile = fmt.Sprintf("witness %s %s %s\n%s", name, c.Key(), n.URL, w.trustFile)
 	n.Fail(registry.NotFound)
 	w.restart()

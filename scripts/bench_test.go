@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
@@ -35,7 +37,7 @@ func TestBenchmarkTools(t *testing.T) {
 	ids := filepath.Join(t.TempDir(), "ids")
 	bench := func(args ...string) (r loadReport) {
 		t.Helper()
-		out := script(t, "", nil, binary(t), append([]string{"--registry", url, "-o", "json", "bench"}, args...)...)
+		out := script(t, "", nil, testkit.Binary(t), append([]string{"--registry", url, "-o", "json", "bench"}, args...)...)
 		if err := json.Unmarshal([]byte(out), &r); err != nil {
 			t.Fatalf("bench %s printed %q: %v", strings.Join(args, " "), out, err)
 		}
@@ -79,7 +81,7 @@ func TestBenchmarkTools(t *testing.T) {
 		t.Errorf("write: %d of 70 operations were taken", r.Requests)
 	}
 	sample := filepath.Join(t.TempDir(), "created.http")
-	script(t, "", nil, binary(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
+	script(t, "", nil, testkit.Binary(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
 	checkReference(t, url, all[0], sample)
 }
 
@@ -164,23 +166,23 @@ func TestBenchmarkToolsOfThree(t *testing.T) {
 	args := []string{"cluster", "init", "--dir", dir, "--country", "xz"}
 	names, urls := []string{"n1", "n2", "n3"}, map[string]string{}
 	for _, name := range names {
-		http := quietAddress(t)
+		http := testkit.Address(t)
 		urls[name] = "http://" + http
-		args = append(args, "--node", name+"="+quietAddress(t)+","+http)
+		args = append(args, "--node", name+"="+testkit.Address(t)+","+http)
 	}
-	script(t, "", nil, binary(t), args...)
+	script(t, "", nil, testkit.Binary(t), args...)
 	nodes := map[string]*exec.Cmd{}
 	for _, name := range names {
 		nodes[name] = startMember(t, filepath.Join(dir, name, "node.yaml"))
 	}
 	leader := awaitLeader(t, dir, names)
 	for _, name := range names { // a node may learn later than the leader that it is healthy
-		script(t, "", nil, binary(t), "--registry", urls[name], "bench", "first")
+		script(t, "", nil, testkit.Binary(t), "--registry", urls[name], "bench", "first")
 	}
 	all := strings.Join([]string{urls["n1"], urls["n2"], urls["n3"]}, ",")
 	bench := func(report any, args ...string) {
 		t.Helper()
-		out := script(t, "", nil, binary(t), append([]string{"--registry", urls[leader], "-o", "json", "bench"}, args...)...)
+		out := script(t, "", nil, testkit.Binary(t), append([]string{"--registry", urls[leader], "-o", "json", "bench"}, args...)...)
 		if err := json.Unmarshal([]byte(out), report); err != nil {
 			t.Fatalf("bench %s printed %q: %v", strings.Join(args, " "), out, err)
 		}
@@ -249,7 +251,7 @@ func journal(url string) (entries int) {
 func startMember(t *testing.T, config string) *exec.Cmd {
 	t.Helper()
 	var log bytes.Buffer
-	cmd := exec.Command(binary(t), "serve", "--config", config)
+	cmd := exec.Command(testkit.Binary(t), "serve", "--config", config)
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -265,10 +267,9 @@ func startMember(t *testing.T, config string) *exec.Cmd {
 }
 
 // awaitLeader waits until all nodes are healthy members, and returns the leader.
-func awaitLeader(t *testing.T, dir string, names []string) string {
+func awaitLeader(t *testing.T, dir string, names []string) (leader string) {
 	t.Helper()
-	deadline := time.Now().Add(operatorsPatience)
-	for {
+	testkit.Within(t, operatorsPatience, func() error {
 		o, err := fleet.Overview(t.Context(), filepath.Join(dir, names[0], "data"))
 		healthy := 0
 		for _, n := range o.Nodes {
@@ -276,14 +277,13 @@ func awaitLeader(t *testing.T, dir string, names []string) string {
 				healthy++
 			}
 		}
-		if err == nil && o.Leader != "" && healthy == len(names) {
-			return o.Leader
+		if err != nil || o.Leader == "" || healthy != len(names) {
+			return fmt.Errorf("no healthy cluster: %+v, %v", o, err)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("no healthy cluster: %+v, %v", o, err)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+		leader = o.Leader
+		return nil
+	})
+	return leader
 }
 
 func get(t *testing.T, url string) (http.Header, string) {

@@ -5,10 +5,8 @@ import (
 	"crypto/ed25519"
 	"crypto/hkdf"
 	"crypto/sha256"
-	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
-	"encoding/pem"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,8 +16,8 @@ import (
 	bip39 "github.com/blinklabs-io/go-bip39"
 	"rsc.io/qr"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 // TestJavaScriptClientHoldsAPassport compares the client's sheets, QR codes and derived keys with Go's, and has it
@@ -29,7 +27,7 @@ func TestJavaScriptClientHoldsAPassport(t *testing.T) {
 	needNode(t)
 	url, _ := startNode(t)
 	dir := t.TempDir()
-	script(t, dir, nil, binary(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")
+	script(t, dir, nil, testkit.Binary(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")
 	sheet, err := os.ReadFile(filepath.Join(dir, "sheet.txt"))
 	if err != nil {
 		t.Fatal(err)
@@ -77,12 +75,7 @@ func passkeyVector(t *testing.T) map[string]string {
 	}
 	for _, use := range []string{"rotation", "grant", "auth"} {
 		seed, _ := hkdf.Key(sha256.New, bytes.Repeat([]byte{7}, 32), []byte("dcann-wallet-v1"), use, ed25519.SeedSize)
-		der, _ := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed))
-		key, err := jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		vector[use] = string(key.Public().Multikey())
+		vector[use] = string(testkit.SeededKey(seed).Public().Multikey())
 	}
 	format, err := os.ReadFile("../registry/FORMAT.md")
 	if err != nil {

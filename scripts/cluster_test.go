@@ -5,8 +5,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -18,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
 )
 
@@ -93,28 +92,6 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 	}
 }
 
-// basePort returns a base port for which all ports of the nodes are free.
-func basePort(t *testing.T) int {
-	t.Helper()
-	for range 1000 {
-		base := 10000 + rand.IntN(20000)
-		free := true
-		for _, offset := range []int{1, 2, 3, 4, 101, 102, 103, 104} {
-			l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", base+offset))
-			if err != nil {
-				free = false
-				break
-			}
-			l.Close()
-		}
-		if free {
-			return base
-		}
-	}
-	t.Fatal("no free ports")
-	return 0
-}
-
 // TestClusterScript starts the cluster as a reader of docs/running.md does, stops it, and finds all data again in
 // the next run.
 func TestClusterScript(t *testing.T) {
@@ -124,8 +101,8 @@ func TestClusterScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	copyFile(t, binary(t), filepath.Join(dir, "bin", "dcann")) // the script builds it only if it is missing
-	port := basePort(t)
+	copyFile(t, testkit.Binary(t), filepath.Join(dir, "bin", "dcann")) // the script builds it only if it is missing
+	port := testkit.BasePort(t, 1, 2, 3, 4, 101, 102, 103, 104)
 	r := runCluster(t, dir, port)
 	for name, url := range r.urls {
 		if status := statusOf(t, url+"/readyz"); status != http.StatusOK {
@@ -139,13 +116,9 @@ func TestClusterScript(t *testing.T) {
 	key := filepath.Join(dir, "alice.pem")
 	script(t, "", nil, dcann, "key", "new", "--out", key)
 	id := strings.TrimSpace(script(t, "", nil, dcann, "--registry", r.urls["n2"], "passport", "create", "--rotation", key))
-	deadline := time.Now().Add(90 * time.Second)
-	for statusOf(t, r.urls["r1"]+"/v1/records/"+id) != http.StatusOK {
-		if time.Now().After(deadline) {
-			t.Fatal("the replica does not get what was written")
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+	testkit.Eventually(t, "the replica has what was written", func() bool {
+		return statusOf(t, r.urls["r1"]+"/v1/records/"+id) == http.StatusOK
+	})
 	status := script(t, "", nil, dcann, "cluster", "status", "--config", filepath.Join(dir, "cluster", "n3", "node.yaml"))
 	if !regexp.MustCompile(`(?m)^r1 .* replica `).MatchString(status) {
 		t.Errorf("no replica among the members:\n%s", status)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -87,7 +88,7 @@ func (d *desk) elsewhere(settings, name string) {
 	for line := range strings.Lines(string(text)) {
 		if !strings.HasPrefix(line, "  - ") { // all but the list of the other nodes
 			for _, address := range []string{"127.0.0.1:740" + number, "127.0.0.1:750" + number} {
-				line = strings.ReplaceAll(line, d.here(address), quietAddress(d.t))
+				line = strings.ReplaceAll(line, d.here(address), testkit.Address(d.t))
 			}
 		}
 		lines = append(lines, line)

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // TestInteropGate lets oauth4webapi, jose and curl be a company at a real gate, with a real node and a real wallet. Then
@@ -25,7 +26,7 @@ func TestInteropGate(t *testing.T) {
 		"DCANN_PROOF_WAIT=2m", "DCANN_RETRY=2m"}
 	dcann := func(words string, more ...string) string {
 		t.Helper()
-		return strings.TrimSpace(script(t, dir, env, binary(t), append(strings.Fields(words), more...)...))
+		return strings.TrimSpace(script(t, dir, env, testkit.Binary(t), append(strings.Fields(words), more...)...))
 	}
 	save := func(name, text string) {
 		t.Helper()
@@ -36,13 +37,13 @@ func TestInteropGate(t *testing.T) {
 	for _, key := range []string{"owner.pem", "ed.pem", "es.pem --alg ES256", "gate.pem --alg ES256"} {
 		dcann("key new --out " + key)
 	}
-	address := strings.Replace(quietAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	address := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 	// The issuer has a path, which moves the metadata (RFC 8414, section 3.1).
 	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint",
 		"http://"+address+"/v1/")
 	shop := dcann("org create --rotation owner.pem --sign-key ed=ed.pem,es=es.pem --name Shop --role recipient " +
 		"--domain shop.example --use Marketing:Interest --use Verification:Name+AgeRange+PhysicalAddress+BankAccount")
-	domain := strings.Replace(quietAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	domain := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 	bank := dcann("org create --rotation owner.pem --sign-key ed.pem --name Bank --role attestor --domain", domain)
 	for _, id := range []string{vault, shop, bank} {
 		dcann("org status --status active --accreditation-key", filepath.Join(data, "accreditation.pem"), id)
@@ -55,7 +56,7 @@ func TestInteropGate(t *testing.T) {
 	dcann("vault add likes --class Interest --provider", vault)
 	dcann("vault put likes likes.txt")
 
-	t.Log(script(t, modules, env, "node", "oauth.mjs", binary(t), node, shop,
+	t.Log(script(t, modules, env, "node", "oauth.mjs", testkit.Binary(t), node, shop,
 		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
 
 	link := dcann("request --key es.pem --purpose Marketing --class Interest --life P1D --redirect-uri https://shop.example/",
@@ -68,14 +69,14 @@ func TestInteropGate(t *testing.T) {
 	}
 
 	key := filepath.Join(dir, "ed.pem")
-	t.Log(script(t, modules, env, "node", "links.mjs", binary(t), node, bank, domain, key, shop, key))
+	t.Log(script(t, modules, env, "node", "links.mjs", testkit.Binary(t), node, bank, domain, key, shop, key))
 }
 
 // startGate runs dcann gate in dir until the test ends.
 func startGate(t *testing.T, dir string, env []string, flags ...string) {
 	t.Helper()
 	var log bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), binary(t), append([]string{"gate", "--data", "gate", "--admin", "off",
+	cmd := exec.CommandContext(t.Context(), testkit.Binary(t), append([]string{"gate", "--data", "gate", "--admin", "off",
 		"--min-free", "1MiB", "--ready-file", "gate.ready"}, flags...)...)
 	cmd.Dir, cmd.Env, cmd.Stderr, cmd.WaitDelay = dir, append(os.Environ(), env...), &log, operatorsPatience
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -92,16 +93,13 @@ func startGate(t *testing.T, dir string, env []string, flags ...string) {
 			t.Logf("the gate says:\n%s", &log)
 		}
 	})
-	for deadline := time.After(operatorsPatience); ; {
-		if _, err := os.Stat(filepath.Join(dir, "gate.ready")); err == nil {
-			return
-		}
+	testkit.Within(t, operatorsPatience, func() error {
 		select {
 		case <-ended:
 			t.Fatal("the gate ended before it was ready")
-		case <-deadline:
-			t.Fatal("the gate does not get ready")
-		case <-time.After(20 * time.Millisecond):
+		default:
 		}
-	}
+		_, err := os.Stat(filepath.Join(dir, "gate.ready"))
+		return err
+	})
 }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // TestInterop runs independent programs for DIDs, JSON-LD, JOSE, server-sent events and OpenAPI against a
@@ -22,7 +24,7 @@ func TestInterop(t *testing.T) {
 	t.Parallel()
 	needNode(t)
 	modules := installModules(t)
-	t.Log(script(t, modules, nil, "node", "tuf.mjs", binary(t)))
+	t.Log(script(t, modules, nil, "node", "tuf.mjs", testkit.Binary(t)))
 	url, data := startNode(t)
 
 	var made struct {
@@ -38,7 +40,7 @@ func TestInterop(t *testing.T) {
 	}
 
 	// The registry shows the endpoint of an active provider only. The clients below need it to see services.
-	script(t, "", nil, binary(t), "--registry", url, "org", "status",
+	script(t, "", nil, testkit.Binary(t), "--registry", url, "org", "status",
 		"--accreditation-key", filepath.Join(data, "accreditation.pem"), "--status", "active", made.Provider)
 	ids := []string{made.Provider}
 	for _, p := range made.Passports {
@@ -62,7 +64,7 @@ func TestTessera(t *testing.T) {
 	tesseraIsCosigned(t, tessera)
 	url, data := startNode(t)
 	dcann := func(args ...string) string {
-		return script(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, binary(t), args...)
+		return script(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, testkit.Binary(t), args...)
 	}
 	key := strings.Fields(dcann("trust"))[1]
 	first := script(t, "", nil, tessera, url, key)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 var (
@@ -105,10 +107,10 @@ func typePage(t *testing.T, text string) {
 		commands.WriteString("export DCANN_REGISTRY=${DCANN_REGISTRY:-http://" + defaultAddress + "}\n")
 		commands.WriteString(b[1] + "echo '" + endOfBlock + "'\n")
 	}
-	bin := filepath.Dir(binary(t))
+	installed := t.TempDir() // go install must not replace the program that other tests are running
 	printed := script(t, "..", []string{
-		"PATH=" + bin + ":" + os.Getenv("PATH"),
-		"GOBIN=" + bin,
+		"PATH=" + installed + ":" + filepath.Dir(testkit.Binary(t)) + ":" + os.Getenv("PATH"),
+		"GOBIN=" + installed,
 		"TMPDIR=" + t.TempDir(),
 		"XDG_DATA_HOME=" + t.TempDir(),
 		"DCANN_PROOF_WAIT=2m",
@@ -133,9 +135,9 @@ func withQuietAddresses(t *testing.T, commands string) string {
 		host, port, _ := strings.Cut(address, ":")
 		named := strings.Contains(commands, "localhost:"+port) // then only the port can differ
 		if quiet[port] == "" && named {
-			quiet[port] = quietAddressOn(t, "127.0.0.1")
+			quiet[port] = testkit.AddressOn(t, "127.0.0.1")
 		} else if quiet[port] == "" {
-			quiet[port] = quietAddress(t)
+			quiet[port] = testkit.Address(t)
 		}
 		if named {
 			return strings.Replace(quiet[port], "127.0.0.1", host, 1)

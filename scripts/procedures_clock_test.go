@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // procedureClock tries what the runbook says about wrong clocks. All nodes' clocks are set 9 minutes
@@ -15,11 +17,7 @@ import (
 // operations are accepted all the time.
 func procedureClock(t *testing.T) {
 	d := newDesk(t)
-	program, err := built.chaos()
-	if err != nil {
-		t.Fatal(err)
-	}
-	copyFile(t, program, d.dcann)
+	copyFile(t, testkit.Binary(t, "chaos"), d.dcann)
 	file := filepath.Join(d.dir, "clock")
 	d.env = []string{"DCANN_CHAOS_CLOCK=" + file}
 	set := func(seconds string) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -16,9 +17,7 @@ import (
 
 // newcomer returns the create operation of a new passport of country xa, and its key.
 func newcomer() (op *registry.Operation, key jws.PrivateKey, err error) {
-	if key, err = jws.GenerateKey(jws.Ed25519); err != nil {
-		return nil, key, err
-	}
+	key = testkit.Key()
 	op, err = registry.Content{
 		Act: registry.Create, Country: "xa", Iat: time.Now().Unix(),
 		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)},
@@ -93,12 +92,12 @@ func (w *writer) acknowledged() []registry.ID {
 // more waits until n more writes are acknowledged.
 func (w *writer) more(n int) {
 	w.t.Helper()
-	begin, deadline := len(w.acknowledged()), time.Now().Add(operatorsPatience)
-	for len(w.acknowledged()) < begin+n {
-		if time.Now().After(deadline) {
-			w.t.Fatalf("writing does not go on: %v", w.err)
-		}
-		time.Sleep(5 * time.Millisecond)
+	begin := len(w.acknowledged())
+	err := testkit.Poll(context.Background(), operatorsPatience, testkit.Condition("more writes", func() bool {
+		return len(w.acknowledged()) >= begin+n
+	}))
+	if err != nil {
+		w.t.Fatalf("%v: writing does not go on: %v", err, w.err)
 	}
 }
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/state"
-	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
 func procedureFounding(t *testing.T) {
@@ -146,7 +146,7 @@ func procedureRollingRestart(t *testing.T) {
 func procedureRollingUpgrade(t *testing.T) {
 	const release = "v9.9.9"
 	d := found(t)
-	if err := fleet.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
+	if err := testkit.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
 		t.Fatal(err)
 	}
 	w := d.write("7401", "7402", "7403")

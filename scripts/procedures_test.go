@@ -5,20 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
@@ -61,7 +59,7 @@ func newDesk(t *testing.T) *desk {
 		}
 	})
 	d := &desk{t: t, dir: dir, dcann: filepath.Join(dir, "bin", "dcann"), address: map[string]string{}, nodes: map[string]*served{}}
-	copyFile(t, binary(t), d.dcann)
+	copyFile(t, testkit.Binary(t), d.dcann)
 	return d
 }
 
@@ -94,36 +92,6 @@ func copyFile(t *testing.T, from, to string) {
 	}
 }
 
-// given holds the addresses that quietAddress has returned in this process.
-var given sync.Map
-
-// quietAddress returns a free address that other programs hardly ever take, so that a restarted node finds it
-// free again. The system does not use these ports for outgoing connections. On Linux the loopback address is
-// random, too.
-func quietAddress(t *testing.T) string {
-	t.Helper()
-	if runtime.GOOS != "linux" {
-		return quietAddressOn(t, "127.0.0.1")
-	}
-	return quietAddressOn(t, fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
-}
-
-func quietAddressOn(t *testing.T, host string) string {
-	t.Helper()
-	for range 1000 {
-		address := fmt.Sprintf("%s:%d", host, 10000+rand.IntN(20000))
-		if _, taken := given.LoadOrStore(address, true); taken {
-			continue
-		}
-		if l, err := net.Listen("tcp", address); err == nil {
-			l.Close()
-			return address
-		}
-	}
-	t.Fatal("no free port")
-	return ""
-}
-
 var guidePort = regexp.MustCompile(`127\.0\.0\.1:7[45]\d\d`)
 
 // here replaces the addresses of the guide in text by free ones. The same address always gets the same
@@ -131,7 +99,7 @@ var guidePort = regexp.MustCompile(`127\.0\.0\.1:7[45]\d\d`)
 func (d *desk) here(text string) string {
 	return guidePort.ReplaceAllStringFunc(text, func(address string) string {
 		if d.address[address] == "" {
-			d.address[address] = quietAddress(d.t)
+			d.address[address] = testkit.Address(d.t)
 		}
 		return d.address[address]
 	})
@@ -261,13 +229,7 @@ func (d *desk) kill(name string) {
 
 func (d *desk) await(what string, ok func() bool) {
 	d.t.Helper()
-	deadline := time.Now().Add(operatorsPatience)
-	for !ok() {
-		if time.Now().After(deadline) {
-			d.t.Fatalf("%s: it did not come in %s", what, operatorsPatience)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
+	testkit.Within(d.t, operatorsPatience, testkit.Condition(what, ok))
 }
 
 // overview returns what the operator's address of a node such as D/n1 says of the registry. It starts no

@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
 // nextRelease builds a release that knows one more level and two new members of a record. Motto belongs to
@@ -65,7 +65,7 @@ func nextRelease(t *testing.T) (program string) {
 	// The change is in package registry, so everything above it is compiled again. Without optimisation that
 	// takes two thirds of the time.
 	const quickly = "-gcflags=github.com/dcann/dcann/...=-N -l"
-	if err := fleet.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
+	if err := testkit.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
 		t.Fatal(err)
 	}
 	return program

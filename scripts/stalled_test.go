@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -24,10 +25,8 @@ const stalledPatience = 3 * time.Minute
 
 func await(ctx context.Context, t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(stalledPatience); !ok(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) || ctx.Err() != nil {
-			t.Fatalf("%s: it did not come in %v, or in the time that all tests have", what, stalledPatience)
-		}
+	if err := testkit.Poll(ctx, stalledPatience, testkit.Condition(what, ok)); err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -56,7 +55,7 @@ func realNodes(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 			t.Error(err)
 		}
 	})
-	if err := fleet.Build(ctx, binary, "chaos"); err != nil {
+	if err := testkit.Build(ctx, binary, "chaos"); err != nil {
 		t.Fatal(err)
 	}
 	f, err := fleet.New(ctx, fleet.Config{Binary: binary, Dir: dir, Disks: true, Env: env, Log: slog.New(slog.DiscardHandler)})

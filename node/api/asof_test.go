@@ -15,6 +15,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -213,7 +214,7 @@ func TestOverTheLimitOnALaggingNode(t *testing.T) {
 	})
 	f.passport() // uses up the limit
 	draft := func() *registry.Operation {
-		k := newKey(t)
+		k := testkit.Key()
 		p := &party{f: f, rotation: []jws.PrivateKey{k}}
 		p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 		return p.sign(nil)
@@ -252,7 +253,7 @@ func TestUnavailableSaysWhen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	acceptance, err := registry.AcceptanceContent{Iss: p.id, Sub: p.id, Strand: registry.PadStrands(nil)[0], Accepted: new(bool), Iat: time.Now().Unix()}.Sign(newKey(t), "sign-1")
+	acceptance, err := registry.AcceptanceContent{Iss: p.id, Sub: p.id, Strand: registry.PadStrands(nil)[0], Accepted: new(bool), Iat: time.Now().Unix()}.Sign(testkit.Key(), "sign-1")
 	if err != nil {
 		t.Fatal(err)
 	}

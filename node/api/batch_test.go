@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -120,7 +121,7 @@ func TestOperationBatch(t *testing.T) {
 	const width = 40
 	parties := make([]*party, width)
 	for i := range parties {
-		k, k2 := newKey(t), newKey(t)
+		k, k2 := testkit.Key(), testkit.Key()
 		parties[i] = &party{f: f, rotation: []jws.PrivateKey{k, k2}}
 		parties[i].record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey(), k2.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 	}

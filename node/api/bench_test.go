@@ -19,6 +19,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -228,9 +229,9 @@ func population(f *fixture, n int) []registry.ID {
 }
 
 func draft(f *fixture, provider *party) *registry.Operation {
-	p := &party{f: f, rotation: []jws.PrivateKey{newKey(f)}}
+	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key()}}
 	p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.rotation[0].Public().Multikey()},
-		Keys: []registry.Key{{ID: "grant-1", Key: newKey(f).Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}}
+		Keys: []registry.Key{{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}}
 	d, err := registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: provider.id, Path: "s/8f3c", Visibility: registry.Public, Class: []string{dpvClass}})
 	if err != nil {
 		f.Fatal(err)

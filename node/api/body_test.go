@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -86,7 +87,7 @@ func TestHalfBatchesCloseNothing(t *testing.T) {
 				go func() { _, _ = io.WriteString(w, c.part) }()
 			}
 		}
-		eventually(t, "the beginnings", func() bool { return c.of.Used() == int64(addresses*c.share) })
+		testkit.Eventually(t, "the beginnings", func() bool { return c.of.Used() == int64(addresses*c.share) })
 		f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 	}
 }
@@ -111,7 +112,7 @@ func TestSlowBodies(t *testing.T) {
 				continue // the other bodies are too small for this
 			}
 			var a answer
-			eventually(t, c.what+", "+path+": an answer", func() bool {
+			testkit.Eventually(t, c.what+", "+path+": an answer", func() bool {
 				a = c.on.drip(path, contentType, c.piece)
 				return a.Response != nil // nil: this client ran too late to read it before the connection was cut
 			})
@@ -121,5 +122,5 @@ func TestSlowBodies(t *testing.T) {
 			a.conforms(t)
 		}
 	}
-	eventually(t, "the places", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
+	testkit.Eventually(t, "the places", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -38,7 +39,9 @@ func TestSharesOfAnAddress(t *testing.T) {
 	refused(f.get(wire.PathEvents, header, one))
 	f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, other).want(t, http.StatusOK)
 	last.cancel()
-	eventually(t, "the place of a stream that ended", func() bool { return running(f.limits.streams) < wire.MaxStreamsPerAddress })
+	testkit.Eventually(t, "the place of a stream that ended", func() bool {
+		return running(f.limits.streams) < wire.MaxStreamsPerAddress
+	})
 	f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, one).want(t, http.StatusOK)
 
 	for _, c := range []struct {
@@ -56,7 +59,7 @@ func TestSharesOfAnAddress(t *testing.T) {
 			w, answered := f.begun(c.path, c.contentType, one)
 			open, answers = append(open, w), append(answers, answered)
 		}
-		eventually(t, "the places of "+c.path, func() bool { return running(c.of) == c.most })
+		testkit.Eventually(t, "the places of "+c.path, func() bool { return running(c.of) == c.most })
 		refused(post(one))
 		post(other).want(t, http.StatusOK)
 		for _, w := range open {
@@ -68,7 +71,7 @@ func TestSharesOfAnAddress(t *testing.T) {
 				t.Errorf("%s: the answer is %+v", c.path, a)
 			}
 		}
-		eventually(t, "the end of "+c.path, func() bool { return running(c.of) == 0 })
+		testkit.Eventually(t, "the end of "+c.path, func() bool { return running(c.of) == 0 })
 		post(one).want(t, http.StatusOK)
 	}
 	metrics := string(f.get(wire.PathMetrics).body)
@@ -115,11 +118,11 @@ func TestAnnouncedBodies(t *testing.T) {
 	f := newServer(t, setting{})
 	p, _ := f.passport()
 	w, answered := f.begun(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
-	eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
+	testkit.Eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
 	free := taken(f.parsing)
 	_, _ = w.Write(p.sign(nil).Bytes())
 	w.Close()
-	eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
+	testkit.Eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
 	free()
 	if a := <-answered; a.Response == nil || a.StatusCode != http.StatusCreated {
 		t.Errorf("the answer is %+v", a)

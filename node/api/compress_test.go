@@ -13,6 +13,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -92,7 +93,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 			}
 		}
 	}
-	eventually(t, "all memory given back", func() bool { return f.limits.memory.Used() == 0 })
+	testkit.Eventually(t, "all memory given back", func() bool { return f.limits.memory.Used() == 0 })
 
 	// Go's client asks for gzip on its own.
 	c, err := client.New(f.url, client.Options{})

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -125,7 +126,7 @@ func (d driven) apply(t *testing.T, proposals ...state.Proposal) {
 func (d driven) establish(t *testing.T) {
 	t.Helper()
 	policy := registry.DefaultPolicy(country)
-	accreditation := newKey(t)
+	accreditation := testkit.Key()
 	policy.Accreditation, policy.Iat = []jws.Multikey{accreditation.Public().Multikey()}, time.Now().Unix()
 	signed, err := policy.Sign(accreditation)
 	if err != nil {
@@ -144,7 +145,7 @@ func (d driven) establish(t *testing.T) {
 
 func (d driven) create(t *testing.T) {
 	t.Helper()
-	k := newKey(t)
+	k := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}}.Sign(k)
 	if err != nil {

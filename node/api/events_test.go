@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -308,7 +309,9 @@ func TestEventStreamsAreBounded(t *testing.T) {
 	w := f.followEvents(wire.PathEvents)
 	f.get(wire.PathEvents).problem(t, registry.Unavailable)
 	w.cancel()
-	eventually(t, "the place of a stream that ended", func() bool { return f.get(wire.EventsPath(wire.Cursor{}, 0, false)).StatusCode == 200 })
+	testkit.Eventually(t, "the place of a stream that ended", func() bool {
+		return f.get(wire.EventsPath(wire.Cursor{}, 0, false)).StatusCode == 200
+	})
 }
 
 // passports creates many passports without strands.
@@ -324,7 +327,7 @@ func (f *fixture) passports(many int) {
 // newPassport returns an operation that creates a passport without strands.
 func (f *fixture) newPassport() *registry.Operation {
 	f.Helper()
-	k := newKey(f)
+	k := testkit.Key()
 	p := &party{f: f, rotation: []jws.PrivateKey{k}}
 	p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 	return p.sign(nil)
@@ -370,10 +373,10 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 		running.Go(func() { f.Handler().ServeHTTP(forgetful{http.Header{}, &lines}, r) })
 	}
 	all := streams * int64(told)
-	eventually(t, "all streams have told all events", func() bool { return lines.Load() == all })
+	testkit.Eventually(t, "all streams have told all events", func() bool { return lines.Load() == all })
 	held := 0
 	defer func() { t.Logf("an idle stream holds %d bytes", held) }()
-	eventually(t, "the streams hold less than 12 KiB each", func() bool {
+	testkit.Eventually(t, "the streams hold less than 12 KiB each", func() bool {
 		held = (heap() - before) / streams
 		return held < 12<<10
 	})
@@ -427,7 +430,7 @@ func TestSlowReader(t *testing.T) {
 	if _, err := io.ReadFull(res.Body, make([]byte, 10)); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the end of the request of a reader that stopped", func() bool {
+	testkit.Eventually(t, "the end of the request of a reader that stopped", func() bool {
 		return strings.Contains(string(f.get(wire.PathMetrics).body), `dcann_http_requests_total{route="/v1/resolve",status="200"} 1`)
 	})
 	if n, err := io.Copy(io.Discard, res.Body); err == nil {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -73,7 +74,7 @@ func newServer(t testing.TB, with setting) *fixture {
 			t.Errorf("close: %v", err)
 		}
 	})
-	f := &fixture{TB: t, store: store, cluster: cl, accreditation: newKey(t), log: new(syncBuffer)}
+	f := &fixture{TB: t, store: store, cluster: cl, accreditation: testkit.Key(), log: new(syncBuffer)}
 	f.establish(with.policy)
 
 	config := Config{Version: "test", Heartbeat: 50 * time.Millisecond}
@@ -235,15 +236,6 @@ func decode(t testing.TB, body []byte, v any) {
 	}
 }
 
-func newKey(t testing.TB) jws.PrivateKey {
-	t.Helper()
-	k, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return k
-}
-
 // party is a wallet or an organisation. It signs operations, and remembers its head.
 type party struct {
 	f        *fixture
@@ -304,8 +296,8 @@ const dpvClass = "https://w3id.org/dpv/pd#Interest"
 // passport creates a passport with one strand at each of the providers: strand-1, strand-2, …
 func (f *fixture) passport(providers ...*party) (*party, []registry.Disclosure) {
 	f.Helper()
-	p := &party{f: f, rotation: []jws.PrivateKey{newKey(f), newKey(f)}, signer: newKey(f)}
-	auth := newKey(f)
+	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key(), testkit.Key()}, signer: testkit.Key()}
+	auth := testkit.Key()
 	p.record = registry.Record{
 		Kind:     registry.Passport,
 		Rotation: []jws.Multikey{p.rotation[0].Public().Multikey(), p.rotation[1].Public().Multikey()},
@@ -342,7 +334,7 @@ func (f *fixture) provider(endpoints ...string) *party {
 // organisation creates a provider whose status is pending.
 func (f *fixture) organisation(name string, endpoints ...string) *party {
 	f.Helper()
-	p := &party{f: f, rotation: []jws.PrivateKey{newKey(f)}, signer: newKey(f)}
+	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key()}, signer: testkit.Key()}
 	p.record = registry.Record{
 		Kind: registry.Organisation, Name: name, Jurisdiction: country, Roles: []registry.Role{registry.RoleProvider},
 		Rotation: []jws.Multikey{p.rotation[0].Public().Multikey()},
@@ -409,14 +401,4 @@ func (b *syncBuffer) String() string {
 }
 
 // patience is the longest time that a test waits for something that must happen.
-const patience = 90 * time.Second
-
-// eventually waits until ok returns true, because of what another goroutine does.
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
-}
+const patience = testkit.Patience

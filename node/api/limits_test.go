@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -60,7 +61,7 @@ func TestRequestLimit(t *testing.T) {
 		from("192.0.2.1").want(t, 200)
 	}
 	var a answer
-	eventually(t, "the limit", func() bool { // a second without processor time allows one more request
+	testkit.Eventually(t, "the limit", func() bool { // a second without processor time allows one more request
 		a = from("192.0.2.1")
 		return a.StatusCode != http.StatusOK
 	})
@@ -102,7 +103,7 @@ func TestCreationLimit(t *testing.T) {
 	decode(t, created.body, &h)
 	again := []byte(h.Operations[0].Operation)
 	draft := func(change func(*registry.Content)) []byte {
-		k := newKey(t)
+		k := testkit.Key()
 		p := &party{f: f, rotation: []jws.PrivateKey{k}}
 		p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 		return p.sign(change).Bytes()
@@ -150,7 +151,7 @@ func TestOverTheLimitTheLeaderJudgesTheDate(t *testing.T) {
 		{"too old", -skew - 2*clockDoubt, true, registry.Invalid},
 		{"too new", skew + 2*clockDoubt, true, registry.Invalid},
 	} {
-		k := newKey(t)
+		k := testkit.Key()
 		p := &party{f: f, rotation: []jws.PrivateKey{k}}
 		p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 		raw := p.sign(func(c *registry.Content) { c.Iat += int64(tt.off / time.Second) }).Bytes()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -17,7 +18,7 @@ import (
 // trust waits until the whole journal is published, and returns a trust in the key that the registry states.
 func (f *fixture) trust() *proof.Trust {
 	f.Helper()
-	eventually(f, "the journal is published", func() bool {
+	testkit.Eventually(f, "the journal is published", func() bool {
 		p := f.store.Log().Published()
 		return p != nil && uint64(p.Size) == f.store.NextPosition()
 	})
@@ -45,7 +46,7 @@ func (f *fixture) proved(trust *proof.Trust, path string, known proof.Known) *pr
 }
 
 func publishing(t testing.TB) *fixture {
-	return newServer(t, setting{signer: newKey(t), api: func(c *Config) { c.SealWait = patience }})
+	return newServer(t, setting{signer: testkit.Key(), api: func(c *Config) { c.SealWait = patience }})
 }
 
 func TestBundles(t *testing.T) {
@@ -102,7 +103,7 @@ func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
 	f.proved(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
 	var asked sync.WaitGroup
 	asked.Go(func() { f.proved(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
-	eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
+	testkit.Eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
 	<-f.paging
 	asked.Wait()
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -85,7 +86,7 @@ func TestPagesEndInBytes(t *testing.T) {
 func TestScansEnd(t *testing.T) {
 	t.Parallel()
 	f := newServer(t, setting{})
-	key := newKey(t)
+	key := testkit.Key()
 	var body []byte
 	for i := range pageLook + 1 {
 		op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
@@ -197,7 +198,7 @@ func TestUnreadAnswers(t *testing.T) {
 		return n
 	}
 	var first net.Conn
-	eventually(t, "an answer to begin", func() bool { // a refusal is sent whole, so it is never given up
+	testkit.Eventually(t, "an answer to begin", func() bool { // a refusal is sent whole, so it is never given up
 		first = f.unread(path, "192.0.2.1")
 		_ = first.SetReadDeadline(time.Now().Add(patience))
 		status := make([]byte, len("HTTP/1.1 200"))
@@ -207,12 +208,12 @@ func TestUnreadAnswers(t *testing.T) {
 	for range 40 {
 		f.unread(path, "192.0.2.1")
 	}
-	eventually(t, "the share of an address to be used up", func() bool { return refusals() > 0 })
+	testkit.Eventually(t, "the share of an address to be used up", func() bool { return refusals() > 0 })
 	if held := heldBy(b, "192.0.2.1"); held > memory/4 {
 		t.Errorf("an address holds %d bytes of %d", held, memory)
 	}
 	ask := func(from string) (a answer) { // on a busy machine a page may wait for its turn for too long: 503
-		eventually(t, "a page for "+from, func() bool {
+		testkit.Eventually(t, "a page for "+from, func() bool {
 			a = f.get(path, "X-Forwarded-For", from)
 			return a.StatusCode != http.StatusServiceUnavailable
 		})
@@ -226,7 +227,7 @@ func TestUnreadAnswers(t *testing.T) {
 	}
 	ask("198.51.100.1").want(t, http.StatusOK)
 
-	eventually(t, "the answers to be given up", func() bool { return b.Used() == 0 })
+	testkit.Eventually(t, "the answers to be given up", func() bool { return b.Used() == 0 })
 	_ = first.SetReadDeadline(time.Now().Add(patience))
 	if n, err := io.Copy(io.Discard, first); errors.Is(err, os.ErrDeadlineExceeded) || n >= wire.MaxPageBytes {
 		t.Errorf("an answer that was not read for long: %d bytes came, then %v", n, err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -223,7 +224,7 @@ func TestErasedIsGone(t *testing.T) {
 	first := holder.head
 	holder.deactivate()
 	erase := holder.sign(func(c *registry.Content) { c.Act = registry.Erase })
-	eventually(t, "the end of the time in which the deactivation can be undone", func() bool {
+	testkit.Eventually(t, "the end of the time in which the deactivation can be undone", func() bool {
 		return f.post(wire.PathOperations, wire.TypeOperation, erase.Bytes()).StatusCode < 300
 	})
 	holder.head = erase.Name
@@ -245,7 +246,7 @@ func TestVersions(t *testing.T) {
 	first := holder.head
 	path := wire.PathIdentifiers + string(holder.id)
 	created := resolved(t, f.get(path)).DocumentMetadata.Created
-	second := newKey(t)
+	second := testkit.Key()
 	holder.update(func(r *registry.Record) { r.Keys[0].Key = second.Public().Multikey() })
 
 	old := resolved(t, f.get(path+"?versionId="+string(first)).want(t, 200))

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -67,7 +68,7 @@ func newBorder(t *testing.T, misses int) *border {
 	t.Parallel()
 	b, lines := new(border), "quorum none\n"
 	for code, place := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
-		key := rogue.NewKey()
+		key := testkit.Key()
 		lines += "log " + rogue.Must(notary.VerifierKey("registry.example/"+string(code), key.Public())) + "\n"
 		*place = newServer(t, setting{signer: key,
 			policy: func(p *registry.Policy) { p.Country, p.RecoveryWindow = code, 1 },
@@ -147,7 +148,7 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	path := wire.RecordPath(alice.id)
 	warm := func() {
 		b.failure.Store(resolver.Kind(""))
-		eventually(t, "the rendered answer is kept", func() bool {
+		testkit.Eventually(t, "the rendered answer is kept", func() bool {
 			b.ask(t, path).want(t, http.StatusOK)
 			_, kept := b.resolver.cached(alice.id, asRecord, false)
 			return kept

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -117,7 +118,7 @@ func TestAStreamGoesPastSeals(t *testing.T) {
 		t.Error("the stream has not asked for what comes after the last seal")
 	}
 	beats := 0
-	eventually(t, "heartbeats", func() bool {
+	testkit.Eventually(t, "heartbeats", func() bool {
 		d.seal(t, 1)
 		select {
 		case <-w.lines:

@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -74,7 +75,7 @@ func TestWorkTakesTurns(t *testing.T) {
 			_, _ = io.Copy(io.Discard, res.Body)
 			answered <- res.StatusCode
 		}()
-		eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
+		testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
 		for range 10 { // long enough to be answered if it did not wait
 			f.get(wire.RecordPath(p.id)).want(t, http.StatusOK)
 		}
@@ -87,7 +88,7 @@ func TestWorkTakesTurns(t *testing.T) {
 		if status := <-answered; status != c.status {
 			t.Errorf("%s %s: status %d, expected %d", c.method, c.path, status, c.status)
 		}
-		eventually(t, "the end of the request", func() bool { return f.limits.memory.Used() == 0 })
+		testkit.Eventually(t, "the end of the request", func() bool { return f.limits.memory.Used() == 0 })
 	}
 }
 
@@ -131,7 +132,7 @@ func TestPagesWaitTenSeconds(t *testing.T) {
 // places to other batches.
 func TestLinesOfOneBatch(t *testing.T) {
 	t.Parallel()
-	key := newKey(t)
+	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}}.Sign(key)
 	if err != nil {
@@ -191,10 +192,10 @@ func TestPagesOfAnAddress(t *testing.T) {
 		go ask(one)
 	}
 	waiting := func(n int64) func() bool { return func() bool { return f.limits.pages.Used() == n } }
-	eventually(t, "the pages of one", waiting(wire.MaxPagesPerAddress))
+	testkit.Eventually(t, "the pages of one", waiting(wire.MaxPagesPerAddress))
 	f.get(wire.PathOrganisations, header, one).problem(t, registry.Quota)
 	go ask(other)
-	eventually(t, "the page of another", waiting(wire.MaxPagesPerAddress+1))
+	testkit.Eventually(t, "the page of another", waiting(wire.MaxPagesPerAddress+1))
 	free()
 	for range wire.MaxPagesPerAddress + 1 {
 		if status := <-answered; status != http.StatusOK {

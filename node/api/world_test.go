@@ -11,6 +11,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -44,7 +45,7 @@ func newWorld(t *testing.T, c *contract) *world {
 		policy: func(p *registry.Policy) { p.RecoveryWindow = 1 },
 		raft:   func(c Cluster) Cluster { return impatient{c} },
 		api:    func(c *Config) { c.StreamLife, c.SealWait = time.Millisecond, time.Millisecond },
-		signer: newKey(t),
+		signer: testkit.Key(),
 	})
 	w := &world{f: f, contract: c}
 	erased, _ := f.passport()
@@ -61,7 +62,7 @@ func newWorld(t *testing.T, c *contract) *world {
 	closed := f.provider("https://closed.example/")
 	closed.deactivate()
 	erase := erased.sign(func(c *registry.Content) { c.Act = registry.Erase })
-	eventually(t, "the end of the time in which the deactivation can be undone", func() bool {
+	testkit.Eventually(t, "the end of the time in which the deactivation can be undone", func() bool {
 		return f.post(wire.PathOperations, wire.TypeOperation, erase.Bytes()).StatusCode < 300
 	})
 	for _, p := range c.find(http.MethodGet, wire.RecordPath(holder.id)).parameters {

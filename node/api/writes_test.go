@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -47,7 +48,7 @@ func TestWriteRefusals(t *testing.T) {
 	t.Parallel()
 	f := newServer(t, setting{policy: func(p *registry.Policy) { p.PerHour, p.PerDay = 3, 3 }})
 	p, _ := f.passport()
-	stranger := newKey(t)
+	stranger := testkit.Key()
 	// broken returns op with the signature of other content. That content has a seq that op never has, so the
 	// signature never fits by chance.
 	broken := func(op *registry.Operation) []byte {
@@ -115,7 +116,7 @@ func TestStatements(t *testing.T) {
 		return []byte(msg.Compact())
 	}
 	post := func(raw []byte) answer { return f.post(wire.PathStatuses, wire.TypeStatement, raw) }
-	post(sign(nil, newKey(t))).problem(t, registry.Forbidden)
+	post(sign(nil, testkit.Key())).problem(t, registry.Forbidden)
 	other := f.organisation("Other", "https://o.example/")
 	if pr := post(sign(func(c *registry.StatusContent) { c.Head = other.head }, f.accreditation)).problem(t, registry.Conflict); pr.Head != head {
 		t.Errorf("a head of another: %+v", pr)
@@ -141,7 +142,7 @@ func TestStatements(t *testing.T) {
 	if done.ID != holder.id {
 		t.Errorf("acceptance: %+v", done)
 	}
-	msg, err := registry.AcceptanceContent{Iss: org.id, Sub: holder.id, Strand: d[0].Digest, Accepted: new(bool), Iat: time.Now().Unix()}.Sign(newKey(t), "sign-1")
+	msg, err := registry.AcceptanceContent{Iss: org.id, Sub: holder.id, Strand: d[0].Digest, Accepted: new(bool), Iat: time.Now().Unix()}.Sign(testkit.Key(), "sign-1")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"golang.org/x/sys/unix"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry/state"
@@ -57,7 +58,7 @@ func TestANodeIsNotAliveWhileItsLogIsStuck(t *testing.T) {
 func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), nil)
-	eventually(t, "it is idle", func() bool { _, sealed := n.seals(t); return sealed })
+	testkit.Eventually(t, "it is idle", func() bool { _, sealed := n.seals(t); return sealed })
 	// Opening a pipe for writing blocks until the pipe has a reader.
 	pipe := filepath.Join(n.cfg.Dir, aliveFile+files.TemporarySuffix)
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {
@@ -117,7 +118,7 @@ func TestANodeIsNotAliveWhileApplyIsStuck(t *testing.T) {
 		})
 	}
 	last, still := uint64(0), 0
-	eventually(t, "Apply waits for the disk", func() bool {
+	testkit.Eventually(t, "Apply waits for the disk", func() bool {
 		if now := n.AppliedIndex(); now != last || !n.machine.Applying() {
 			last, still = now, 0
 		}
@@ -135,7 +136,7 @@ func TestNodesWithoutAMajorityAreAlive(t *testing.T) {
 	for _, s := range f.servers {
 		f.net.isolate(s.name)
 	}
-	eventually(t, "nobody leads", func() bool { return leader.office.leading() == nil })
+	testkit.Eventually(t, "nobody leads", func() bool { return leader.office.leading() == nil })
 	f.mustBeAlive()
 }
 
@@ -164,12 +165,12 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 	f.settled()
 	f.mustBeAlive()
 	clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
-	eventually(t, "n1's clock is wrong", func() bool { _, _, wrong := n1.clocks.compare(); return wrong })
+	testkit.Eventually(t, "n1's clock is wrong", func() bool { _, _, wrong := n1.clocks.compare(); return wrong })
 	f.mustBeAlive()
 	for _, machine := range clocks {
 		machine.ahead.Store(int64(day))
 	}
-	eventually(t, "the clocks of all voters are doubted", func() bool {
+	testkit.Eventually(t, "the clocks of all voters are doubted", func() bool {
 		return !slices.ContainsFunc(f.servers, func(s *server) bool { return !s.replica && s.node().Clock().Doubt == "" })
 	})
 	f.mustBeAlive()

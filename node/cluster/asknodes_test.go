@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 )
@@ -76,7 +77,7 @@ func TestAMachineThatIsOffKeepsNobodyWhoWasRestoredOut(t *testing.T) {
 	n3.mu.Unlock()
 	g.net.isolate("n1")
 	n3.start()
-	eventually(t, "n3 begins by n2", func() bool { return n3.node() != nil })
+	testkit.Eventually(t, "n3 begins by n2", func() bool { return n3.node() != nil })
 }
 
 // Former bug: no newcomer was admitted while the settings of the newcomer did not name the leader. The nodes
@@ -94,7 +95,7 @@ func TestANewcomerFindsALeaderThatItsSettingsDoNotName(t *testing.T) {
 	n5.start()
 	leader.mustJoin(t, calls.Peer{Name: "n5", Address: addressOf("n5")}, false)
 	f.mustHold("n5", all...)
-	eventually(t, "n5 goes by the configuration", func() bool {
+	testkit.Eventually(t, "n5 goes by the configuration", func() bool {
 		return len(n5.node().others.Told()) == 0 && n5.node().Knows("n4")
 	})
 }

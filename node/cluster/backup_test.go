@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 )
@@ -34,7 +35,7 @@ func TestABackupOfANodeThatIsCutOffIsRefused(t *testing.T) {
 		"cut off": func(f *fleet, _ *node) { f.net.isolate("n3") },
 		"removed": func(f *fleet, n3 *node) {
 			f.leader().mustRemove(t, "n3")
-			eventually(t, "n3 knows", n3.standing.notMember.Load)
+			testkit.Eventually(t, "n3 knows", n3.standing.notMember.Load)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

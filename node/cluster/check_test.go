@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -29,7 +30,7 @@ func oneStopped(t *testing.T, change func(name string, c *Config)) (f *fleet, le
 // checked repeats a check until all nodes have answered it.
 func (f *fleet) checked(full bool) (report wire.CheckReport) {
 	f.t.Helper()
-	eventually(f.t, "all nodes answer a check", func() bool {
+	testkit.Eventually(f.t, "all nodes answer a check", func() bool {
 		var err error
 		report, err = f.settled().Check(inTime(f.t), full)
 		return err == nil && !slices.ContainsFunc(report.Nodes, func(n wire.NodeCheck) bool { return n.Hash == "" })
@@ -97,7 +98,7 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 	for range 3 {
 		leader := f.settled()
 		asked := f.server(f.followers(leader)[0]).node()
-		eventually(t, "leadership is handed over", func() bool { // an attempt may take too long
+		testkit.Eventually(t, "leadership is handed over", func() bool { // an attempt may take too long
 			return f.leader().TransferLeadership(inTime(t), "") == nil
 		})
 		for _, n := range []*node{leader, asked} {

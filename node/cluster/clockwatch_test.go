@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -80,7 +81,9 @@ func TestALoneNodesClockThatIsSetMakesNoTime(t *testing.T) {
 				t.Errorf("it said %d times what is wrong: expected once: %q", times, operator.all)
 			}
 			machine.ahead.Store(0)
-			eventually(t, "it goes on by itself with a clock that is right again", func() bool { return n.canWrite(t, 0) && n.Ready() == nil })
+			testkit.Eventually(t, "it goes on by itself with a clock that is right again", func() bool {
+				return n.canWrite(t, 0) && n.Ready() == nil
+			})
 		})
 	}
 }
@@ -147,13 +150,13 @@ func TestARestartAsksOnlyForWhatIsNotConfirmed(t *testing.T) {
 			t.Fatal(err)
 		}
 		*n = *fresh
-		eventually(t, "it leads", func() bool { return n.leader() == "a" })
+		testkit.Eventually(t, "it leads", func() bool { return n.leader() == "a" })
 	}
 	expect := func(right bool, when string) {
 		t.Helper()
 		now := time.Duration(machine.ahead.Load() + machine.asleep.Load())
 		if right {
-			eventually(t, when+": it writes", func() bool { return n.canWrite(t, now) })
+			testkit.Eventually(t, when+": it writes", func() bool { return n.canWrite(t, now) })
 			return
 		}
 		t.Log(when)
@@ -223,7 +226,7 @@ func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
 	_, op := create()
 	f.write("n1", op)
 	for _, s := range f.servers {
-		eventually(t, s.name+" knows that its clock is right", func() bool {
+		testkit.Eventually(t, s.name+" knows that its clock is right", func() bool {
 			return s.node().knowsClock(t)
 		})
 	}
@@ -236,7 +239,7 @@ func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
 		if err := f.tryWrite(s.name, op, 3*time.Second); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("a write through %s: %v: expected none, since all clocks were set", s.name, err)
 		}
-		eventually(t, s.name+" is not ready", func() bool {
+		testkit.Eventually(t, s.name+" is not ready", func() bool {
 			err := s.node().Ready()
 			return err != nil && strings.Contains(err.Error(), "confirm-clock")
 		})
@@ -244,7 +247,7 @@ func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
 			t.Errorf("%s has a registry time made by a wrong clock", s.name)
 		}
 	}
-	eventually(t, "leadership does not go round among nodes whose clocks are all doubted", func() bool {
+	testkit.Eventually(t, "leadership does not go round among nodes whose clocks are all doubted", func() bool {
 		term := leader.raft.CurrentTerm()
 		time.Sleep(5 * leader.cfg.HeartbeatTimeout)
 		return leader.raft.CurrentTerm() <= term+1
@@ -252,7 +255,7 @@ func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
 	if _, err := f.server("n2").node().ConfirmClock(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "n2, whose clock is confirmed, leads, and the others write through it", func() bool {
+	testkit.Eventually(t, "n2, whose clock is confirmed, leads, and the others write through it", func() bool {
 		_, op := createAhead(day)
 		return f.tryWrite("n3", op, 3*time.Second) == nil && f.leader().cfg.Name == "n2"
 	})
@@ -273,12 +276,12 @@ func TestALeaderWhoseClockIsSetIsNotReady(t *testing.T) {
 	if f.leader("n1").st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
 		t.Error("registry time followed a clock that was set")
 	}
-	eventually(t, "n1 is not ready, and the leader tells why", func() bool {
+	testkit.Eventually(t, "n1 is not ready, and the leader tells why", func() bool {
 		o, err := f.leader("n1").Overview(t.Context())
 		return err == nil && n1.Ready() != nil && strings.Contains(o.Nodes[0].ClockDoubt, "it was set forward, by 1m0s")
 	})
 	clocks["n1"].ahead.Store(0)
-	eventually(t, "n1 is ready again", func() bool { return n1.Ready() == nil })
+	testkit.Eventually(t, "n1 is ready again", func() bool { return n1.Ready() == nil })
 }
 
 // A virtual machine was paused with all its clocks. Then its wall clock is set right.
@@ -289,11 +292,11 @@ func TestAPausedMachineMaySetItsClockRight(t *testing.T) {
 	f.makeLeader("n2")
 	n1 := f.server("n1").node()
 	offset := func() bool { return n1.knowsClock(t) }
-	eventually(t, "n1 knows that its clock is right", offset)
+	testkit.Eventually(t, "n1 knows that its clock is right", offset)
 	clocks["n1"].asleep.Store(-int64(time.Minute)) // the wall clock and the time since boot are late
-	eventually(t, "n1 knows that it is wrong", func() bool { return !offset() })
+	testkit.Eventually(t, "n1 knows that it is wrong", func() bool { return !offset() })
 	clocks["n1"].ahead.Store(int64(time.Minute))
-	eventually(t, "n1 is ready, and its clock known to be right", func() bool { return offset() && n1.Ready() == nil })
+	testkit.Eventually(t, "n1 is ready, and its clock known to be right", func() bool { return offset() && n1.Ready() == nil })
 }
 
 // An operator confirmed a wrong clock, or an earlier release wrote by one. The registry goes on and says that
@@ -311,19 +314,21 @@ func TestRegistryTimeThatIsAheadIsTold(t *testing.T) {
 	}
 	machine.ahead.Store(int64(time.Hour))
 	confirm()
-	eventually(t, "it writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
+	testkit.Eventually(t, "it writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
 	machine.ahead.Store(0)
 	if r := n.Clock(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
 		t.Errorf("%+v: expected a doubt, and registry time an hour ahead", r)
 	}
 	confirm()
-	eventually(t, "it writes by the right clock", func() bool { return n.canWrite(t, 0) })
+	testkit.Eventually(t, "it writes by the right clock", func() bool { return n.canWrite(t, 0) })
 	if n.TimeAhead() == 0 || n.Ready() != nil {
 		t.Errorf("registry time is %s ahead, ready: %v: expected an hour, and ready", n.TimeAhead(), n.Ready())
 	}
-	eventually(t, "it says that registry time is ahead", func() bool { return operator.count(" ahead of the clock") == 1 })
+	testkit.Eventually(t, "it says that registry time is ahead", func() bool {
+		return operator.count(" ahead of the clock") == 1
+	})
 	machine.asleep.Store(int64(time.Hour))
-	eventually(t, "it says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
+	testkit.Eventually(t, "it says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
 	if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
 		t.Error("the clock has caught up, and it still matters")
 	}
@@ -339,7 +344,7 @@ func TestMachinesThatArePausedInTurnGoOn(t *testing.T) {
 	machines := map[string]*setClock{"n1": {}, "n2": {}, "n3": {}}
 	f := startClusterOn(t, 3, newNet(), nil, func(name string, c *Config) { c.Clock = machines[name] })
 	f.settled()
-	eventually(t, "all clocks are known to be right", func() bool {
+	testkit.Eventually(t, "all clocks are known to be right", func() bool {
 		for _, s := range f.servers {
 			if !s.node().knowsClock(t) {
 				return false
@@ -351,7 +356,7 @@ func TestMachinesThatArePausedInTurnGoOn(t *testing.T) {
 		m := machines[s.name]
 		m.ahead.Store(int64(30 * time.Second))   // the wall clock is right ...
 		m.asleep.Store(-int64(30 * time.Second)) // ... and the time since boot lacks the pause
-		eventually(t, s.name+" goes on", func() bool { return s.node().Ready() == nil })
+		testkit.Eventually(t, s.name+" goes on", func() bool { return s.node().Ready() == nil })
 	}
 	_, op := create()
 	f.write("n1", op)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/registry"
 )
@@ -27,11 +28,13 @@ func TestANodeWhoseStateDiffersIsFoundAndEnds(t *testing.T) {
 	s.alter(leader)
 	f.fill(leader.cfg.Name, 3) // s has another entry at the first of these indexes
 	s.start()
-	eventually(t, s.name+" ends", func() bool { return s.err() != nil })
+	testkit.Eventually(t, s.name+" ends", func() bool { return s.err() != nil })
 	if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
 		t.Errorf("%s ended with %s", s.name, err)
 	}
-	eventually(t, "the operator is told who differs", func() bool { return said.count(s.name, "differs from that of the majority") > 0 })
+	testkit.Eventually(t, "the operator is told who differs", func() bool {
+		return said.count(s.name, "differs from that of the majority") > 0
+	})
 	differs := func() (names []string) {
 		for _, n := range f.leader(s.name).Known().Nodes {
 			if n.Differs {
@@ -46,14 +49,14 @@ func TestANodeWhoseStateDiffersIsFoundAndEnds(t *testing.T) {
 	}
 	s.halt()
 	s.start()
-	eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
+	testkit.Eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
 	if err := s.err().Error(); !strings.Contains(err, "found to be wrong before") || !strings.Contains(err, filepath.Join(s.dir, "raft", "unfit")) {
 		t.Errorf("started again it says %s", err)
 	}
 	s.wipe()
 	s.start()
 	f.mustAgree()
-	eventually(t, "nobody differs", func() bool { return len(differs()) == 0 })
+	testkit.Eventually(t, "nobody differs", func() bool { return len(differs()) == 0 })
 }
 
 // A leader whose state differs from that of the majority ends too.
@@ -63,7 +66,7 @@ func TestALeaderWhoseStateDiffersEnds(t *testing.T) {
 	s.alter(leader)
 	all := f.fill(leader.cfg.Name, 3)
 	s.start()
-	eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
+	testkit.Eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
 		if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
 			n.comparison.compareOnce(t.Context())
 		} else {
@@ -92,7 +95,7 @@ func TestWithoutAMajorityNobodyEnds(t *testing.T) {
 	s.start()
 	f.settled()
 	f.server(third).halt()
-	eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
+	testkit.Eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
 		f.leader().comparison.compareOnce(t.Context())
 		return said.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
 	})
@@ -156,11 +159,14 @@ func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
 	index := leader.AppliedIndex() + 1
 	all := f.fill(leader.cfg.Name, 3)
 	for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
-		eventually(t, "one more entry", func() bool { _, err := f.leader().office.appendTick(inTime(t)); return err == nil })
+		testkit.Eventually(t, "one more entry", func() bool {
+			_, err := f.leader().office.appendTick(inTime(t))
+			return err == nil
+		})
 	}
 	leader.spoilEntry(t, index)
 	s.start()
-	eventually(t, leader.cfg.Name+" ends", func() bool {
+	testkit.Eventually(t, leader.cfg.Name+" ends", func() bool {
 		if leader.Err() != nil {
 			return true
 		}
@@ -181,7 +187,7 @@ func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
 // new row, because an older one may be in memory, or on its way to another file.
 func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 	t.Helper()
-	eventually(t, "a row is read from a damaged file", func() bool {
+	testkit.Eventually(t, "a row is read from a damaged file", func() bool {
 		n.looking.RLock()
 		defer n.looking.RUnlock()
 		if n.Err() != nil {
@@ -189,7 +195,7 @@ func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 		}
 		p, op := create()
 		write(op)
-		eventually(t, "the row is here", func() bool {
+		testkit.Eventually(t, "the row is here", func() bool {
 			_, err := n.st.Record(p.id)
 			return err == nil || n.Err() != nil
 		})
@@ -239,7 +245,7 @@ func TestANodeWithADamagedFileOfTheStateEnds(t *testing.T) {
 	s := f.server(f.followers(leader)[0])
 	n := s.node()
 	n.readDamage(t, func(op *registry.Operation) { f.write(leader.cfg.Name, op) })
-	eventually(t, s.name+" ends", func() bool { return n.Err() != nil })
+	testkit.Eventually(t, s.name+" ends", func() bool { return n.Err() != nil })
 	if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.Wipe) {
 		t.Errorf("it ended with %s", err)
 	}
@@ -255,7 +261,7 @@ func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 	// A write just after a seal stays unsealed for a second. With all sealed, the test would wait a minute for the next.
 	_, earlier := create()
 	n.mustSubmit(t, earlier)
-	eventually(t, "all is sealed", func() bool { due, _ := n.st.SealDue(); return time.Until(due) > 10*time.Second })
+	testkit.Eventually(t, "all is sealed", func() bool { due, _ := n.st.SealDue(); return time.Until(due) > 10*time.Second })
 	n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
 	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
 		t.Errorf("ready: %v", err)
@@ -265,7 +271,7 @@ func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 	}
 	// Former bug: the next seal was committed, and could not be applied without the damaged file. The node
 	// ended, and every start ended in the same way.
-	eventually(t, "a seal is due", func() bool {
+	testkit.Eventually(t, "a seal is due", func() bool {
 		due, ok := n.st.SealDue()
 		return ok && !due.After(time.Now())
 	})

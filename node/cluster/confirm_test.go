@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 )
 
@@ -96,7 +97,9 @@ func TestAConfirmedReadGivesUpNoQuestion(t *testing.T) {
 		}
 	}
 	f.net.mend("n3", "n1")
-	eventually(t, "no question is open", func() bool { return w.is(func() bool { return w.open["n2"]+w.open["n3"] == 0 }) })
+	testkit.Eventually(t, "no question is open", func() bool {
+		return w.is(func() bool { return w.open["n2"]+w.open["n3"] == 0 })
+	})
 	w.is(func() bool {
 		if w.given > 0 {
 			t.Errorf("%d questions were given up: %v were asked for %d reads", w.given, w.asked, reads)
@@ -126,13 +129,13 @@ func TestAnAnswerToAnEarlierReaderConfirmsNothing(t *testing.T) {
 			if err := n1.ReadIndex(inTime(t)); err != nil { // n2 confirms it
 				t.Fatal(err)
 			}
-			eventually(t, "n3 has answered", func() bool { return nets["n3"].sum() > before })
+			testkit.Eventually(t, "n3 has answered", func() bool { return nets["n3"].sum() > before })
 		})
 		mustReadTruly(t, n1, p, off, func(ctx context.Context) error {
 			reader.Store(n1)
 			answer := make(chan error, 1)
 			go func() { answer <- n1.ReadIndex(ctx) }()
-			eventually(t, "the read waits for n3", func() bool { return n1.openQuestions()["n3"] > 0 })
+			testkit.Eventually(t, "the read waits for n3", func() bool { return n1.openQuestions()["n3"] > 0 })
 			f.net.mend("n3", "n1")
 			return <-answer
 		})

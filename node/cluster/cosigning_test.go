@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/notary"
 	realwitness "github.com/dcann/dcann/node/witness"
@@ -27,11 +28,11 @@ type neighbours struct {
 
 // newNeighbours starts the witnesses w0, w1, …, of which so many are a quorum.
 func newNeighbours(t *testing.T, n, quorum int) *neighbours {
-	ws := &neighbours{module: module{Signer: newKey()}}
+	ws := &neighbours{module: module{Signer: testkit.Key()}}
 	text, names := "log "+rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))+"\n", ""
 	logs := rogue.Must(proof.ParseLogs([]byte(text)))
 	for i := range n {
-		c, server := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), newKey())), rogue.NewNode()
+		c, server := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), testkit.Key())), rogue.NewNode()
 		w := rogue.Must(realwitness.Open(realwitness.Config{Data: t.TempDir(), Trust: logs, Cosigner: c, Now: time.Now,
 			Log: slog.New(slog.DiscardHandler)}))
 		t.Cleanup(server.Close)
@@ -63,7 +64,10 @@ func (ws *neighbours) publishes(t *testing.T, n *node) bool {
 	t.Helper()
 	_, op := create()
 	position := n.mustSubmit(t, op).Position
-	eventually(t, "the write is published", func() bool { p := n.st.Log().Published(); return p != nil && uint64(p.Size) > position })
+	testkit.Eventually(t, "the write is published", func() bool {
+		p := n.st.Log().Published()
+		return p != nil && uint64(p.Size) > position
+	})
 	return ws.trust.IsQuorum(notary.Cosigners(ws.trust, n.st.Log().Published().Checkpoint))
 }
 
@@ -90,7 +94,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	ws.publishes(t, n)
 	ws.servers[0].Answer(neverAnswers)
 	published, signed := n.st.Log().Published().Size, ws.signed.count()
-	eventually(t, "seals take the place of those that wait", func() bool {
+	testkit.Eventually(t, "seals take the place of those that wait", func() bool {
 		_, op := create()
 		n.mustSubmit(t, op)
 		return ws.signed.count() > signed+1
@@ -121,7 +125,7 @@ func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
 	ws := newNeighbours(t, 1, 1)
 	ws.servers[0].Fail(registry.Unavailable)
 	n := start(t, t.TempDir(), ws.plug)
-	eventually(t, "the operator is told", func() bool { return ws.said.count("not published", "too few witnesses") > 0 })
+	testkit.Eventually(t, "the operator is told", func() bool { return ws.said.count("not published", "too few witnesses") > 0 })
 	if ws.signatures() > 0 {
 		t.Error("signed without a word from the witness")
 	}
@@ -134,7 +138,7 @@ func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
 	// size.
 	again := &neighbours{module: module{Signer: ws.Signer}, trust: ws.trust}
 	n = start(t, t.TempDir(), again.plug)
-	eventually(t, "the operator is told of the loss",
+	testkit.Eventually(t, "the operator is told of the loss",
 		func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
 	for range 3 { // each seal follows the attempt to publish the one before
 		for range 10 {

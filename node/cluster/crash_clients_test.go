@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -36,7 +37,7 @@ type subject struct {
 }
 
 // holder returns the keys of all passports. To make new ones for each would be most of the work.
-var holder = sync.OnceValues(func() (jws.PrivateKey, jws.Multikey) { return newKey(), newKey().Public().Multikey() })
+var holder = sync.OnceValues(func() (jws.PrivateKey, jws.Multikey) { return testkit.Key(), testkit.Key().Public().Multikey() })
 
 // sign makes an operation: a create, or an update of head. The caller holds mu.
 func (s *subject) sign() *registry.Operation {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
@@ -95,7 +96,7 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 		}
 	})
 	wait := 200 + rand.IntN(300)
-	eventually(t, "enough writes", func() bool { mu.Lock(); defer mu.Unlock(); return len(all) > wait })
+	testkit.Eventually(t, "enough writes", func() bool { mu.Lock(); defer mu.Unlock(); return len(all) > wait })
 	mu.Lock()
 	acknowledged = all[:len(all):len(all)]
 	mu.Unlock()

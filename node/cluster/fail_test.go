@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/registry"
 )
@@ -51,14 +52,14 @@ func TestAStalledLogIsNoticed(t *testing.T) {
 		if !alone {
 			// The new configuration counts at once. It is never committed, because there is no b.
 			n.raft.AddVoter("b", "b", 0, 0)
-			eventually(t, "there is another voter", func() bool {
+			testkit.Eventually(t, "there is another voter", func() bool {
 				return !begin.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
 			})
 		}
 		release := n.hold(t)
 		submitLater(t, n)
 		if alone {
-			eventually(t, "it says so", func() bool { return n.Ready() != nil })
+			testkit.Eventually(t, "it says so", func() bool { return n.Ready() != nil })
 			if n.Err() != nil {
 				t.Error("the only voter gave up, though nobody else could lead")
 			}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // startSteady starts three nodes that keep their leader even if the machine stalls for seconds. It is for
@@ -29,7 +31,7 @@ func startSteadyOn(t testing.TB, network *memNet, change func(name string, c *Co
 	for _, s := range f.servers {
 		s.start()
 	}
-	eventually(t, "all founders take part", func() bool {
+	testkit.Eventually(t, "all founders take part", func() bool {
 		return !slices.ContainsFunc(f.servers, func(s *server) bool {
 			n := s.node()
 			return n == nil || !n.entrance.participation.started()

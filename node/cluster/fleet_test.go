@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -98,7 +99,7 @@ func (f *fleet) server(name string) *server {
 func (f *fleet) leader(but ...string) *node {
 	f.t.Helper()
 	var leader *node
-	eventually(f.t, fmt.Sprintf("a leader other than %v", but), func() bool {
+	testkit.Eventually(f.t, fmt.Sprintf("a leader other than %v", but), func() bool {
 		for _, s := range f.servers {
 			if n := s.node(); n != nil && !slices.Contains(but, s.name) && n.office.leading() != nil {
 				leader = n
@@ -116,7 +117,7 @@ func (f *fleet) leader(but ...string) *node {
 func (f *fleet) settled() *node {
 	f.t.Helper()
 	var leader *node
-	eventually(f.t, "all nodes have caught up", func() bool {
+	testkit.Eventually(f.t, "all nodes have caught up", func() bool {
 		leader = f.leader()
 		commit := leader.raft.CommitIndex()
 		for _, s := range f.servers {
@@ -146,7 +147,7 @@ func (f *fleet) followers(leader *node) (names []string) {
 func (f *fleet) prepare() {
 	f.t.Helper()
 	// A founder that began late gets its vote when it has caught up.
-	eventually(f.t, "the vote of every founder", func() bool {
+	testkit.Eventually(f.t, "the vote of every founder", func() bool {
 		for _, p := range f.founders {
 			if f.server(p.Name).node() == nil || f.leader().data.IsNonvoter(p.Name) {
 				return false
@@ -154,7 +155,7 @@ func (f *fleet) prepare() {
 		}
 		return true
 	})
-	eventually(f.t, "a policy", func() bool {
+	testkit.Eventually(f.t, "a policy", func() bool {
 		ctx, cancel := context.WithTimeout(f.t.Context(), 10*time.Second)
 		defer cancel()
 		return f.leader().prepare(ctx) == nil
@@ -171,7 +172,7 @@ func (f *fleet) write(name string, op *registry.Operation) {
 			f.t.Logf("write through %s: %v", name, last)
 		}
 	}()
-	eventually(f.t, "a write through "+name, func() bool {
+	testkit.Eventually(f.t, "a write through "+name, func() bool {
 		n := f.server(name).node()
 		if n == nil {
 			return false
@@ -202,7 +203,7 @@ func (f *fleet) fill(name string, count int) []*passport {
 func (f *fleet) mustHold(name string, all ...*passport) {
 	f.t.Helper()
 	for _, p := range all {
-		eventually(f.t, fmt.Sprintf("%s has %s", name, p.id), func() bool {
+		testkit.Eventually(f.t, fmt.Sprintf("%s has %s", name, p.id), func() bool {
 			n := f.server(name).node()
 			return n != nil && n.holds(p)
 		})
@@ -230,7 +231,7 @@ func (f *fleet) mustAgree() {
 			f.t.Logf("check: %+v, %v", report, err)
 		}
 	}()
-	eventually(f.t, "all states are equal", func() bool {
+	testkit.Eventually(f.t, "all states are equal", func() bool {
 		report, err = f.settled().Check(f.t.Context(), true)
 		return err == nil && report.Equal
 	})
@@ -251,7 +252,7 @@ func (n *node) voters() (names []string) {
 // a busy machine another node may take over before the others have caught up. Then makeLeader begins anew.
 func (f *fleet) makeLeader(name string) (leader *node) {
 	f.t.Helper()
-	eventually(f.t, name+" leads", func() bool {
+	testkit.Eventually(f.t, name+" leads", func() bool {
 		if n := f.leader(); n.cfg.Name != name {
 			ctx, cancel := context.WithTimeout(f.t.Context(), 3*time.Second)
 			defer cancel()
@@ -267,7 +268,7 @@ func (f *fleet) makeLeader(name string) (leader *node) {
 // mustJoin makes p a member through node n. Like an operator, it retries while the registry is unavailable.
 func (n *node) mustJoin(t testing.TB, p calls.Peer, replica bool) {
 	t.Helper()
-	eventually(t, p.Name+" is a member", func() bool {
+	testkit.Eventually(t, p.Name+" is a member", func() bool {
 		err := n.Join(inTime(t), p, replica)
 		if err != nil && registry.KindOf(err) != registry.Unavailable {
 			t.Fatalf("join %s: %v", p.Name, err)
@@ -281,7 +282,7 @@ func (n *node) mustJoin(t testing.TB, p calls.Peer, replica bool) {
 func (n *node) mustRemove(t testing.TB, name string) {
 	t.Helper()
 	tries := 0
-	eventually(t, name+" is no member", func() bool {
+	testkit.Eventually(t, name+" is no member", func() bool {
 		tries++
 		err := n.Remove(inTime(t), name)
 		if tries > 1 && registry.KindOf(err) == registry.NotFound {

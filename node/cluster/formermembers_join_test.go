@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 )
@@ -43,7 +44,7 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 	for _, name := range []string{"n3", "n4", "n5"} {
 		f.server(name).start()
 	}
-	eventually(t, "n2 hears of those of before", func() bool { return refused.Load() || n2.err() != nil })
+	testkit.Eventually(t, "n2 hears of those of before", func() bool { return refused.Load() || n2.err() != nil })
 	for range 3 { // several elections, each with messages to n2
 		old := f.leader("n1", "n2")
 		_ = old.office.handOver("")
@@ -57,7 +58,7 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 
 	// n2 leads now, and tells the nodes that it admits of the recovery. So n3 drops messages of former
 	// members too, and so does n1 when it comes back with an empty disk.
-	eventually(t, "n2 leads", func() bool {
+	testkit.Eventually(t, "n2 leads", func() bool {
 		_ = n1.node().TransferLeadership(inTime(t), "n2")
 		return n2.node().office.leading() != nil
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/fsm"
@@ -105,7 +106,7 @@ func TestAMinorityIsGoneOnWithout(t *testing.T) {
 		f.server(name).halt()
 	}
 	for _, name := range []string{"n4", "n5"} {
-		eventually(t, name+" finds that nobody leads", func() bool {
+		testkit.Eventually(t, name+" finds that nobody leads", func() bool {
 			n := f.server(name).node()
 			return n != nil && n.leader() == ""
 		})
@@ -135,14 +136,14 @@ func TestANodeWhoseAppliedEntriesAreOverruledStops(t *testing.T) {
 		f, p := recoveredTooSoon(t, taken...)
 		n1 := f.server("n1")
 		if !off {
-			eventually(t, "n1 stops", func() bool { return n1.err() != nil && n1.node() == nil })
+			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil && n1.node() == nil })
 			if err := n1.err(); errors.Is(err, fsm.ErrReplaced) || !strings.Contains(err.Error(), "overrules entry") {
 				t.Errorf("n1 ended with %v, expected that it was overruled", err)
 			}
 			return
 		}
 		var n *node
-		eventually(t, "n1 follows", func() bool {
+		testkit.Eventually(t, "n1 follows", func() bool {
 			_, op := create()
 			_ = f.tryWrite("n2", op, time.Second)
 			n = n1.node()
@@ -165,7 +166,7 @@ func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
 		f, p := recoveredTooSoon(t, taken...)
 		n1 := f.server("n1")
 		if off {
-			eventually(t, "n1 stops", func() bool { return n1.err() != nil })
+			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil })
 			return
 		}
 		for range 5 { // several elections, each with messages to n1
@@ -343,11 +344,11 @@ func TestAWipedNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 	n2.start()
 	joined := make(chan error, 1)
 	go func() { joined <- n1.node().Join(inTime(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false) }()
-	eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
+	testkit.Eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
 	entered, before := n2.node().raft.CurrentTerm(), asked.Load()
 	taken := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
 	// The first answer would tell n3 in which term to ask again. The second would give it the vote of n2.
-	eventually(t, "n3 has asked n2 for its vote several times", func() bool { return taken() || asked.Load() > before+5 })
+	testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return taken() || asked.Load() > before+5 })
 	if taken() {
 		t.Fatalf("n2 took what those have that it is not joined to: %v", n2.err())
 	}

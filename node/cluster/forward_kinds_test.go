@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -16,14 +17,14 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 	f, leader, forwarded := startForwarding(t)
 	follower := f.server(f.followers(leader)[0]).node()
 
-	sign := newKey()
+	sign := testkit.Key()
 	provider, org := organisation(t, sign)
 	strand, err := registry.NewDisclosure(registry.Strand{ID: "flights", Provider: provider.id, Path: "s/flights", Visibility: registry.Public,
 		Class: []string{"https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	holder := &passport{key: newKey()}
+	holder := &passport{key: testkit.Key()}
 	record := holder.record("first")
 	record.Strands = []registry.Digest{strand.Digest}
 	op := holder.sign(registry.Content{Act: registry.Create, Country: "zz", Record: record}, strand)
@@ -56,7 +57,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		}
 	}
 	for _, n := range []*node{leader, follower} {
-		eventually(t, n.cfg.Name+" shows a strand that is accepted", func() bool {
+		testkit.Eventually(t, n.cfg.Name+" shows a strand that is accepted", func() bool {
 			v, err := n.st.Record(holder.id)
 			return err == nil && len(v.Strands) == 1 && v.Strands[0].Acceptance != nil && v.Strands[0].Acceptance.Accepted
 		})
@@ -66,7 +67,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 // organisation makes a provider whose signing key is sign.
 func organisation(t *testing.T, sign jws.PrivateKey) (*passport, *registry.Operation) {
 	t.Helper()
-	p := &passport{key: newKey()}
+	p := &passport{key: testkit.Key()}
 	op := p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: &registry.Record{
 		Kind: registry.Organisation, Rotation: []jws.Multikey{p.key.Public().Multikey()},
 		Keys: []registry.Key{{ID: "sign-1", Key: sign.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -124,7 +125,7 @@ func TestAForwardThatFailsIsCounted(t *testing.T) {
 	}
 	f := startClusterOn(t, 3, network, inMemory, nil)
 	for _, fault := range []error{errors.New("connection lost"), calls.ErrNotSent} {
-		eventually(t, fmt.Sprintf("a forward that failed with %q is counted", fault), func() bool {
+		testkit.Eventually(t, fmt.Sprintf("a forward that failed with %q is counted", fault), func() bool {
 			follower := f.server(f.followers(f.settled())[0]).node()
 			before := follower.Status().ForwardErrors
 			faults <- fault
@@ -148,7 +149,7 @@ func TestWithoutALeaderNobodyHangs(t *testing.T) {
 	f.server("n1").crash(vfs.CrashCloneCfg{})
 	f.server("n2").crash(vfs.CrashCloneCfg{})
 	n3 := f.server("n3").node()
-	eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.office.leading() == nil })
+	testkit.Eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.office.leading() == nil })
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
 	defer cancel()
 	_, op := create()
@@ -168,7 +169,7 @@ func TestEveryNodeReadsWhatWasAcknowledged(t *testing.T) {
 	r := f.add("r1", true)
 	r.start()
 	f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
-	eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().Bounded() == nil })
+	testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().Bounded() == nil })
 	f.net.delay("*", "*", 3*time.Millisecond)
 	for range 5 {
 		for _, writer := range f.servers {
@@ -176,7 +177,10 @@ func TestEveryNodeReadsWhatWasAcknowledged(t *testing.T) {
 			f.write(writer.name, op)
 			for _, reader := range f.servers {
 				var err error
-				eventually(t, "a linearizable read", func() bool { err = reader.node().ReadIndex(inTime(t)); return err == nil })
+				testkit.Eventually(t, "a linearizable read", func() bool {
+					err = reader.node().ReadIndex(inTime(t))
+					return err == nil
+				})
 				reader.node().mustHold(t, p)
 			}
 		}
@@ -190,12 +194,12 @@ func TestACutOffFollowerGrowsStale(t *testing.T) {
 	leader := f.settled()
 	name := f.followers(leader)[0]
 	follower := f.server(name).node()
-	eventually(t, "it is fresh", func() bool { age, known := follower.Staleness(); return known && age < time.Second })
+	testkit.Eventually(t, "it is fresh", func() bool { age, known := follower.Staleness(); return known && age < time.Second })
 	f.net.isolate(name)
 	p, op := create()
 	f.write(leader.cfg.Name, op)
 	acknowledged := time.Now()
-	eventually(t, "it is stale", func() bool {
+	testkit.Eventually(t, "it is stale", func() bool {
 		began := time.Now()
 		age, known := follower.Staleness()
 		if !known || age < began.Sub(acknowledged) {
@@ -208,7 +212,7 @@ func TestACutOffFollowerGrowsStale(t *testing.T) {
 	}
 	f.net.calm()
 	f.mustHold(name, p)
-	eventually(t, "it is fresh again", func() bool { age, _ := follower.Staleness(); return age < time.Second })
+	testkit.Eventually(t, "it is fresh again", func() bool { age, _ := follower.Staleness(); return age < time.Second })
 }
 
 // While messages are lost and nodes restart, a client that retries gets through. No operation of a passport
@@ -234,7 +238,7 @@ func TestAChainThroughAllNodesSurvivesTheirFaults(t *testing.T) {
 	for _, s := range f.servers {
 		s.crash(vfs.CrashCloneCfg{})
 		s.start()
-		eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().Bounded() == nil })
+		testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().Bounded() == nil })
 	}
 	writers.Wait()
 	f.net.calm()
@@ -270,7 +274,7 @@ func TestAMemberThatIsToldOfNoOthersDoesNotStart(t *testing.T) {
 	n1.halt()
 	f.change = func(_ string, c *Config) { c.Net, c.Nodes = nil, nil }
 	n1.start()
-	eventually(t, "n1 ends", func() bool { return n1.err() != nil })
+	testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
 	if err := n1.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "n1, n2, n3") {
 		t.Errorf("n1 ended with %v", err)
 	}

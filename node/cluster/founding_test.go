@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 )
 
@@ -52,7 +53,7 @@ func TestAWipedFounderFoundsNoSecondRegistry(t *testing.T) {
 		}
 		f.mustHold("n1", all...)
 		f.mustAgree()
-		eventually(t, "n1 votes again", func() bool { return f.leader().votes("n1") })
+		testkit.Eventually(t, "n1 votes again", func() bool { return f.leader().votes("n1") })
 	})
 }
 
@@ -186,7 +187,7 @@ func TestAReplicaOfBeforeARestoreEnds(t *testing.T) {
 	f.mustHold("r1")
 	data := f.backup()
 	before := f.settled()
-	eventually(t, "another leads", func() bool {
+	testkit.Eventually(t, "another leads", func() bool {
 		_ = before.office.handOver("")
 		return f.leader().cfg.Name != before.cfg.Name
 	})
@@ -206,7 +207,7 @@ func TestAReplicaOfBeforeARestoreEnds(t *testing.T) {
 	r1.start()
 	// This fails if r1 has ended already.
 	_ = f.leader().Join(inTime(t), calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
-	eventually(t, "r1 ends", func() bool { return r1.err() != nil })
+	testkit.Eventually(t, "r1 ends", func() bool { return r1.err() != nil })
 	if err := r1.err(); !strings.Contains(err.Error(), "another history of this registry") {
 		t.Errorf("r1 ended with %q: expected it to say that the leader is of another history", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/raftlog"
@@ -87,7 +88,7 @@ func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
 func (n *node) mustHeal(t *testing.T, acknowledged []*passport) {
 	t.Helper()
 	p, op := create()
-	eventually(t, "writes after space returned", func() bool {
+	testkit.Eventually(t, "writes after space returned", func() bool {
 		_, err := n.Submit(t.Context(), op)
 		return err == nil
 	})

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // A leader is cut off with entries that no other node has. The next leader takes long to write its first
@@ -63,7 +65,7 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 	if deposed.raft.LastIndex() < before+3 {
 		t.Fatalf("n1's log ends at %d, before at %d: the test shows nothing", deposed.raft.LastIndex(), before)
 	}
-	eventually(t, "another leads", func() bool {
+	testkit.Eventually(t, "another leads", func() bool {
 		if other.raft.State() == raft.Leader {
 			next, other, written, writes = other, next, writes, written
 		}
@@ -77,7 +79,7 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	written()
-	eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
+	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
 	network.mend("n1", "*")
 
 	p, op := create()
@@ -95,7 +97,7 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 		return false
 	}
 	if off {
-		eventually(t, "n1 has ended, or caught up", func() bool { return wrong() || f.server("n1").node().holds(p) })
+		testkit.Eventually(t, "n1 has ended, or caught up", func() bool { return wrong() || f.server("n1").node().holds(p) })
 		return wrong()
 	}
 	f.mustHold("n1", p)

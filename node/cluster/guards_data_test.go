@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 )
 
@@ -29,7 +30,7 @@ func TestWhoJoinsCostsNoMajority(t *testing.T) {
 			}
 			return
 		}
-		eventually(t, "n4 is a member without a vote", func() bool {
+		testkit.Eventually(t, "n4 is a member without a vote", func() bool {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if leader.Join(ctx, calls.Peer{Name: "n4", Address: addressOf("n4")}, false) == nil {
@@ -43,7 +44,7 @@ func TestWhoJoinsCostsNoMajority(t *testing.T) {
 		p, op := create()
 		f.write(name, op)
 		f.mustHold("n4", p)
-		eventually(t, "n4 votes", func() bool { return slices.Contains(f.leader().voters(), "n4") })
+		testkit.Eventually(t, "n4 votes", func() bool { return slices.Contains(f.leader().voters(), "n4") })
 		dead.start()
 		f.mustHold(dead.name, p)
 		f.mustAgree()
@@ -72,7 +73,7 @@ func TestWhoLostItsDataDoesNotVoteTheAcknowledgedAway(t *testing.T) {
 		f.server("n3").start()
 		f.server("n2").start()
 		if off {
-			eventually(t, "n2 and n3 elect a leader", func() bool {
+			testkit.Eventually(t, "n2 and n3 elect a leader", func() bool {
 				n3 := f.server("n3").node()
 				return n3 != nil && n3.office.leading() != nil
 			})
@@ -84,7 +85,7 @@ func TestWhoLostItsDataDoesNotVoteTheAcknowledgedAway(t *testing.T) {
 			}
 			return
 		}
-		eventually(t, "n2 waits for a leader", func() bool {
+		testkit.Eventually(t, "n2 waits for a leader", func() bool {
 			f.server("n2").mu.Lock()
 			defer f.server("n2").mu.Unlock()
 			return f.server("n2").waiting != ""
@@ -96,7 +97,9 @@ func TestWhoLostItsDataDoesNotVoteTheAcknowledgedAway(t *testing.T) {
 		for _, name := range []string{"n1", "n2", "n3"} {
 			f.mustHold(name, p)
 		}
-		eventually(t, "n2 votes again", func() bool { return slices.Equal(f.leader().voters(), []string{"n1", "n2", "n3"}) })
+		testkit.Eventually(t, "n2 votes again", func() bool {
+			return slices.Equal(f.leader().voters(), []string{"n1", "n2", "n3"})
+		})
 		f.mustAgree()
 	})
 }
@@ -140,7 +143,7 @@ func TestNothingIsCutThatIsNotDurable(t *testing.T) {
 			f.server("n1").crash(vfs.CrashCloneCfg{})
 			f.server("n1").start()
 			if !tt.ok {
-				eventually(t, "it refuses to start", func() bool { return f.server("n1").err() != nil })
+				testkit.Eventually(t, "it refuses to start", func() bool { return f.server("n1").err() != nil })
 				t.Log(f.server("n1").err())
 				return
 			}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // A leader is writing an entry when it hears from a leader of the next term. If it adopted that term at once,
@@ -24,7 +26,10 @@ func TestANewerTermWaitsForItsTurn(t *testing.T) {
 		written := n1.hold(t)
 		_, op := create()
 		go func() { _ = f.tryWrite("n1", op, time.Second) }()
-		eventually(t, "n1 writes an entry", func() bool { index, err := n1.data.Log.LastIndex(); return err == nil && index > last })
+		testkit.Eventually(t, "n1 writes an entry", func() bool {
+			index, err := n1.data.Log.LastIndex()
+			return err == nil && index > last
+		})
 
 		self := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("n2"), Addr: []byte(addressOf("n2"))}
 		answered := make(chan raft.AppendEntriesResponse, 1)
@@ -36,7 +41,7 @@ func TestANewerTermWaitsForItsTurn(t *testing.T) {
 			answered <- a
 		}()
 		if off {
-			eventually(t, "n1 is of the next term while it writes", func() bool { return n1.raft.CurrentTerm() > term })
+			testkit.Eventually(t, "n1 is of the next term while it writes", func() bool { return n1.raft.CurrentTerm() > term })
 			if index, err := n1.data.Log.LastIndex(); err != nil || n1.raft.LastIndex() >= index {
 				t.Errorf("n1 has written by then: the log ends at %d, for Raft at %d, %v", index, n1.raft.LastIndex(), err)
 			}

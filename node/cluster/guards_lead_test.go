@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -94,7 +95,7 @@ func TestALeaderWhoseDiskHangsMakesRoom(t *testing.T) {
 		leader.hold(t)
 		_, op := create()
 		go func() { _, _ = leader.Submit(t.Context(), op) }()
-		eventually(t, "the log hangs", func() bool { return leader.data.Log.Stalled() > 0 })
+		testkit.Eventually(t, "the log hangs", func() bool { return leader.data.Log.Stalled() > 0 })
 		if off {
 			f.mustMakeNoProgress(name)
 			return
@@ -164,9 +165,13 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 			for range 4 {                  // two messages, and more that are due
 				before := leader.raft.LastIndex()
 				leader.raft.Barrier(0)
-				eventually(t, "the leader has one more entry", func() bool { return leader.raft.LastIndex() > before || deposed() })
+				testkit.Eventually(t, "the leader has one more entry", func() bool {
+					return leader.raft.LastIndex() > before || deposed()
+				})
 			}
-			eventually(t, "the follower answers", func() bool { return network.answersHeld(follower.cfg.Name, name) > 0 || deposed() })
+			testkit.Eventually(t, "the follower answers", func() bool {
+				return network.answersHeld(follower.cfg.Name, name) > 0 || deposed()
+			})
 			follower.disk.full.Store(false)
 			network.calm()
 
@@ -177,7 +182,7 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 					return
 				}
 			}
-			eventually(t, "replication goes on", goesOn) // a sender that hangs does so for ever
+			testkit.Eventually(t, "replication goes on", goesOn) // a sender that hangs does so for ever
 			_, op := create()
 			f.write(name, op)
 			f.makeLeader(name)
@@ -231,13 +236,13 @@ func TestATransferThatHangsEnds(t *testing.T) {
 			return hung && registry.KindOf(err) == registry.Unavailable && leader.leadsIn(term)
 		}
 		f.settled()
-		eventually(t, "a transfer hangs", hang)
+		testkit.Eventually(t, "a transfer hangs", hang)
 		if off {
 			f.mustMakeNoProgress(leader.cfg.Name)
 			return
 		}
 		var ended string
-		eventually(t, "the node whose transfer hangs ends", func() bool {
+		testkit.Eventually(t, "the node whose transfer hangs ends", func() bool {
 			for _, s := range f.servers {
 				if err := s.err(); err != nil && !strings.Contains(err.Error(), "leadership transfer") {
 					t.Fatalf("%s ended: %v", s.name, err)
@@ -252,7 +257,7 @@ func TestATransferThatHangsEnds(t *testing.T) {
 		})
 		release()
 		_, op := create()
-		eventually(t, "a write without "+ended, func() bool {
+		testkit.Eventually(t, "a write without "+ended, func() bool {
 			for _, s := range f.servers {
 				if s.name != ended && s.err() != nil { // its transfer hung too: two cannot go on alone
 					s.halt()
@@ -290,7 +295,7 @@ func TestALeaderWithAWrongClockStepsAside(t *testing.T) {
 			f.makeLeader("n1")
 		} else {
 			f.leader("n1")
-			eventually(t, "n1 says that its clock is wrong", func() bool {
+			testkit.Eventually(t, "n1 says that its clock is wrong", func() bool {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				defer cancel()
 				_ = f.leader("n1").TransferLeadership(ctx, "n1")

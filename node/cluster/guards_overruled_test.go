@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // A deposed leader deletes its own entries, because the next leader has others in their place. At that moment
@@ -56,7 +58,7 @@ func TestAFullDiskWhileEntriesAreOverruledIsSurvived(t *testing.T) {
 			}
 			return
 		}
-		eventually(t, "n1 ends", func() bool { return s.node() == nil && s.err() != nil })
+		testkit.Eventually(t, "n1 ends", func() bool { return s.node() == nil && s.err() != nil })
 		if !strings.Contains(s.err().Error(), "takes the place of overruled entries") {
 			t.Errorf("n1 ended with %v", s.err())
 		}

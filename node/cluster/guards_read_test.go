@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 )
@@ -48,7 +49,7 @@ func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, 
 	if err := n1.ReadIndex(inTime(t)); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "n1 has no open question", func() bool { return len(n1.openQuestions()) == 0 })
+	testkit.Eventually(t, "n1 has no open question", func() bool { return len(n1.openQuestions()) == 0 })
 	f.net.holdRaft("n2", "n1")
 	f.net.holdRaft("n3", "n1")
 	asked(f, n1)
@@ -107,7 +108,7 @@ func TestAnswersOfThePastConfirmNothing(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		f, n1, p := deposed(t, only(off, confirmedByRaft), func(f *fleet, n1 *node) {
 			n1.raft.VerifyLeader() // makes Raft send heartbeats now
-			eventually(t, "answers to heartbeats are under way", func() bool {
+			testkit.Eventually(t, "answers to heartbeats are under way", func() bool {
 				return f.net.answersHeld("n2", "n1") > 1 && f.net.answersHeld("n3", "n1") > 1
 			})
 			f.net.holdRaft("n1", "*") // the answer to a new heartbeat would tell n1 of the new term
@@ -184,7 +185,7 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 		f.net.holdRaft("*", "n1")
 		f.net.mend("n1", "*")
 		resumeRest()
-		eventually(t, "n1 goes on", func() bool { return n1.follower.paused.Load() > 0 })
+		testkit.Eventually(t, "n1 goes on", func() bool { return n1.follower.paused.Load() > 0 })
 		lied := false
 		for range 40 {
 			began := time.Now()
@@ -208,6 +209,6 @@ func (n *node) pauseRaft(t *testing.T) (resume func()) {
 	resume = n.hold(t)
 	_, op := create()
 	go func() { _, _ = n.Submit(t.Context(), op) }()
-	eventually(t, "Raft waits for its log", func() bool { return n.disk.ending.Load() > 0 })
+	testkit.Eventually(t, "Raft waits for its log", func() bool { return n.disk.ending.Load() > 0 })
 	return resume
 }

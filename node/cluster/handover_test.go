@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // Former bug: transfers that failed one after the other looked like one that hangs, and the leader ended.
@@ -23,7 +25,7 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 	leader := f.settled()
 	lost.Store(true)
 	began := time.Now()
-	eventually(t, "transfers have failed for longer than one may hang", func() bool {
+	testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
 		_ = leader.office.handOver("")
 		return time.Since(began) > 2*leader.cfg.TransferStall
 	})
@@ -36,7 +38,7 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 func TestLeadershipIsNotOfferedToANodeThatIsDown(t *testing.T) {
 	t.Parallel()
 	f, _, s := oneStopped(t, nil)
-	eventually(t, "the leader refuses", func() bool {
+	testkit.Eventually(t, "the leader refuses", func() bool {
 		err := f.leader().TransferLeadership(inTime(t), s.name)
 		return err != nil && strings.Contains(err.Error(), s.name+" does not answer")
 	})

@@ -11,6 +11,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/raftlog"
@@ -39,7 +40,7 @@ func (s *server) moveTo(dir string) {
 func (s *server) mustRefuse(why ...string) {
 	s.f.t.Helper()
 	s.start()
-	eventually(s.f.t, s.name+" refuses to start", func() bool { return s.err() != nil })
+	testkit.Eventually(s.f.t, s.name+" refuses to start", func() bool { return s.err() != nil })
 	err := s.err()
 	for _, w := range why {
 		if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), w) {
@@ -101,7 +102,9 @@ func TestAnOlderCopyOfANodesDataIsAdmittedAnew(t *testing.T) {
 	n1.moveTo(older)
 	n1.start()
 	f.mustHold("n1", all...)
-	eventually(t, "n1 votes again", func() bool { return !f.leader().data.IsNonvoter("n1") && f.server("n1").node() != nil })
+	testkit.Eventually(t, "n1 votes again", func() bool {
+		return !f.leader().data.IsNonvoter("n1") && f.server("n1").node() != nil
+	})
 	f.mustAgree()
 	if now := f.server("n1").node().data.OwnReach().Since; now <= since {
 		t.Errorf("n1 lives since term %d, as before, when it did since %d: it was not admitted anew", now, since)
@@ -136,7 +139,7 @@ func TestTwoOlderCopiesElectNobody(t *testing.T) {
 	f.net.holdRaft("n3", "*") // n3 cannot be elected
 	f.net.holdRaft("*", "n3")
 	n3.start()
-	eventually(t, "n3 answers", func() bool { // without n3, the older copies could go on
+	testkit.Eventually(t, "n3 answers", func() bool { // without n3, the older copies could go on
 		f.net.mu.Lock()
 		defer f.net.mu.Unlock()
 		return f.net.nodes["n3"] != nil
@@ -144,7 +147,7 @@ func TestTwoOlderCopiesElectNobody(t *testing.T) {
 	n1.start()
 	n2.start()
 	for _, s := range []*server{n1, n2} {
-		eventually(t, s.name+" waits to be admitted", func() bool {
+		testkit.Eventually(t, s.name+" waits to be admitted", func() bool {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			return s.waiting != ""
@@ -160,7 +163,7 @@ func TestTwoOlderCopiesElectNobody(t *testing.T) {
 // mustKnow waits until one node (name) remembers how far the data of another one (other) reach now.
 func (f *fleet) mustKnow(name, other string) {
 	f.t.Helper()
-	eventually(f.t, name+" knows how far "+other+" is", func() bool {
+	testkit.Eventually(f.t, name+" knows how far "+other+" is", func() bool {
 		n, o := f.server(name).node(), f.server(other).node()
 		return n != nil && o != nil && !n.data.Reaches.Known(other).Before(o.data.OwnReach())
 	})

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -75,7 +76,7 @@ func TestARecoveryBeginsAnIncarnation(t *testing.T) {
 	network.isolate("n1")
 	end := deposed.raft.LastIndex()
 	_, op := create()
-	eventually(t, "n1 has an entry of its own", func() bool {
+	testkit.Eventually(t, "n1 has an entry of its own", func() bool {
 		_ = f.tryWrite("n1", op, time.Second)
 		return deposed.raft.LastIndex() > end
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
@@ -199,7 +200,7 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 		for range 300 {
 			n1.raft.Apply(data, 0)
 		}
-		eventually(t, "n1 is deposed", func() bool { return n1.office.leading() == nil })
+		testkit.Eventually(t, "n1 is deposed", func() bool { return n1.office.leading() == nil })
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
 		f.net.refuse("n1") // or a message to n1 that waits could bring it all entries, and nothing would be installed
@@ -217,7 +218,7 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 		}
 		f.net.setAdmits(nil)
 		if off {
-			eventually(t, "n1 does not start on what it was sent", func() bool {
+			testkit.Eventually(t, "n1 does not start on what it was sent", func() bool {
 				err := f.server("n1").err()
 				return err != nil && !errors.Is(err, fsm.ErrReplaced)
 			})
@@ -260,7 +261,7 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 		for range 2 {
 			n1.raft.Apply(nil, 0)
 		}
-		eventually(t, "another leads", func() bool {
+		testkit.Eventually(t, "another leads", func() bool {
 			if other.raft.State() == raft.Leader {
 				next, other = other, next
 			}
@@ -270,7 +271,7 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 		written()
 		writes()
 		f.server(other.cfg.Name).halt()
-		eventually(t, "the next leader has written an entry of its own", func() bool {
+		testkit.Eventually(t, "the next leader has written an entry of its own", func() bool {
 			_, last, err := next.data.Log.Bounds()
 			return err == nil && last > next.AppliedIndex()
 		})
@@ -282,7 +283,7 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 		}
 		f.net.mend("n1", next.cfg.Name)
 		if off {
-			eventually(t, "n1 is sent the state that it has", func() bool {
+			testkit.Eventually(t, "n1 is sent the state that it has", func() bool {
 				n := f.server("n1").node()
 				if n == nil {
 					return false
@@ -336,7 +337,7 @@ func TestALostMajorityIsRecoveredFrom(t *testing.T) {
 	f.write("n1", op)
 	for _, name := range []string{"n2", "n3"} {
 		f.server(name).start()
-		eventually(t, name+" waits to be joined", func() bool {
+		testkit.Eventually(t, name+" waits to be joined", func() bool {
 			f.server(name).mu.Lock()
 			defer f.server(name).mu.Unlock()
 			return f.server(name).waiting != ""

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
@@ -97,7 +98,7 @@ func TestDamageDoesNotGetIntoABackup(t *testing.T) {
 		}
 	}
 	n1.start()
-	eventually(t, "a backup is refused", func() bool {
+	testkit.Eventually(t, "a backup is refused", func() bool {
 		n := n1.node()
 		if n == nil {
 			return false

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -74,7 +75,7 @@ func TestAReleaseThatDoesNotKnowTheLevelDoesNotBegin(t *testing.T) {
 	leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
 	n4 := f.add("n4", true)
 	n4.start()
-	eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
+	testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
 	if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), fmt.Sprintf("version to come, is at level %d", state.MaxLevel+1)) {
 		t.Errorf("n4: %v: expected to be told both levels", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -41,7 +42,7 @@ func (n *node) kept(t *testing.T) {
 func (n *node) becomesDurable(t *testing.T) {
 	t.Helper()
 	applied := n.AppliedIndex()
-	eventually(t, "what is applied is durable", func() bool { return n.Status().Durable >= applied })
+	testkit.Eventually(t, "what is applied is durable", func() bool { return n.Status().Durable >= applied })
 }
 
 func TestAStateBecomesDurableByItself(t *testing.T) {
@@ -76,7 +77,7 @@ func TestTheLogIsKeptWhileAStateIsSent(t *testing.T) {
 	}
 	mustCut := func(when string) {
 		t.Helper()
-		eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
+		testkit.Eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
 		n.mustKeepTheRule(t)
 	}
 	mustKeep("while a checkpoint is open")

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -36,7 +37,7 @@ func TestNodesJoin(t *testing.T) {
 		f.mustHold(s.name, all...)
 	}
 	// n4 votes by now. If r1 were promoted at all, it would have been before n4.
-	eventually(t, "all know", func() bool { return len(ask.members().Servers) == 5 })
+	testkit.Eventually(t, "all know", func() bool { return len(ask.members().Servers) == 5 })
 	if v := ask.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
 		t.Errorf("the voters are %v", v)
 	}
@@ -77,7 +78,7 @@ func TestAVoterIsNoReplica(t *testing.T) {
 	s.halt()
 	s.replica = true
 	s.start()
-	eventually(t, "n2 does not start", func() bool { return s.err() != nil })
+	testkit.Eventually(t, "n2 does not start", func() bool { return s.err() != nil })
 	if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 votes") || !strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
 		t.Errorf("n2 ended with %v: expected that it is told what to do", err)
 	}
@@ -147,7 +148,7 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 	}
 	leader := f.settled()
 	asked := f.server(f.followers(leader)[0]).node()
-	eventually(t, "another leads", func() bool { // an attempt fails if a log takes too long
+	testkit.Eventually(t, "another leads", func() bool { // an attempt fails if a log takes too long
 		return asked.TransferLeadership(inTime(t), "") == nil && f.leader() != leader
 	})
 }
@@ -163,12 +164,16 @@ func TestNodesAreRemoved(t *testing.T) {
 		t.Errorf("remove who is not there: %v", err)
 	}
 	f.server(others[1]).crash(vfs.CrashCloneCfg{})
-	eventually(t, "the dead one counts as dead", func() bool { return time.Since(leader.reports.all()[others[1]].at) > clockReportAge })
+	testkit.Eventually(t, "the dead one counts as dead", func() bool {
+		return time.Since(leader.reports.all()[others[1]].at) > clockReportAge
+	})
 	if err := leader.Remove(inTime(t), others[0]); registry.KindOf(err) != registry.Conflict {
 		t.Fatalf("remove one of two that are alive, of three: %v", err)
 	}
-	eventually(t, "the dead one is removed", func() bool { return leader.Remove(inTime(t), others[1]) == nil })
-	eventually(t, "the leader is removed", func() bool { return f.server(others[0]).node().Remove(inTime(t), name) == nil })
+	testkit.Eventually(t, "the dead one is removed", func() bool { return leader.Remove(inTime(t), others[1]) == nil })
+	testkit.Eventually(t, "the leader is removed", func() bool {
+		return f.server(others[0]).node().Remove(inTime(t), name) == nil
+	})
 	p, op := create()
 	f.write(others[0], op)
 	f.mustHold(others[0], p)
@@ -177,7 +182,10 @@ func TestNodesAreRemoved(t *testing.T) {
 	}
 	// A removed node says that its state grows stale, instead of answering from the past.
 	removed := f.server(name).node()
-	eventually(t, "who was removed grows stale", func() bool { age, known := removed.Staleness(); return !known || age > time.Second })
+	testkit.Eventually(t, "who was removed grows stale", func() bool {
+		age, known := removed.Staleness()
+		return !known || age > time.Second
+	})
 }
 
 // A dead voter is removed only if three voters remain. A dead replica is not removed.
@@ -191,7 +199,7 @@ func TestTheDeadAreTakenOutWhileThreeRemain(t *testing.T) {
 	r.crash(vfs.CrashCloneCfg{})
 	first := f.followers(f.leader())[0]
 	f.server(first).crash(vfs.CrashCloneCfg{})
-	eventually(t, "the dead voter is taken out", func() bool { return len(f.leader().voters()) == 3 })
+	testkit.Eventually(t, "the dead voter is taken out", func() bool { return len(f.leader().voters()) == 3 })
 	leader := f.leader()
 	if slices.Contains(leader.voters(), first) {
 		t.Errorf("another was taken out: %v", leader.voters())
@@ -222,7 +230,7 @@ func TestTheOverviewIsThatOfTheLeader(t *testing.T) {
 	f := startSteady(t, func(_ string, c *Config) { c.Version = "v9" })
 	leader := f.settled()
 	for _, s := range f.servers {
-		eventually(t, "an overview from "+s.name, func() bool {
+		testkit.Eventually(t, "an overview from "+s.name, func() bool {
 			o, err := s.node().Overview(inTime(t))
 			if err != nil || o.Node != leader.cfg.Name || o.Leader != leader.cfg.Name || len(o.Nodes) != 3 {
 				return false
@@ -234,7 +242,7 @@ func TestTheOverviewIsThatOfTheLeader(t *testing.T) {
 	}
 	others := f.followers(leader)
 	f.server(others[0]).crash(vfs.CrashCloneCfg{})
-	eventually(t, "the dead one is not healthy", func() bool {
+	testkit.Eventually(t, "the dead one is not healthy", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		o, err := f.server(others[1]).node().Overview(ctx)
@@ -255,7 +263,7 @@ func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
 	refused := func(what string, level uint32, parts ...string) {
 		t.Helper()
 		var err error
-		eventually(t, fmt.Sprintf("%s: a refusal that says %q", what, parts), func() bool {
+		testkit.Eventually(t, fmt.Sprintf("%s: a refusal that says %q", what, parts), func() bool {
 			err = leader.reports.checkLevelKnown(level)
 			return err != nil && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(err.Error(), part) })
 		})
@@ -263,7 +271,9 @@ func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
 			t.Errorf("%s: %v: expected a conflict", what, err)
 		}
 	}
-	eventually(t, "all know the present level", func() bool { return leader.reports.checkLevelKnown(state.MaxLevel) == nil })
+	testkit.Eventually(t, "all know the present level", func() bool {
+		return leader.reports.checkLevelKnown(state.MaxLevel) == nil
+	})
 	refused("a level to come", state.MaxLevel+1, " runs version ", fmt.Sprintf("levels up to %d:", state.MaxLevel))
 
 	f.server("n3").halt()
@@ -282,7 +292,7 @@ func TestAChangeOfMembersThatComesLateIsNotMade(t *testing.T) {
 	f := startCluster(t, 3, nil)
 	_, before := f.settled().data.CommittedMembers()
 	f.add("r", true).start()
-	eventually(t, "r is joined", func() bool {
+	testkit.Eventually(t, "r is joined", func() bool {
 		return f.leader().Join(inTime(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
 	})
 	leader := f.settled()
@@ -302,14 +312,14 @@ func TestJoiningAMemberSaysWhetherItIsThere(t *testing.T) {
 	f.fill("n1", 1)
 	leader := f.makeLeader("n1")
 	join := func() error { return leader.Join(inTime(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false) }
-	eventually(t, "n3 is there", func() bool { return join() == nil })
+	testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
 	f.server("n3").halt()
 	if err := join(); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "does not answer") {
 		t.Errorf("join a member that is down: %v", err)
 	}
 	f.server("n3").wipe()
 	f.server("n3").start()
-	eventually(t, "n3 is there again", func() bool { return join() == nil })
+	testkit.Eventually(t, "n3 is there again", func() bool { return join() == nil })
 	if !slices.Contains(leader.voters(), "n3") || leader.data.IsNonvoter("n3") {
 		t.Error("join ended before n3 voted again")
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
@@ -107,15 +108,7 @@ func (n *node) restart(t *testing.T, change func(*Config)) *node {
 	return n
 }
 
-var accreditation = sync.OnceValue(func() jws.PrivateKey { return newKey() })
-
-func newKey() jws.PrivateKey {
-	k, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		panic(err)
-	}
-	return k
-}
+var accreditation = sync.OnceValue(func() jws.PrivateKey { return testkit.Key() })
 
 // prepare waits until n is ready and gives it a first policy with wide quotas and a short recovery window.
 func (n *node) prepare(ctx context.Context) error {
@@ -156,7 +149,7 @@ func create() (*passport, *registry.Operation) { return createAhead(0) }
 
 // createAhead is like create, but the clock of the wallet is ahead.
 func createAhead(ahead time.Duration) (*passport, *registry.Operation) {
-	p := &passport{key: newKey(), ahead: ahead}
+	p := &passport{key: testkit.Key(), ahead: ahead}
 	op := p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: p.record("first")})
 	p.id, p.head = op.ID, op.Name
 	return p, op
@@ -169,7 +162,7 @@ func (p *passport) record(keyID string) *registry.Record {
 	}
 }
 
-func (p *passport) spare() jws.Multikey { return newKey().Public().Multikey() }
+func (p *passport) spare() jws.Multikey { return testkit.Key().Public().Multikey() }
 
 // next signs an operation that follows upon the head. It does not change the head; moved does.
 func (p *passport) next(act registry.Act) *registry.Operation {
@@ -218,17 +211,5 @@ func (n *node) mustKeepTheRule(t testing.TB) {
 	t.Helper()
 	if s := n.Status(); s.LogFirst > s.Durable+1 {
 		t.Fatalf("the log begins at %d and the state is durable up to %d", s.LogFirst, s.Durable)
-	}
-}
-
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.After(90 * time.Second)
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("%s: it did not come in 90 s", what)
-		case <-time.After(5 * time.Millisecond):
-		}
 	}
 }

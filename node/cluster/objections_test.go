@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 )
@@ -82,7 +83,7 @@ func TestARolledBackNodeSignsNoFork(t *testing.T) {
 			ws.servers[0].Answer(witness)
 			n = n.restart(t, ws.plug)
 			n.outgrow(t, lost)
-			eventually(t, "the objection is known", func() bool { return len(n.Objections()) == 1 })
+			testkit.Eventually(t, "the objection is known", func() bool { return len(n.Objections()) == 1 })
 
 			// It also outlasts the witness.
 			n = n.restart(t, func(c *Config) { ws.plug(c); c.Witnesses = nil })
@@ -124,7 +125,9 @@ func TestAnObjectionBindsEveryLeaderUntilItIsOverruled(t *testing.T) {
 	first := f.leader()
 	f.fill(first.cfg.Name, 1)
 	for _, name := range f.followers(first) {
-		eventually(t, "each voter knows the objection", func() bool { return len(f.server(name).node().Objections()) == 1 })
+		testkit.Eventually(t, "each voter knows the objection", func() bool {
+			return len(f.server(name).node().Objections()) == 1
+		})
 	}
 	ws.servers[0].Fail(registry.Unavailable)
 	signed := ws.signatures()
@@ -159,7 +162,7 @@ func TestAnOverrulingEndsWhenTheWitnessCosignsAgain(t *testing.T) {
 	origin := f.mustPublish().Origin
 	allKnow := func(what string, is func(notary.Objection) bool) {
 		t.Helper()
-		eventually(t, what, func() bool {
+		testkit.Eventually(t, what, func() bool {
 			f.fill("n1", 1)
 			return !slices.ContainsFunc(f.servers, func(s *server) bool {
 				return !slices.ContainsFunc(s.node().sealer.publisher.cosigning.objections.kept.Of(origin), is)
@@ -232,7 +235,7 @@ func TestARolledBackClusterSignsNoFork(t *testing.T) {
 	ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, fmt.Sprint(size), http.StatusConflict)
 	})))
-	eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
+	testkit.Eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
 	if ws.signatures() > signed {
 		t.Error("a fork was signed")
 	}
@@ -241,7 +244,7 @@ func TestARolledBackClusterSignsNoFork(t *testing.T) {
 // votesAgain waits until a node that was wiped has the state and its vote.
 func (f *fleet) votesAgain(name string) {
 	f.t.Helper()
-	eventually(f.t, name+" votes again", func() bool {
+	testkit.Eventually(f.t, name+" votes again", func() bool {
 		n := f.server(name).node()
 		if n == nil {
 			return false
@@ -270,7 +273,7 @@ func TestAnUnpublishedCheckpointIsNoObjection(t *testing.T) {
 				w.WriteHeader(http.StatusServiceUnavailable)
 			})
 			f.fill("n1", 1)
-			eventually(t, "the witness has cosigned", cosigned.Load)
+			testkit.Eventually(t, "the witness has cosigned", cosigned.Load)
 			n1 := f.server("n1")
 			n1.halt()
 			switch leader := f.leader("n1"); fate {

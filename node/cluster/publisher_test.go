@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/jws"
@@ -42,7 +43,7 @@ func (m *module) plug(_ string, c *Config) {
 // mustPublish waits until all running nodes have one checkpoint, which covers the whole journal.
 func (f *fleet) mustPublish() (p *state.Publication) {
 	f.t.Helper()
-	eventually(f.t, "all nodes have published the journal", func() bool {
+	testkit.Eventually(f.t, "all nodes have published the journal", func() bool {
 		st := f.settled().st
 		p = st.Log().Published()
 		return p != nil && uint64(p.Size) == st.NextPosition() && !slices.ContainsFunc(f.servers, func(s *server) bool {
@@ -55,7 +56,7 @@ func (f *fleet) mustPublish() (p *state.Publication) {
 
 func TestARestoredRegistrySignsUnderANewOrigin(t *testing.T) {
 	t.Parallel()
-	m := &module{Signer: newKey()}
+	m := &module{Signer: testkit.Key()}
 	f := startCluster(t, 3, m.plug)
 	old := f.mustPublish()
 	data := f.backup()
@@ -86,24 +87,24 @@ func TestARestoredRegistrySignsUnderANewOrigin(t *testing.T) {
 func TestWritesGoOnWhileNothingIsSigned(t *testing.T) {
 	t.Parallel()
 	var said operatorMessages
-	m := &module{Signer: newKey()}
+	m := &module{Signer: testkit.Key()}
 	m.off.Store(true)
 	n := start(t, t.TempDir(), func(c *Config) { m.plug("", c); c.OnChange = said.add })
-	eventually(t, "the operator is told", func() bool { return said.count("not published", "the module is off") > 0 })
+	testkit.Eventually(t, "the operator is told", func() bool { return said.count("not published", "the module is off") > 0 })
 	_, op := create()
 	position := n.mustSubmit(t, op).Position
 	n.becomesIdle(t)
 	m.off.Store(false)
-	eventually(t, "the operator is told of the end", func() bool { return said.count("published again") > 0 })
+	testkit.Eventually(t, "the operator is told of the end", func() bool { return said.count("published again") > 0 })
 	if p := n.st.Log().Published(); uint64(p.Size) <= position {
 		t.Errorf("published: %s", p.Note)
 	}
 
-	other := &module{Signer: newKey()}
+	other := &module{Signer: testkit.Key()}
 	n = n.restart(t, func(c *Config) { other.plug("", c); c.OnChange = said.add })
 	_, op = create()
 	n.mustSubmit(t, op)
-	eventually(t, "the operator is told of the wrong key", func() bool { return said.count("would sign as") > 0 })
+	testkit.Eventually(t, "the operator is told of the wrong key", func() bool { return said.count("would sign as") > 0 })
 	if other.signed.count() > 0 {
 		t.Error("another key has signed, which no policy allows")
 	}
@@ -133,7 +134,7 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 	for _, leader := range []string{"n1", "n2"} {
 		t.Run(leader+" leads", func(t *testing.T) {
 			t.Parallel()
-			m := &module{Signer: newKey()}
+			m := &module{Signer: testkit.Key()}
 			f := startCluster(t, 3, func(name string, c *Config) {
 				m.plug(name, c)
 				if c.CompareEvery = time.Hour; name == "n1" {
@@ -145,7 +146,7 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 			f.makeLeader(leader)
 			f.fill("n3", 1)
 			n1 := f.server("n1")
-			eventually(t, "n1 ends", func() bool { return n1.err() != nil })
+			testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
 			root := regexp.MustCompile(`has the root (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
 			if root == nil || m.signed.count(root[1]) > 0 {
 				t.Errorf("n1 ended with %q: expected a root that was never signed, and what to do", n1.err())
@@ -159,13 +160,13 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 func TestAFollowerWarnsOfItsKey(t *testing.T) {
 	t.Parallel()
 	var said operatorMessages
-	m := &module{Signer: newKey()}
+	m := &module{Signer: testkit.Key()}
 	f := startCluster(t, 3, func(name string, c *Config) {
 		if c.OnChange = said.add; name != "n3" {
 			m.plug(name, c)
 		}
 	})
-	eventually(t, "n3 warns", func() bool {
+	testkit.Eventually(t, "n3 warns", func() bool {
 		f.makeLeader("n1")
 		return said.count("will not be published", "no checkpoint-key") > 0
 	})

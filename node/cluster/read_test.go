@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -143,7 +144,7 @@ func TestANodeThatHasJustStartedIsNotYoungerThanWhatItHeard(t *testing.T) {
 	name := f.followers(f.settled())[0]
 	f.server(name).halt()
 	f.server(name).start()
-	eventually(t, name+" has heard from its leader", func() bool {
+	testkit.Eventually(t, name+" has heard from its leader", func() bool {
 		n := f.server(name).node()
 		if n == nil {
 			return false

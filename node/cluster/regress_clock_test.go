@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -36,8 +37,8 @@ func TestALeaderThatCannotHandOverTriesAgain(t *testing.T) {
 	name := leader.cfg.Name
 	transfersLost.Store(true)
 	clocks[name].ahead.Store(int64(time.Hour))
-	eventually(t, "it tries to hand over", func() bool { return tried.Load() > 0 })
-	eventually(t, "it is not in office", func() bool { return leader.office.leading() == nil })
+	testkit.Eventually(t, "it tries to hand over", func() bool { return tried.Load() > 0 })
+	testkit.Eventually(t, "it is not in office", func() bool { return leader.office.leading() == nil })
 	clocks[name].ahead.Store(0)
 	transfersLost.Store(false)
 	for _, s := range f.servers {
@@ -114,9 +115,9 @@ func TestAClockThatIsRightAgainIsNoCause(t *testing.T) {
 		err := f.tryWrite("n1", op, 3*time.Second)
 		return err != nil && strings.Contains(err.Error(), "the clock of node n1")
 	}
-	eventually(t, "n1 says that it cannot write because of its clock", saysClock)
+	testkit.Eventually(t, "n1 says that it cannot write because of its clock", saysClock)
 	network.isolate("n1")
-	eventually(t, "n1 does not lead", func() bool { return n1.raft.State() != raft.Leader && n1.leader() == "" })
+	testkit.Eventually(t, "n1 does not lead", func() bool { return n1.raft.State() != raft.Leader && n1.leader() == "" })
 	machine.ahead.Store(0)
 	for range 3 {
 		if saysClock() {

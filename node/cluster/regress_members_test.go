@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry/state"
@@ -44,7 +45,7 @@ func (n *node) votes(name string) bool { return slices.Contains(n.voters(), name
 // allUp waits until all nodes run and have caught up with the leader. It returns the leader.
 func (f *fleet) allUp() *node {
 	f.t.Helper()
-	eventually(f.t, "all nodes run", func() bool {
+	testkit.Eventually(f.t, "all nodes run", func() bool {
 		return !slices.ContainsFunc(f.servers, func(s *server) bool { return s.node() == nil })
 	})
 	return f.settled()
@@ -66,7 +67,7 @@ func TestAWipedMemberWaitsForItsDemotion(t *testing.T) {
 	f.server(wiped).crash(vfs.CrashCloneCfg{})
 	release := other.hold(t)
 	again := false
-	eventually(t, "the leader alone knows that the node does not vote", func() bool {
+	testkit.Eventually(t, "the leader alone knows that the node does not vote", func() bool {
 		if err := leader.admits(t, wiped, 500*time.Millisecond); err == nil {
 			t.Fatal("a member without data was let in before its demotion was committed")
 		}
@@ -75,7 +76,7 @@ func TestAWipedMemberWaitsForItsDemotion(t *testing.T) {
 		return known
 	})
 	release()
-	eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+	testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
 	data, _ := leader.st.Configuration()
 	for _, s := range raft.DecodeConfiguration(data).Servers {
 		if s.ID == raft.ServerID(wiped) && s.Suffrage == raft.Voter {
@@ -90,11 +91,11 @@ func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
 	f := startSteady(t, nil)
 	leader := f.allUp()
 	wiped := f.followers(leader)[0]
-	eventually(t, "the leader has heard from it", func() bool { return leader.reports.all()[wiped].Last > 0 })
+	testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.all()[wiped].Last > 0 })
 	f.server(wiped).crash(vfs.CrashCloneCfg{})
 	gone := time.Now()
-	eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
-	eventually(t, "its last report is too old to count", func() bool {
+	testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+	testkit.Eventually(t, "its last report is too old to count", func() bool {
 		if leader.votes(wiped) {
 			t.Fatal("a member that has lost its data votes, and nothing was heard from it since")
 		}
@@ -126,12 +127,14 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 	for _, name := range []string{replica.name, gone[0], gone[1]} {
 		f.server(name).crash(vfs.CrashCloneCfg{})
 	}
-	eventually(t, "two dead voters of five are removed", func() bool {
+	testkit.Eventually(t, "two dead voters of five are removed", func() bool {
 		return kept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
 	})
 	f.server(gone[2]).crash(vfs.CrashCloneCfg{})
 	last := time.Now()
-	eventually(t, "the third has been silent for long", func() bool { return kept() && time.Since(last) > dead+3*pilotEvery })
+	testkit.Eventually(t, "the third has been silent for long", func() bool {
+		return kept() && time.Since(last) > dead+3*pilotEvery
+	})
 }
 
 // Former bug: a member was removed while its promotion waited in Raft. The promotion then made it a member
@@ -144,7 +147,7 @@ func TestAPromotionThatComesTooLateUndoesNoRemoval(t *testing.T) {
 	if err := leader.raft.AddNonvoter(name, raft.ServerAddress(addressOf(name)), 0, wait).Error(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the state knows the members", func() bool {
+	testkit.Eventually(t, "the state knows the members", func() bool {
 		data, _ := leader.st.Configuration()
 		return begin.IsMember(raft.DecodeConfiguration(data), name)
 	})
@@ -300,8 +303,11 @@ func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 	}()
 	<-waits
 	before := n1.office.leading()
-	eventually(t, "n2 leads", func() bool { _ = n1.office.handOver("n2"); return f.server("n2").node().office.leading() != nil })
-	eventually(t, "n1 leads again", func() bool {
+	testkit.Eventually(t, "n2 leads", func() bool {
+		_ = n1.office.handOver("n2")
+		return f.server("n2").node().office.leading() != nil
+	})
+	testkit.Eventually(t, "n1 leads again", func() bool {
 		if n1.office.leading() != nil {
 			return true
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/clock"
 )
 
@@ -22,7 +23,7 @@ func TestADeposedLeaderWhoseLogHangsKnowsItsAge(t *testing.T) {
 	p, op := create()
 	f.write(f.leader("n1").cfg.Name, op)
 	acknowledged := time.Now()
-	eventually(t, "n1 says that its state grows old", func() bool {
+	testkit.Eventually(t, "n1 says that its state grows old", func() bool {
 		past := time.Since(acknowledged)
 		age, known := n1.Staleness()
 		if known && age < past {
@@ -52,7 +53,7 @@ func TestASuspendedLeaderKnowsItsAge(t *testing.T) {
 			t.Errorf("a leader that was suspended for %s said that what it shows is %s old", suspended, age)
 		}
 		if !off {
-			eventually(t, "n1 notices, or another node has taken over", func() bool {
+			testkit.Eventually(t, "n1 notices, or another node has taken over", func() bool {
 				return n1.follower.paused.Load() > before || n1.office.leading() == nil
 			})
 		}
@@ -92,7 +93,7 @@ func startSuspendable(t *testing.T, blind bool) (*fleet, map[string]*setClock) {
 // ageAfterSleep returns the staleness that n reports right after its machine was suspended, before anything
 // else in n runs.
 func ageAfterSleep(t *testing.T, n *node, machine *setClock) time.Duration {
-	eventually(t, "it is fresh", func() bool {
+	testkit.Eventually(t, "it is fresh", func() bool {
 		age, known := n.Staleness()
 		return known && age < suspended/2
 	})

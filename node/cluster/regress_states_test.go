@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 )
@@ -139,7 +140,7 @@ func (f *fleet) wait(still *stalledSender, from, to string) {
 	case <-time.After(90 * time.Second):
 		f.t.Fatal("no state was sent, or too small a one")
 	}
-	eventually(f.t, "what was sent comes", func() bool { return !f.net.onItsWay(from, to) })
+	testkit.Eventually(f.t, "what was sent comes", func() bool { return !f.net.onItsWay(from, to) })
 }
 
 // onItsWay reports whether a Raft request from one node to another has not been read yet.
@@ -221,6 +222,6 @@ func TestANodeCanBeStoppedWhileItSendsItsState(t *testing.T) {
 	leader := f.allUp()
 	name := leader.cfg.Name
 	receiver := f.behind(leader, 0).name
-	eventually(t, "the state is being sent", func() bool { return network.onItsWay(name, receiver) })
+	testkit.Eventually(t, "the state is being sent", func() bool { return network.onItsWay(name, receiver) })
 	f.server(name).mustHalt("sends its state")
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // startUnheardLeader makes n1 the leader of three nodes, none of which can call n1. n1 can call them, and its
@@ -33,11 +35,11 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 	f.makeLeader("n2")
 	n1 := f.server("n1").node()
 	cutOff.Store(true)
-	eventually(t, "n1 knows nothing of the others", func() bool {
+	testkit.Eventually(t, "n1 knows nothing of the others", func() bool {
 		_, known := n1.reports.clockOffset(n1.clocks.instant())
 		return !known
 	})
-	eventually(t, "n1 leads", func() bool {
+	testkit.Eventually(t, "n1 leads", func() bool {
 		f.offerLeadership(n1)
 		return n1.raft.State() == raft.Leader
 	})
@@ -72,7 +74,7 @@ func TestALeaderThatNobodyCanCallLetsGo(t *testing.T) {
 		}
 		_, op := create()
 		f.write(f.leader("n1").cfg.Name, op)
-		eventually(t, "n1 says why it does not lead", func() bool {
+		testkit.Eventually(t, "n1 says why it does not lead", func() bool {
 			for len(said) > 0 {
 				if strings.Contains(<-said, "reach it at n1:7500") {
 					return true
@@ -89,7 +91,7 @@ func TestALeaderThatNobodyCanCallLetsGo(t *testing.T) {
 func TestALeaderThatNobodyCanCallNorReplaceIsGivenUp(t *testing.T) {
 	t.Parallel()
 	f, n1 := startUnheardLeader(t, false, func(_ string, c *Config) { c.TransferStall = time.Hour })
-	eventually(t, "n1 ends", func() bool {
+	testkit.Eventually(t, "n1 ends", func() bool {
 		f.offerLeadership(n1) // on a busy machine n1 may be deposed before it gives up
 		return n1.Err() != nil
 	})

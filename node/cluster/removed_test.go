@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 )
 
@@ -38,7 +39,7 @@ func TestARemovedNodeSaysSo(t *testing.T) {
 			}
 			saysSo := func(times int) {
 				t.Helper()
-				eventually(t, "n3 knows that it was removed", func() bool {
+				testkit.Eventually(t, "n3 knows that it was removed", func() bool {
 					mu.Lock()
 					defer mu.Unlock()
 					n := n3.node()
@@ -60,7 +61,7 @@ func TestARemovedNodeSaysSo(t *testing.T) {
 			saysSo(2)
 
 			leader.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
-			eventually(t, "n3 is ready", func() bool { n := n3.node(); return n != nil && n.Ready() == nil })
+			testkit.Eventually(t, "n3 is ready", func() bool { n := n3.node(); return n != nil && n.Ready() == nil })
 			mu.Lock()
 			defer mu.Unlock()
 			if said != 2 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
@@ -159,7 +160,7 @@ func TestTheLogIsTrimmedByBytes(t *testing.T) {
 		_, op := create()
 		n.mustSubmit(t, op)
 	}
-	eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
+	testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
 	s := n.Status()
 	if s.LogFirst == 1 || s.LogLast-s.LogFirst < 50 {
 		t.Errorf("the log is %d..%d: expected it cut to three quarters", s.LogFirst, s.LogLast)
@@ -180,7 +181,7 @@ func TestALogThatIsMostlyFreeIsWrittenAnew(t *testing.T) {
 		}
 		n.disk.sparse.Store(sparse)
 		if sparse {
-			eventually(t, "the node shrinks the file, although no cut is due", func() bool {
+			testkit.Eventually(t, "the node shrinks the file, although no cut is due", func() bool {
 				after, err := os.Stat(n.data.Log.Path())
 				return err == nil && !os.SameFile(before, after)
 			})

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -108,7 +109,7 @@ func TestAMemberThatWasRestoredAloneDoesNotVote(t *testing.T) {
 		t.Fatal(err)
 	}
 	n3.start()
-	eventually(t, "n3 gives up", func() bool { return n3.err() != nil })
+	testkit.Eventually(t, "n3 gives up", func() bool { return n3.err() != nil })
 	if err := n3.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "empty its data directory") {
 		t.Fatalf("n3 ended with %v, expected an error of kind invalid that says what to do", err)
 	}
@@ -145,7 +146,7 @@ func TestARestoredRegistryBeginsTogether(t *testing.T) {
 		defer s.mu.Unlock()
 		return strings.Contains(s.waiting, what)
 	}
-	eventually(t, "all wait", func() bool {
+	testkit.Eventually(t, "all wait", func() bool {
 		return waits(n1, "n3 (it has no data") && waits(n2, "n3 (it has no data") && waits(n3, "a leader of the cluster that")
 	})
 	for _, s := range g.servers {
@@ -162,7 +163,7 @@ func TestARestoredRegistryBeginsTogether(t *testing.T) {
 	}
 	n2.halt()
 	again(n2)
-	eventually(t, "n2 gives up", func() bool { return n2.err() != nil })
+	testkit.Eventually(t, "n2 gives up", func() bool { return n2.err() != nil })
 	if err := n2.err(); !errors.Is(err, registry.Invalid) {
 		t.Errorf("n2, restored once more, ended with %v", err)
 	}
@@ -186,7 +187,7 @@ func TestNodesRestoredFromDifferentBackupsSaySo(t *testing.T) {
 		s.start()
 	}
 	said := func() error { return errors.Join(g.servers[0].err(), g.servers[1].err()) }
-	eventually(t, "one gives up", func() bool { return said() != nil })
+	testkit.Eventually(t, "one gives up", func() bool { return said() != nil })
 	if err := said(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "from different backups") {
 		t.Errorf("it ended with %v", err)
 	}
@@ -219,7 +220,7 @@ func TestWhoIsLateToBeginIsCountedOnByOthers(t *testing.T) {
 	n1, n5 := g.server("n1"), g.server("n5")
 	p, op := create()
 	for _, s := range g.servers[:4] {
-		eventually(t, s.name+" begins", func() bool { return s.node() != nil })
+		testkit.Eventually(t, s.name+" begins", func() bool { return s.node() != nil })
 	}
 	g.write("n2", op)
 	n1.halt()
@@ -227,7 +228,7 @@ func TestWhoIsLateToBeginIsCountedOnByOthers(t *testing.T) {
 	n1.start()
 	g.mustHold("n1", append(all, p)...)
 	late.Store(false)
-	eventually(t, "n5 begins", func() bool { return n5.node() != nil || n5.err() != nil })
+	testkit.Eventually(t, "n5 begins", func() bool { return n5.node() != nil || n5.err() != nil })
 	if err := n5.err(); err != nil {
 		t.Fatalf("n5 ended with %v, although the others count on it", err)
 	}
@@ -252,11 +253,13 @@ func TestAnOldBackupIsNoReasonToDoubtTheClock(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.start()
-		eventually(t, "it begins", func() bool { return s.node() != nil })
+		testkit.Eventually(t, "it begins", func() bool { return s.node() != nil })
 		if !tt.right {
-			eventually(t, "a clock that is behind the backup is doubted", func() bool { return s.node().Clock().Doubt != "" })
+			testkit.Eventually(t, "a clock that is behind the backup is doubted", func() bool {
+				return s.node().Clock().Doubt != ""
+			})
 			continue
 		}
-		eventually(t, "it writes", func() bool { return s.node().canWrite(t, tt.later) })
+		testkit.Eventually(t, "it writes", func() bool { return s.node().canWrite(t, tt.later) })
 	}
 }

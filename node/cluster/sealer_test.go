@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -38,14 +39,14 @@ func (n *node) seals(t testing.TB) (count int, last bool) {
 // between.
 func (n *node) becomesIdle(t testing.TB) {
 	t.Helper()
-	eventually(t, "the journal is sealed", func() bool { _, last := n.seals(t); return last && n.Status().UnderWay == 0 })
+	testkit.Eventually(t, "the journal is sealed", func() bool { _, last := n.seals(t); return last && n.Status().UnderWay == 0 })
 }
 
 // mustSeal waits until the journal of every node ends in a seal.
 func (f *fleet) mustSeal() {
 	f.t.Helper()
 	for _, s := range f.servers {
-		eventually(f.t, s.name+" has sealed the journal", func() bool {
+		testkit.Eventually(f.t, s.name+" has sealed the journal", func() bool {
 			n := s.node()
 			if n == nil {
 				return false
@@ -129,7 +130,7 @@ func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
 	})
 	raise := func(level uint32) {
 		t.Helper()
-		eventually(t, "a higher level", func() bool {
+		testkit.Eventually(t, "a higher level", func() bool {
 			_, err := f.settled().SubmitLevel(inTime(t), level)
 			return err == nil || strings.Contains(err.Error(), "already")
 		})
@@ -140,7 +141,7 @@ func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
 		t.Fatalf("%d seals before the level of the log", count)
 	}
 	for _, s := range f.servers {
-		eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
+		testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
 	}
 
 	stop := make(chan struct{})

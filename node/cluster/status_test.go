@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/registry"
@@ -53,7 +54,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 	disk.hangs.Lock()
 	written := make(chan error, 1)
 	go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
-	eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
+	testkit.Eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
 	expect(false, "while a log write has hung for more than half of what a node is given up for")
 	disk.hangs.Unlock()
 	if err := <-written; err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -248,7 +249,7 @@ func TestCloseLetsNobodyHang(t *testing.T) {
 			}
 		})
 	}
-	eventually(t, "some writes", func() bool { return n.Status().Commands > 100 })
+	testkit.Eventually(t, "some writes", func() bool { return n.Status().Commands > 100 })
 	if err := n.Close(); err != nil {
 		t.Error(err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -29,6 +30,8 @@ func TestAMemberThatRunsDoesNotLoseItsVoteToItsTwin(t *testing.T) {
 	f.server(name).halt()
 	f.server(name).wipe()
 	f.server(name).start()
-	eventually(t, name+" has its vote back", func() bool { return len(leader.voters()) == 3 && f.server(name).node() != nil })
+	testkit.Eventually(t, name+" has its vote back", func() bool {
+		return len(leader.voters()) == 3 && f.server(name).node() != nil
+	})
 	f.mustAgree()
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 )
@@ -39,7 +40,7 @@ func TestANodeAsksTheVotersOfToday(t *testing.T) {
 		s := f.add(name, replica)
 		s.fs = nil
 		s.start()
-		eventually(t, name+" is joined", func() bool {
+		testkit.Eventually(t, name+" is joined", func() bool {
 			return f.leader().Join(inTime(t), calls.Peer{Name: name, Address: addressOf(name)}, replica) == nil
 		})
 		return s
@@ -50,7 +51,7 @@ func TestANodeAsksTheVotersOfToday(t *testing.T) {
 	r.halt()
 	for joined, removed := range map[string]string{"n4": "n1", "n5": "n2"} {
 		join(joined, false)
-		eventually(t, joined+" votes", func() bool { return !f.leader().data.IsNonvoter(joined) })
+		testkit.Eventually(t, joined+" votes", func() bool { return !f.leader().data.IsNonvoter(joined) })
 		f.makeLeader("n3").mustRemove(t, removed)
 		f.server(removed).halt()
 	}

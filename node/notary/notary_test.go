@@ -10,6 +10,7 @@ import (
 	formats "github.com/transparency-dev/formats/log"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -65,7 +66,7 @@ func TestOnlyWhatExtendsTheLastCheckpointIsSigned(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			private, _ := jws.GenerateKey(jws.Ed25519)
+			private := testkit.Key()
 			key, guard := &counting{Signer: private}, filepath.Join(t.TempDir(), "guard")
 			_, err := (&Notary{Key: private, Guard: guard}).Sign(proof.Checkpoint{Origin: origin, Epoch: 7, Size: 5, Root: honest[5]}, honest)
 			if err == nil && tc.spoil != nil {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -74,7 +74,7 @@ func TestTheGuardTellsWhatWasSigned(t *testing.T) {
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
 	for second, want := range map[string]*Last{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
-		n := &Notary{Key: rogue.NewKey(), Guard: filepath.Join(t.TempDir(), "guard")}
+		n := &Notary{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
 		if err := os.WriteFile(n.Guard, []byte(first+second), 0o600); err != nil {
 			t.Fatal(err)
 		}

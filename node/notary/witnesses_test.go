@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
@@ -21,7 +22,7 @@ import (
 
 // oneWitness returns Witnesses whose quorum is one server.
 func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner, *rogue.Node) {
-	c, server := rogue.Must(witness.NewCosigner("witness.example", rogue.NewKey())), rogue.NewNode()
+	c, server := rogue.Must(witness.NewCosigner("witness.example", testkit.Key())), rogue.NewNode()
 	ws := NewWitnesses(rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w",
 		r.Key(), c.Key(), server.URL))), nil, func(string) {})
 	t.Cleanup(func() { ws.Close(); server.Close() })
@@ -133,9 +134,9 @@ func (anyGrowth) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) { return
 // cosigns unless its function returns another answer.
 func inBubble(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
-		key, logKey := rogue.NewKey(), rogue.NewKey()
+		key, logKey := testkit.Key(), testkit.Key()
 		cosigners := map[string]*witness.Cosigner{"near": rogue.Must(witness.NewCosigner("near.example", key)),
-			"far": rogue.Must(witness.NewCosigner("far.example", rogue.NewKey()))}
+			"far": rogue.Must(witness.NewCosigner("far.example", testkit.Key()))}
 		const origin = "registry.example/xa"
 		trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil,
 			"log %s\nwitness near %s http://near\nwitness far %s http://far\ngroup g any near far\nquorum g",

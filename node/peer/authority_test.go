@@ -121,18 +121,6 @@ func (l *lines) String() string {
 
 func (l *lines) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
-// eventually waits until ok returns true. want describes that for the error of the test.
-func eventually(t *testing.T, want string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(90 * time.Second)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("expected %s", want)
-		}
-		time.Sleep(2 * time.Millisecond)
-	}
-}
-
 func (m *Mesh) counted(k kind) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()

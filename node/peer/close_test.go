@@ -9,6 +9,8 @@ import (
 	"runtime/pprof"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // TestClose closes a mesh with open connections of every kind and in every state, and expects that no
@@ -39,7 +41,7 @@ func TestClose(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer stranger.Close()
-		eventually(t, "three connections", func() bool {
+		testkit.Eventually(t, "three connections", func() bool {
 			return m1.counted(kindRaft) == 1 && m1.counted(kindCalls) == 1 && m1.counted(kindNew) == 1
 		})
 		for _, m := range []*Mesh{m1, m2} {
@@ -70,7 +72,7 @@ func TestClose(t *testing.T) {
 			t.Error("the port is still open")
 		}
 	})
-	eventually(t, "no goroutine", func() bool {
+	testkit.Eventually(t, "no goroutine", func() bool {
 		var b bytes.Buffer
 		if err := pprof.Lookup("goroutine").WriteTo(&b, 1); err != nil {
 			t.Fatal(err)

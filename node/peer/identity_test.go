@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 func TestOpenRefuses(t *testing.T) {
@@ -127,7 +128,7 @@ func TestReloadWaits(t *testing.T) {
 	h.issueAt(t, "n1", h.authority, time.Now().Add(backdate+3*time.Second), "n1")
 	_, err := m.Reload()
 	mention(t, err, "valid only from")
-	eventually(t, "the set to be taken when its time came", func() bool {
+	testkit.Eventually(t, "the set to be taken when its time came", func() bool {
 		changed, err := m.Reload()
 		if err != nil {
 			t.Fatal(err)

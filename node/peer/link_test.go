@@ -13,6 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 func raftTarget(m *Mesh) raft.ServerAddress {
@@ -79,7 +81,9 @@ func TestRaft(t *testing.T) {
 			t.Fatalf("round %d: n1 said %d, %v", round, vote.Term, err)
 		}
 		t1.Close()
-		eventually(t, "no connection of n1 after its Raft closed", func() bool { return m1.listed() == 0 && m2.counted(kindRaft) == 0 })
+		testkit.Eventually(t, "no connection of n1 after its Raft closed", func() bool {
+			return m1.listed() == 0 && m2.counted(kindRaft) == 0
+		})
 	}
 	// While n1 has no transport, a connection to its Raft waits for the next one.
 	t2.CloseStreams()
@@ -88,7 +92,7 @@ func TestRaft(t *testing.T) {
 		_, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
 		came <- err
 	}()
-	eventually(t, "a connection of n2 waits", func() bool { return m1.counted(kindNew) == 1 })
+	testkit.Eventually(t, "a connection of n2 waits", func() bool { return m1.counted(kindNew) == 1 })
 	t1 := transport(m1)
 	if err := <-came; err != nil {
 		t.Errorf("who came before Raft began anew was refused: %v", err)
@@ -258,7 +262,7 @@ func TestDeadlinesEnd(t *testing.T) {
 	echo(t, m1.Raft())
 	r2 := m2.Raft()
 	var conn net.Conn
-	eventually(t, "a connection", func() (ok bool) { // a busy machine may miss the short deadlines
+	testkit.Eventually(t, "a connection", func() (ok bool) { // a busy machine may miss the short deadlines
 		var err error
 		conn, err = r2.Dial(raftTarget(m1), c.HandshakeTimeout)
 		return err == nil

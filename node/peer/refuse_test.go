@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // TestStrangers connects strangers to n1, one after the other. n1 must close each connection, and log the
@@ -100,8 +102,8 @@ func TestStrangers(t *testing.T) {
 				}
 				expectEnd(t, conn)
 			}
-			eventually(t, "a line that says "+tt.log, func() bool { return strings.Contains(log.String(), tt.log) })
-			eventually(t, "no connection on the list", func() bool { return m.listed() == 0 })
+			testkit.Eventually(t, "a line that says "+tt.log, func() bool { return strings.Contains(log.String(), tt.log) })
+			testkit.Eventually(t, "no connection on the list", func() bool { return m.listed() == 0 })
 		})
 	}
 }
@@ -243,7 +245,7 @@ func TestMaxConns(t *testing.T) {
 	ping(t, raft)
 	ping(t, calls[1])
 	calls[0].Close()
-	eventually(t, "a place for one more", func() bool {
+	testkit.Eventually(t, "a place for one more", func() bool {
 		conn, err := dial(kindCalls)
 		if err == nil {
 			ping(t, conn)
@@ -271,13 +273,13 @@ func TestMaxHandshakes(t *testing.T) {
 		}
 		defer conn.Close()
 		strangers = append(strangers, conn)
-		eventually(t, "the stranger to be counted", func() bool { n, gone := m.Strangers(); return n+int(gone) == i+1 })
+		testkit.Eventually(t, "the stranger to be counted", func() bool { n, gone := m.Strangers(); return n+int(gone) == i+1 })
 	}
 	expectEnd(t, strangers[0])
 	if n, gaveWay := m.Strangers(); n != 2 || gaveWay != 1 || m.listed() != 2 {
 		t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, gaveWay, m.listed())
 	}
-	eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errGaveWay.Error()) })
+	testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errGaveWay.Error()) })
 }
 
 // TestNobodyAccepts checks that connections are closed if no server accepts them.
@@ -291,13 +293,15 @@ func TestNobodyAccepts(t *testing.T) {
 	m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
 	m1.Calls()
 	var conn net.Conn
-	eventually(t, "a connection", func() (ok bool) { // a busy machine may miss the short deadline
+	testkit.Eventually(t, "a connection", func() (ok bool) { // a busy machine may miss the short deadline
 		var err error
 		conn, err = m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
 		return err == nil
 	})
 	expectEnd(t, conn)
-	eventually(t, "an empty list and a line", func() bool { return m1.listed() == 0 && strings.Contains(log.String(), "nobody took") })
+	testkit.Eventually(t, "an empty list and a line", func() bool {
+		return m1.listed() == 0 && strings.Contains(log.String(), "nobody took")
+	})
 }
 
 func TestRefusals(t *testing.T) {

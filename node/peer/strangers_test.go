@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // flood keeps many silent connections to addr open until the test ends. They come from the addresses in from,
@@ -54,7 +56,7 @@ func TestSilentStrangersKeepNobodyOut(t *testing.T) {
 			m1, m2 := open(t, c1), open(t, c2)
 			echo(t, m1.Raft())
 			flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
-			eventually(t, "strangers that give way", func() bool { _, gaveWay := m1.Strangers(); return gaveWay > 0 })
+			testkit.Eventually(t, "strangers that give way", func() bool { _, gaveWay := m1.Strangers(); return gaveWay > 0 })
 			// Until its first byte, a member looks like the strangers of its address. A wave of them can make it dial again.
 			for reached, refused := 0, 0; reached < 20; {
 				conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)

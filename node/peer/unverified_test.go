@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // Former bug: connections that were made with a stolen key still worked after the operator had replaced all
@@ -110,5 +112,5 @@ func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 	ping(t, conn)
 	m1.closeUnverified(time.Now().Add(25 * time.Hour))
 	expectEnd(t, conn)
-	eventually(t, "no connection on the list", func() bool { return m1.listed() == 0 })
+	testkit.Eventually(t, "no connection on the list", func() bool { return m1.listed() == 0 })
 }

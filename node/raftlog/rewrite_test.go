@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/files"
 )
@@ -200,9 +200,7 @@ func TestWaitingForTheLogIsTimed(t *testing.T) {
 			t.Cleanup(release)
 			done := make(chan error, 1)
 			go func() { done <- write(s) }()
-			for s.Stalled() == 0 {
-				time.Sleep(time.Millisecond)
-			}
+			testkit.Eventually(t, "the write stalls", func() bool { return s.Stalled() != 0 })
 			release()
 			if err := <-done; err != nil {
 				t.Error(err)

@@ -19,6 +19,7 @@ import (
 	formats "github.com/transparency-dev/formats/note"
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -31,7 +32,7 @@ import (
 func configFor(t testing.TB, r *rogue.Registry) Config {
 	return Config{
 		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + r.Key()))), Now: time.Now,
-		Cosigner: rogue.Must(NewCosigner("witness.example/1", rogue.NewKey())), Log: slog.New(slog.DiscardHandler),
+		Cosigner: rogue.Must(NewCosigner("witness.example/1", testkit.Key())), Log: slog.New(slog.DiscardHandler),
 	}
 }
 

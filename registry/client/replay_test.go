@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -20,15 +21,6 @@ type history struct {
 	id   registry.ID
 	head *registry.Operation
 	page wire.History
-}
-
-func newKey(t *testing.T) jws.PrivateKey {
-	t.Helper()
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return key
 }
 
 func passportOf(keys ...jws.PrivateKey) *registry.Record {
@@ -90,7 +82,7 @@ func (h *history) fetch() (*registry.Replay, error) {
 
 func TestWalletBelievesAnHonestHistory(t *testing.T) {
 	t.Parallel()
-	safe, daily, thief := newKey(t), newKey(t), newKey(t)
+	safe, daily, thief := testkit.Key(), testkit.Key(), testkit.Key()
 	h := &history{t: t}
 	h.add(safe, registry.Content{Act: registry.Create, Record: passportOf(safe, daily)})
 	theft := h.add(daily, registry.Content{Act: registry.Update, Record: passportOf(thief)})
@@ -108,7 +100,7 @@ func TestWalletBelievesAnHonestHistory(t *testing.T) {
 // each change, so it would otherwise sign whatever a registry adds.
 func TestWalletBelievesNoLie(t *testing.T) {
 	t.Parallel()
-	safe, registrys := newKey(t), newKey(t)
+	safe, registrys := testkit.Key(), testkit.Key()
 	for _, tt := range []struct {
 		name string
 		lie  func(h *history)
@@ -156,7 +148,7 @@ func TestWalletBelievesNoLie(t *testing.T) {
 
 func TestWalletOfAnErasedRecord(t *testing.T) {
 	t.Parallel()
-	key := newKey(t)
+	key := testkit.Key()
 	h := &history{t: t}
 	h.add(key, registry.Content{Act: registry.Create, Record: passportOf(key)})
 	h.page.Operations[0].Operation = ""

@@ -2,13 +2,13 @@ package grant_test
 
 import (
 	"bytes"
-	"crypto/ed25519"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -21,15 +21,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// seeded is the Ed25519 key whose seed is one byte, 32 times.
-type seeded byte
-
-func (s seeded) private() ed25519.PrivateKey {
-	return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{byte(s)}, 32))
-}
-func (s seeded) Public() jws.PublicKey { return must(jws.NewPublicKey(s.private().Public())) }
-
-func (s seeded) Sign(input []byte) ([]byte, error) { return ed25519.Sign(s.private(), input), nil }
+// seeded returns the Ed25519 key whose seed is one byte, 32 times.
+func seeded(b byte) jws.PrivateKey { return testkit.SeededKey(bytes.Repeat([]byte{b}, 32)) }
 
 func idOf(name string) registry.ID {
 	return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name))))

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/jws"
 )
 
@@ -18,8 +19,7 @@ type testKey struct {
 }
 
 func key(name string) testKey {
-	seed := sha256.Sum256([]byte("dcann test key " + name))
-	k := testKey{PrivateKey: ed25519.NewKeyFromSeed(seed[:])}
+	k := testKey{PrivateKey: ed25519.NewKeyFromSeed(testkit.Seed(name))}
 	k.public, _ = jws.NewPublicKey(k.PrivateKey.Public())
 	return k
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -32,7 +33,7 @@ func newNetwork(t *testing.T) *network {
 	t.Parallel()
 	n := &network{t: t, failing: map[registry.Country]resolver.Kind{}}
 	for country, place := range map[registry.Country]**world{"xa": &n.xa, "xb": &n.xb, "xc": &n.xc} {
-		w := &world{t: t, s: n.open(), now: start, acc: newKey(t, jws.Ed25519), country: country}
+		w := &world{t: t, s: n.open(), now: start, acc: testkit.Key(), country: country}
 		p := registry.DefaultPolicy(country)
 		p.Accreditation, p.Iat, p.PerHour, p.PerDay = []jws.Multikey{w.acc.Public().Multikey()}, start.Unix(), 100, 100
 		w.ok(w.policy(p, w.acc))
@@ -199,7 +200,7 @@ func TestWhatAForeignAcceptanceMustProve(t *testing.T) {
 
 func TestTheBoardGivesARegistryToAnotherOperator(t *testing.T) {
 	n := newNetwork(t)
-	w, heir := n.xa, newKey(t, jws.Ed25519)
+	w, heir := n.xa, testkit.Key()
 	alice, epoch := w.create(), w.s.Incarnations().Present().Number
 	next := func(by, to jws.PrivateKey) (Result, error) {
 		p := *w.s.Policy()
@@ -218,7 +219,7 @@ func TestTheBoardGivesARegistryToAnotherOperator(t *testing.T) {
 	decide("xa", epoch)
 	w.ok(next(heir, heir))
 	n.refuses(registry.Forbidden, "")(next(w.acc, w.acc))
-	w.ok(next(heir, newKey(t, jws.Ed25519)))
+	w.ok(next(heir, testkit.Key()))
 	n.refuses(registry.Forbidden, "")(next(heir, heir)) // once only
 	n.prove(n.fork(w), alice.id)
 	b, _ := w.pages(alice.id, proof.Query{})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
@@ -483,7 +484,7 @@ func TestPolicyChain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	next := *w.s.Policy()
-	key := newKey(t, jws.ES256)
+	key := testkit.KeyOf(jws.ES256)
 	next.Version, next.Accreditation, next.PerHour = 2, []jws.Multikey{key.Public().Multikey()}, 1
 	w.refused(registry.Forbidden, Result{}, second(w.policy(next, key)))
 	msg, err := next.Sign(w.acc)

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 	"pgregory.net/rapid"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -171,13 +172,7 @@ func TestDiskFull(t *testing.T) {
 	}
 	w.record(p.id)
 	disk.now.Store(false)
-	deadline := time.Now().Add(2 * time.Minute)
-	for s.DiskError() != nil || s.Flush() != nil {
-		if time.Now().After(deadline) {
-			t.Fatal("it does not heal")
-		}
-		time.Sleep(time.Millisecond)
-	}
+	testkit.Eventually(t, "the store heals", func() bool { return s.DiskError() == nil && s.Flush() == nil })
 	want := dump(t, s)
 	must(t, s.Close())
 	again := openMem(t, mem.CrashClone(vfs.CrashCloneCfg{}))
@@ -199,9 +194,7 @@ func TestApplyWaitsForSpace(t *testing.T) {
 		defer close(done)
 		w.fill(2000, 100, 9)
 	}()
-	for s.DiskError() == nil {
-		time.Sleep(time.Millisecond)
-	}
+	testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
 	last := uint64(0)
 	for still := 0; still < 50; time.Sleep(5 * time.Millisecond) { // until nothing more is applied
 		if n, _ := s.Applied(); n == last {
@@ -256,9 +249,7 @@ func TestDiskBroken(t *testing.T) {
 		t.Errorf("%d writes in %s", n, took)
 	}
 	now.Store(false)
-	for s.DiskError() != nil {
-		time.Sleep(time.Millisecond)
-	}
+	testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
 	must(t, s.Close())
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -43,13 +44,6 @@ type world struct {
 	country registry.Country // empty: testCountry
 }
 
-func newKey(t failer, alg jws.Algorithm) jws.PrivateKey {
-	t.Helper()
-	k, err := jws.GenerateKey(alg)
-	must(t, err)
-	return k
-}
-
 func must(t failer, err error) {
 	t.Helper()
 	if err != nil {
@@ -74,7 +68,7 @@ func newWorld(t *testing.T) *world {
 
 func bareWorld(t failer, s *Store) *world {
 	t.Helper()
-	w := foundedAtLevel1(t, s, newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, s, testkit.Key())
 	w.raise()
 	return w
 }
@@ -211,7 +205,7 @@ type person struct {
 }
 
 func newPerson(t failer) *person {
-	return &person{keys: []jws.PrivateKey{newKey(t, jws.Ed25519), newKey(t, jws.Ed25519)}, use: newKey(t, jws.Ed25519)}
+	return &person{keys: []jws.PrivateKey{testkit.Key(), testkit.Key()}, use: testkit.Key()}
 }
 
 func (p *person) record(strands ...registry.Digest) *registry.Record {
@@ -274,7 +268,7 @@ func (o *org) orgRecord() *registry.Record {
 
 func (w *world) organisation(name string) *org {
 	w.t.Helper()
-	o := &org{person: *newPerson(w.t), sign: newKey(w.t, jws.Ed25519), name: name, url: "https://vault.example/"}
+	o := &org{person: *newPerson(w.t), sign: testkit.Key(), name: name, url: "https://vault.example/"}
 	w.do(&o.person, w.op(&o.person, registry.Create, 0, "", o.orgRecord()))
 	return o
 }

@@ -7,14 +7,14 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 func TestTheFirstIncarnationBeginsWithLevel2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	w := foundedAtLevel1(t, openMem(t, fs), newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, openMem(t, fs), testkit.Key())
 	w.create()
 	if _, ok := w.s.Registry(); ok || len(w.s.Incarnations()) != 0 {
 		t.Fatalf("at level 1 there is an incarnation: %+v", w.s.Incarnations())
@@ -86,7 +86,7 @@ func TestAnIncarnationIsRefused(t *testing.T) {
 // A node at level 1 does not know the command, like a node of a release without it.
 func TestAnIncarnationNeedsLevel2(t *testing.T) {
 	t.Parallel()
-	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer w.s.Close()
 	b := Batch{Time: w.now, Commands: []Command{IncarnationProposal(0, 0).Command()}}
 	data, err := b.Encode()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -116,9 +117,9 @@ func TestRecoveryReconsidersWhatIsKept(t *testing.T) {
 	w := newWorld(t)
 	o := w.provider("Vault")
 	a, b, c := w.strand("a", o.id), w.strand("b", o.id), w.strand("c", o.id)
-	p := &person{use: newKey(t, "Ed25519")}
+	p := &person{use: testkit.Key()}
 	for range 3 {
-		p.keys = append(p.keys, newKey(t, "Ed25519"))
+		p.keys = append(p.keys, testkit.Key())
 	}
 	w.do(p, w.op(p, registry.Create, 0, "", p.record(a.Digest), a))
 	w.now += 1000

@@ -7,8 +7,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -30,7 +30,7 @@ func (w *world) retire(o *org, ago time.Duration) {
 
 // replaceKey drops all keys of o, and lists a new one under the same id.
 func (w *world) replaceKey(o *org) {
-	o.sign = newKey(w.t, jws.Ed25519)
+	o.sign = testkit.Key()
 	w.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
 }
 
@@ -80,7 +80,7 @@ func TestWhatBecomesOfAnAcceptance(t *testing.T) {
 		}, true},
 		"retired by a thief, then removed": {0, func(w *world, o *org) {
 			w.retire(o, 0)
-			o.sign = newKey(w.t, jws.Ed25519)
+			o.sign = testkit.Key()
 			w.do(&o.person, w.op(&o.person, registry.Recover, 0, o.head, o.orgRecord()))
 		}, false},
 		"dropped, and declared stolen under another id": {0, func(w *world, o *org) {
@@ -182,7 +182,7 @@ func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 	for _, level := range []uint32{grantsLevel - 1, grantsLevel} {
 		s := openMem(t, vfs.NewMem())
 		defer s.Close()
-		w := foundedAtLevel1(t, s, newKey(t, jws.Ed25519))
+		w := foundedAtLevel1(t, s, testkit.Key())
 		w.raiseTo(level)
 		p := w.create()
 		var ops []registry.OpID

@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
@@ -57,7 +58,7 @@ func TestFollowLog(t *testing.T) {
 		return s
 	}
 	fs := vfs.NewCrashableMem()
-	w := foundedAtLevel1(t, open(fs), newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, open(fs), testkit.Key())
 	defer func() { _ = w.s.Close() }()
 	w.raiseTo(LogLevel - 1)
 	w.provider("Vault")
@@ -152,7 +153,7 @@ func TestSealDue(t *testing.T) {
 		}
 	}
 	due("empty", time.Time{}, false)
-	w := foundedAtLevel1(t, s, newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, s, testkit.Key())
 	w.raiseTo(LogLevel - 1)
 	w.create()
 	due("before the log", time.Time{}, false)
@@ -175,7 +176,7 @@ func TestSealIsDueWhenTheLevelRises(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
-	w := foundedAtLevel1(t, s, newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, s, testkit.Key())
 	w.raiseTo(LogLevel - 1)
 	w.create()
 	must(t, followAll(s))
@@ -380,7 +381,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 	t.Parallel()
 	for _, before := range []uint64{0, 1, 3} { // versions before the level rises
 		s := openMem(t, vfs.NewMem())
-		w := &world{t: t, s: s, now: start, acc: newKey(t, jws.Ed25519)}
+		w := &world{t: t, s: s, now: start, acc: testkit.Key()}
 		p := registry.DefaultPolicy(testCountry)
 		p.Accreditation, p.Iat = []jws.Multikey{w.acc.Public().Multikey()}, start.Unix()
 		for ; p.Version <= before; p.Version++ {
@@ -414,7 +415,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 // A seal that overtakes FollowLog changes the rows under it. That is no damage.
 func TestASealOvertakesFollowLog(t *testing.T) {
 	t.Parallel()
-	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer w.s.Close()
 	alice := w.create()
 	must(t, followAll(w.s))

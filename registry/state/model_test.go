@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 )
 
@@ -331,7 +331,7 @@ func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	a := &actor{world: w, rt: rt, remembered: memory{}, m: &model{policy: w.s.Policy(), records: map[registry.ID]*modelRecord{},
 		said: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: w.s.LastTime()}}
 	for _, name := range []string{"Vault", "Fault"} {
-		o := &org{person: *newPerson(rt), sign: newKey(rt, jws.Ed25519), name: name, url: "https://vault.example/"}
+		o := &org{person: *newPerson(rt), sign: testkit.Key(), name: name, url: "https://vault.example/"}
 		a.orgs = append(a.orgs, o)
 		a.send(&o.person, w.op(&o.person, registry.Create, 0, "", o.orgRecord()))
 	}
@@ -474,7 +474,7 @@ func (a *actor) some(p *person) (ds []registry.Digest, sent []registry.Disclosur
 
 func (a *actor) newcomer() {
 	p := newPerson(a.rt)
-	p.keys = append(p.keys, newKey(a.rt, jws.Ed25519))
+	p.keys = append(p.keys, testkit.Key())
 	ds, sent := a.some(p)
 	a.send(p, a.op(p, registry.Create, 0, "", p.record(ds...), sent...))
 	a.people = append(a.people, p)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -18,7 +19,7 @@ const deceptive = "Pay\u200bPal"
 // names.
 func newcomer(t failer, name string) *org {
 	t.Helper()
-	o := &org{person: *newPerson(t), sign: newKey(t, jws.Ed25519), name: "Placeholder", url: "https://vault.example/"}
+	o := &org{person: *newPerson(t), sign: testkit.Key(), name: "Placeholder", url: "https://vault.example/"}
 	w := &world{t: t, now: start}
 	payload := strings.Replace(string(w.op(&o.person, registry.Create, 0, "", o.orgRecord()).Message().Payload()), o.name, name, 1)
 	msg, err := jws.Sign(o.keys[0], string(o.keys[0].Public().Multikey()), registry.TypOperation, []byte(payload))
@@ -38,7 +39,7 @@ func TestNamesThatDeceiveAreRefusedFromLevel3On(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	t.Cleanup(func() { _ = s.Close() })
-	w := foundedAtLevel1(t, s, newKey(t, jws.Ed25519))
+	w := foundedAtLevel1(t, s, testkit.Key())
 	p, err := s.LevelProposal(2)
 	w.ok(w.submit(p, nil, err))
 	old := newcomer(t, deceptive)
@@ -97,7 +98,7 @@ func TestOldNamesAreFoundByTheirNewForm(t *testing.T) {
 		s := openMem(t, vfs.NewMem())
 		t.Cleanup(func() { _ = s.Close() })
 		s.writer.sweeps = sweeps
-		w := foundedAtLevel1(t, s, newKey(t, jws.Ed25519))
+		w := foundedAtLevel1(t, s, testkit.Key())
 		bank := w.organisation("Łódź Bank")
 		w.organisation("Société Générale")
 		apart := newcomer(t, "Socie\u0301te\u0301 Anonyme") // a form that new names may not have

@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -146,7 +146,7 @@ func TestAResolverProvesProvidersAbroad(t *testing.T) {
 		clear(n.failing)
 		shows(old, endpoint, false)
 	}
-	vault.sign = newKey(t, jws.Ed25519)
+	vault.sign = testkit.Key()
 	n.xb.do(&vault.person, n.xb.op(&vault.person, registry.Update, 0, "", vault.orgRecord()))
 	shows(old, "not-accepted", false)
 	n.xb.ok(n.xb.status(vault.id, vault.head, registry.OrgSuspended, 1))

@@ -1,11 +1,8 @@
 package state
 
 import (
-	"crypto/ed25519"
-	"crypto/x509"
 	"encoding/base64"
 	"encoding/hex"
-	"encoding/pem"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -31,11 +29,11 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 	t.Helper()
 	s := openMem(t, vfs.NewMem())
 	t.Cleanup(func() { _ = s.Close() })
-	b := &backlog{world: foundedAtLevel1(t, s, fixedKey(t, "accreditation"))}
+	b := &backlog{world: foundedAtLevel1(t, s, fixedKey("accreditation"))}
 	if level > 1 {
 		b.raise()
 	}
-	b.provider = &org{person: *fixedPerson(t, "provider"), sign: fixedKey(t, "sign"), name: "Vault", url: "https://vault.example/"}
+	b.provider = &org{person: *fixedPerson("provider"), sign: fixedKey("sign"), name: "Vault", url: "https://vault.example/"}
 	b.do(&b.provider.person, b.op(&b.provider.person, registry.Create, 0, "", b.provider.orgRecord()))
 	b.ok(b.status(b.provider.id, b.provider.head, registry.OrgActive, 1))
 	var people []*person
@@ -58,7 +56,7 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 
 func (b *backlog) holds(name string, ds ...registry.Disclosure) *person {
 	b.t.Helper()
-	p := fixedPerson(b.t, name)
+	p := fixedPerson(name)
 	b.do(p, b.op(p, registry.Create, 0, "", p.record(sorted(ds)...), ds...))
 	return p
 }
@@ -95,19 +93,13 @@ func (b *backlog) fixedStrands(name string, n int) (ds []registry.Disclosure) {
 	return ds
 }
 
-func fixedPerson(t failer, name string) *person {
-	t.Helper()
-	return &person{keys: []jws.PrivateKey{fixedKey(t, name+" first"), fixedKey(t, name+" second")}, use: fixedKey(t, name+" use")}
+func fixedPerson(name string) *person {
+	return &person{keys: []jws.PrivateKey{fixedKey(name + " first"), fixedKey(name + " second")}, use: fixedKey(name + " use")}
 }
 
-func fixedKey(t failer, name string) jws.PrivateKey {
-	t.Helper()
+func fixedKey(name string) jws.PrivateKey {
 	seed := sum256([]byte(name))
-	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed[:]))
-	must(t, err)
-	k, err := jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
-	must(t, err)
-	return k
+	return testkit.SeededKey(seed[:])
 }
 
 // A disclosure is sent again while it waits for the sweep. Its strand comes back as it was: accepted, and
@@ -215,7 +207,7 @@ func TestLongerWindowBringsNothingBack(t *testing.T) {
 				ds = append(ds, w.strand(fmt.Sprintf("s%d", i), o.id))
 			}
 			p := newPerson(t)
-			p.keys = append(p.keys, newKey(t, jws.Ed25519))
+			p.keys = append(p.keys, testkit.Key())
 			w.do(p, w.op(p, registry.Create, 0, "", p.record(sorted(ds)...), ds...))
 			w.do(p, w.op(p, registry.Update, 2, "", p.record()))
 			longer := *w.s.Policy()

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -19,7 +20,7 @@ import (
 // The client meets honest gates in the tests of resolver/gate. Here it meets dishonest ones.
 func TestAGateThatMisbehaves(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
-	key, _ := jws.GenerateKey(jws.Ed25519)
+	key := testkit.Key()
 	token := func(s *vault.Session) error { _, err := s.Token(t.Context()); return err }
 	files := func(s *vault.Session) error { _, err := s.Files(t.Context(), "s/1"); return err }
 	located := func(location string) string {

@@ -5,16 +5,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
 
 func newDecoys(t *testing.T, alg jws.Algorithm) decoys {
 	t.Helper()
-	key, err := jws.GenerateKey(alg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.KeyOf(alg)
 	d, err := decoysOf(key)
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -34,10 +35,7 @@ func TestDirKeepsKeys(t *testing.T) {
 	if names, err := dir.Keys(); err != nil || len(names) > 0 {
 		t.Errorf("a new wallet has %v, %v", names, err)
 	}
-	key, err := jws.GenerateKey(jws.ES256)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.KeyOf(jws.ES256)
 	for _, name := range []string{"phone", "Safe-2"} {
 		if _, err := dir.CreateKey(name, key); err != nil {
 			t.Fatal(err)
@@ -66,10 +64,7 @@ func TestDirKeepsKeys(t *testing.T) {
 func TestDirIsPrivate(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "wallet"))
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.Key()
 	if _, err := dir.CreateKey("phone", key); err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +75,7 @@ func TestDirIsPrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	files := 0
-	err = filepath.WalkDir(string(dir), func(path string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(string(dir), func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

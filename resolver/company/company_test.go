@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -143,7 +144,7 @@ func TestAGateCannotMakeUpAGrant(t *testing.T) {
 	s := newScene(t)
 	g, other := s.alice.Give(s.vault, s.yes()), s.alice.Give(s.vault, s.yes())
 	forger := s.alice.Grant
-	forger.Key = rogue.Must(jws.GenerateKey(jws.Ed25519))
+	forger.Key = testkit.Key()
 	forged := rogue.Must(g.Content.Sign(forger)) // the signature is no part of the name
 	for _, edit := range [][2]string{
 		{g.Text(), forged.Text()}, {g.Text(), other.Text()}, {g.Text(), "none"},

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -31,7 +32,7 @@ func TestLinks(t *testing.T) {
 	s.is(company.WrongAnswer, accept())
 	s.is(grant.AttestorInactive, accept(s.shop.Attest(s.alice).Show()))
 	forger := telecom
-	forger.Signer.Key = rogue.NewKey()
+	forger.Signer.Key = testkit.Key()
 	s.is(grant.FalseLink, accept(forger.Attest(s.alice).Show()))
 	old := hers.Attested
 	old.Iat, old.Exp = old.Iat-60, old.Iat-30

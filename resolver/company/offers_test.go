@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -80,7 +81,7 @@ func TestAnOfferThatDemandsALink(t *testing.T) {
 
 func TestPublishedOffersAreRenewed(t *testing.T) {
 	by := grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf([]byte("shop")))), KeyID: "sign-1",
-		Key: rogue.Must(jws.GenerateKey(jws.Ed25519))}
+		Key: testkit.Key()}
 	c := company.New(by, nil, company.Options{})
 	if _, err := c.Publish(listing("coffee"), listing("coffee")); err == nil {
 		t.Error("two offers with one id are published")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -43,7 +44,7 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), all[0].Text()))
 	expect("", " granted granted revoked!")
 	forger := s.vault.Signer
-	forger.Key = rogue.Must(jws.GenerateKey(jws.Ed25519))
+	forger.Key = testkit.Key()
 	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
 	_, _, err := list("")
 	s.is(vault.WrongGate, err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/witness"
@@ -66,7 +67,7 @@ func (a *auditedWay) RoundTrip(r *http.Request) (*http.Response, error) {
 func auditedScene(t *testing.T) (*scene, *auditedWay) {
 	next := new(http.Transport)
 	t.Cleanup(next.CloseIdleConnections)
-	way := &auditedWay{auditor: must(witness.NewCosigner("auditor.example", rogue.NewKey())), next: next, last: map[string][]byte{}}
+	way := &auditedWay{auditor: must(witness.NewCosigner("auditor.example", testkit.Key())), next: next, last: map[string][]byte{}}
 	return newScene(t, func(c *gate.Config) {
 		home := must(c.Trust.Registry(t.Context(), rogue.Country))
 		file := "log " + home.Signers.Logs()[0].Keys[0] + "\nwitness auditor " + way.auditor.Key() + "\nquorum auditor\n"

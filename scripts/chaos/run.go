@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 	"github.com/dcann/dcann/scripts/chaos/load"
@@ -88,7 +89,7 @@ func (t *trial) build(ctx context.Context) error {
 		return nil
 	}
 	t.binary = filepath.Join(t.dir, "dcann")
-	return fleet.Build(ctx, t.binary, "chaos")
+	return testkit.Build(ctx, t.binary, "chaos")
 }
 
 func (t *trial) env() []string {

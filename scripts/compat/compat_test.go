@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/scripts/released"
 )
 
@@ -45,34 +43,13 @@ func binary(t *testing.T, release released.Release) string {
 	return program
 }
 
-// built is the directory for the program of this tree.
-var built string
-
 func TestMain(m *testing.M) {
-	var err error
-	if built, err = os.MkdirTemp("", "compat"); err != nil {
-		fmt.Println(err)
-		os.Exit(1)
-	}
-	defer os.RemoveAll(built)
+	defer testkit.RemoveBinaries()
 	m.Run()
 }
 
-var build = sync.OnceValues(func() (string, error) {
-	program := filepath.Join(built, "dcann")
-	_, err := output(exec.Command("go", "build", "-buildvcs=false", "-o", program, root+"/cmd/dcann"))
-	return program, err
-})
-
 // current returns the path of this tree's dcann.
-func current(t *testing.T) string {
-	t.Helper()
-	program, err := build()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return program
-}
+func current(t *testing.T) string { return testkit.Binary(t) }
 
 // goCommand runs the go command in dir and returns its output.
 func goCommand(t *testing.T, dir string, args ...string) string {

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/scripts/released"
 )
 
@@ -119,9 +120,11 @@ func (u *user) follow(script, release string) {
 		}
 		ctx, cancel := context.WithTimeout(u.t.Context(), patience)
 		shown, err := u.step(ctx, m[4], m[5])
-		for deadline := time.Now().Add(patience / 2); err != nil && m[3] != "" && time.Now().Before(deadline); {
-			time.Sleep(50 * time.Millisecond) // between two tries
-			shown, err = u.step(ctx, m[4], m[5])
+		if err != nil && m[3] != "" {
+			err = testkit.Poll(ctx, patience/2, func() (err error) {
+				shown, err = u.step(ctx, m[4], m[5])
+				return err
+			})
 		}
 		cancel()
 		if err != nil {
@@ -182,11 +185,7 @@ func (u *user) variable(name string) string {
 		return strings.TrimPrefix(u.variable("ADDR_"+of), "127.0.0.1:")
 	}
 	if u.variables[name] == "" && strings.HasPrefix(name, "ADDR_") {
-		address, err := released.FreeAddress("127.0.0.1")
-		if err != nil {
-			u.t.Fatal(err)
-		}
-		u.variables[name] = address
+		u.variables[name] = testkit.AddressOn(u.t, "127.0.0.1")
 	}
 	if u.variables[name] == "" {
 		u.t.Fatalf("$%s is not set", name)

@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 func TestTheJudgeFindsEachSortOfWrongAnswer(t *testing.T) {
 	t.Parallel()
-	p, now := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: rogue.NewKey()}), time.Now()
+	p, now := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()}), time.Now()
 	head := p.signed[0]
 	history := append(p.history(), signed{acknowledged: now})
 	var seen uint64

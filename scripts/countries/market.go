@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -45,7 +46,7 @@ type customer struct {
 
 // openMarket starts the gate outside the namespaces: without a certificate, its endpoint must be on localhost.
 func (a *attack) openMarket() {
-	m := &market{shop: grant.Signer{KeyID: "sign", Key: rogue.NewKey()}}
+	m := &market{shop: grant.Signer{KeyID: "sign", Key: testkit.Key()}}
 	m.shop.ID = a.register(a.countries[1], "shop", "--sign-key sign=%s --name Shop --role recipient --domain shop.example "+
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit", m.shop.Key.Public().Multikey())
 	_, free, err := rogue.Must(fleet.NewWires(1, false)).Addresses(0)
@@ -90,9 +91,9 @@ func (a *attack) newCustomers(people []*person) []*customer {
 }
 
 func (a *attack) newCustomer(p *person) *customer {
-	auth := grant.Signer{ID: p.id, KeyID: "auth-1", Key: rogue.NewKey()}
+	auth := grant.Signer{ID: p.id, KeyID: "auth-1", Key: testkit.Key()}
 	c := &customer{person: p, session: a.market.gate.As(auth, gates.ScopeHolder),
-		grants: grant.Signer{ID: p.id, KeyID: "grant-1", Key: rogue.NewKey()}}
+		grants: grant.Signer{ID: p.id, KeyID: "grant-1", Key: testkit.Key()}}
 	a.operate(p, registry.Update, "", func(r *registry.Record) {
 		r.Keys = []registry.Key{{ID: auth.KeyID, Key: auth.Key.Public().Multikey(), Use: []registry.Use{registry.UseAuth}},
 			{ID: c.grants.KeyID, Key: c.grants.Key.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}

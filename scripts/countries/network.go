@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -78,7 +79,7 @@ func withNetwork(ctx context.Context, netns bool, binary string, play func(*netw
 	n.ctx, n.fail = context.WithCancelCause(ctx)
 	n.work.Go(func() {
 		if binary == "" {
-			n.must(fleet.Build(ctx, n.path("dcann"), ""))
+			n.must(testkit.Build(ctx, n.path("dcann"), ""))
 		} else {
 			n.must(os.Symlink(rogue.Must(filepath.Abs(binary)), n.path("dcann")))
 		}
@@ -124,11 +125,8 @@ func (n *network) sleep(d time.Duration) {
 
 // until repeats try until it succeeds.
 func (n *network) until(what string, try func() error) {
-	end := time.Now().Add(3 * time.Minute)
-	for err := try(); err != nil; err = try() {
-		if n.sleep(200 * time.Millisecond); time.Now().After(end) {
-			n.must(fmt.Errorf("%s: %w", what, err))
-		}
+	if err := testkit.Poll(n.ctx, 3*time.Minute, try); err != nil {
+		n.must(fmt.Errorf("%s: %w", what, err))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -25,7 +26,7 @@ type vault struct {
 }
 
 func (n *network) newVault(c *country) vault {
-	v := vault{sign: rogue.NewKey(), url: fmt.Sprintf("https://vault.%s.example/", c.code)}
+	v := vault{sign: testkit.Key(), url: fmt.Sprintf("https://vault.%s.example/", c.code)}
 	v.id = n.register(c, string(c.code)+"-vault", "--sign-key sign=%s --name Vault --role provider --endpoint %s",
 		v.sign.Public().Multikey(), v.url)
 	return v
@@ -65,7 +66,7 @@ type signed struct {
 
 // newPerson signs a passport, and sends nothing.
 func newPerson(home *country, v vault) *person {
-	p := &person{key: rogue.NewKey(), vault: v, home: home}
+	p := &person{key: testkit.Key(), vault: v, home: home}
 	p.strand = rogue.Must(registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: v.id, Path: "s/8f3c",
 		Visibility: registry.Public,
 		Class:      []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"}}))
@@ -122,7 +123,7 @@ func (n *network) operate(p *person, act registry.Act, to registry.Country, edit
 
 // rotate replaces the rotation key of a passport.
 func (n *network) rotate(p *person) {
-	next := rogue.NewKey()
+	next := testkit.Key()
 	n.operate(p, registry.Update, "", func(r *registry.Record) { r.Rotation = []jws.Multikey{next.Public().Multikey()} })
 	p.key = next
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // imageUser is the user and the group of the release's image.
@@ -62,7 +64,7 @@ func runAll(t *testing.T, dir string, all map[string]*container) {
 	}
 	var names []string
 	for _, c := range all {
-		c.host = newHost()
+		c.host = testkit.Loopback()
 		for _, name := range c.names {
 			names = append(names, name+":", c.host+":")
 		}

@@ -3,9 +3,9 @@ package deploy_test
 
 import (
 	"bytes"
+	"context"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 var withTools = flag.Bool("deploy", false, "run the tests that need Prometheus, etcd, Kubernetes, Compose and Linux")
@@ -40,12 +42,13 @@ func TestMain(m *testing.M) {
 
 // build puts the program into bin: the one that DCANN names, or else that of this tree.
 var build = sync.OnceValue(func() error {
-	cmd := exec.Command("go", "build", "-o", bin, top+"/cmd/dcann")
+	path := filepath.Join(bin, "dcann")
 	if program := os.Getenv("DCANN"); program != "" {
-		cmd = exec.Command("cp", program, filepath.Join(bin, "dcann"))
-	}
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build dcann: %w\n%s", err, out)
+		if out, err := exec.Command("cp", program, path).CombinedOutput(); err != nil {
+			return fmt.Errorf("copy $DCANN: %w\n%s", err, out)
+		}
+	} else if err := testkit.Build(context.Background(), path, ""); err != nil {
+		return err
 	}
 	return os.Chmod(bin, 0o755)
 })
@@ -114,17 +117,14 @@ func start(t *testing.T, cmd *exec.Cmd) {
 	})
 }
 
-// until repeats a step until it succeeds.
+// until repeats a step until it succeeds. It gives up at once if the test has failed.
 func until(t *testing.T, step func() error) {
 	t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(300 * time.Millisecond) {
-		if err := step(); err == nil {
-			return
-		} else if t.Failed() || time.Now().After(end) {
+	testkit.Within(t, patience, func() error {
+		err := step()
+		if err != nil && t.Failed() {
 			t.Fatal(err)
 		}
-	}
+		return err
+	})
 }
-
-// newHost returns an address on loopback that nobody else uses, so that a server can have its usual ports.
-func newHost() string { return fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(256), 1+rand.N(250)) }

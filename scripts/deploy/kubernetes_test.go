@@ -16,12 +16,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // startAPIServer runs a Kubernetes API server, and returns the arguments of a kubectl that calls it. The server checks and
 // stores objects. No controller acts on them.
 func startAPIServer(t *testing.T) []string {
-	dir, host, token := t.TempDir(), newHost(), rand.Text()
+	dir, host, token := t.TempDir(), testkit.Loopback(), rand.Text()
 	in := func(name string) string { return filepath.Join(dir, name) }
 	check(t, os.WriteFile(in("tokens"), []byte(token+",test,1,system:masters\n"), 0o600))
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

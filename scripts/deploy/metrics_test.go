@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -16,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // ports has the port at which testdata/programs.sh has each program answer /metrics.
@@ -28,14 +28,14 @@ type prometheus string
 // watchPrograms starts all programs, and a Prometheus with the rules that watches them.
 func watchPrograms(t *testing.T) prometheus {
 	check(t, build())
-	dir, host := openDir(t), newHost()
+	dir, host := openDir(t), testkit.Loopback()
 	script, err := filepath.Abs("testdata/programs.sh")
 	check(t, err)
 	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
 	t.Cleanup(oidc.Close)
-	programs := exec.Command("bash", script, host, oidc.URL, freePort(t), freePort(t), freePort(t))
+	programs := exec.Command("bash", script, host, oidc.URL, testkit.Port(t), testkit.Port(t), testkit.Port(t))
 	programs.Dir = dir
 	start(t, programs)
 	var jobs []object
@@ -50,17 +50,6 @@ func watchPrograms(t *testing.T) prometheus {
 	start(t, exec.Command("prometheus", "--config.file", filepath.Join(dir, "prometheus.yaml"),
 		"--storage.tsdb.path", filepath.Join(dir, "tsdb"), "--web.listen-address", host+":9090"))
 	return prometheus("http://" + host + ":9090")
-}
-
-// freePort returns a port of localhost below those that the system gives to outgoing connections.
-func freePort(t *testing.T) string {
-	for {
-		port := fmt.Sprint(10000 + rand.N(20000))
-		if l, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil {
-			check(t, l.Close())
-			return port
-		}
-	}
 }
 
 func (p prometheus) get(path string, query url.Values, data any) error {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -43,10 +44,7 @@ func fill(ctx context.Context, c *client.Client) ([]registry.ID, error) {
 }
 
 func organisation(number int) (*registry.Operation, error) {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return nil, err
-	}
+	key := testkit.Key()
 	r := &registry.Record{
 		Kind: registry.Organisation, Rotation: []jws.Multikey{key.Public().Multikey()},
 		Name: fmt.Sprintf("Vault %d", number), Jurisdiction: fleet.Country, Roles: []registry.Role{registry.RoleProvider},

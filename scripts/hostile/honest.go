@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -120,10 +121,7 @@ func percentile(times []time.Duration) time.Duration {
 }
 
 func passport() (*registry.Operation, error) {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return nil, err
-	}
+	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: fleet.Country, Iat: time.Now().Unix(), Record: &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil),
 	}}.Sign(key)

@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
@@ -35,7 +36,7 @@ func trial(ctx context.Context, o options) (err error) {
 	}()
 	if o.binary == "" {
 		o.binary = filepath.Join(dir, "dcann")
-		if err := fleet.Build(ctx, o.binary, ""); err != nil {
+		if err := testkit.Build(ctx, o.binary, ""); err != nil {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 )
@@ -60,7 +61,7 @@ var readyLine = regexp.MustCompile(`msg=ready http=(\S+) key="?([^"\s]+)`)
 // start starts a witness or an auditor, and adds it to the signers.
 func (s *stage) start(p party, args ...string) {
 	s.demand(p, "none")
-	s.check(os.WriteFile(s.path(p, ".pem"), rogue.Must(rogue.NewKey().PEM()), 0o600))
+	s.check(os.WriteFile(s.path(p, ".pem"), rogue.Must(testkit.Key().PEM()), 0o600))
 	c := s.command(p, append(args, "--data", s.path(p, ""), "--key", s.path(p, ".pem"), "--name", string(p)+".example", "--http",
 		"127.0.0.1:0")...)
 	log := rogue.Must(c.StderrPipe())

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -227,10 +228,7 @@ func (w *writer) more() {
 }
 
 func create(ctx context.Context, c *client.Client) (registry.ID, error) {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return "", err
-	}
+	key := testkit.Key()
 	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 	op, err := registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(key)
 	if err != nil {

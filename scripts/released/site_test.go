@@ -6,20 +6,18 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/scripts/released"
 )
 
@@ -28,24 +26,8 @@ var enabled = flag.Bool("released", false, "build the released programs, and try
 // patience limits each step. It is long, since the machine may be busy.
 const patience = 2 * time.Minute
 
-var (
-	buildDir   string
-	buildToday = sync.OnceValues(func() (string, error) {
-		path := filepath.Join(buildDir, "dcann")
-		if out, err := exec.Command("go", "build", "-o", path, "../../cmd/dcann").CombinedOutput(); err != nil {
-			return "", fmt.Errorf("build dcann: %w\n%s", err, out)
-		}
-		return path, nil
-	})
-)
-
 func TestMain(m *testing.M) {
-	var err error
-	if buildDir, err = os.MkdirTemp("", "dcann-today-"); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	defer os.RemoveAll(buildDir)
+	defer testkit.RemoveBinaries()
 	m.Run()
 }
 
@@ -81,8 +63,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
 			var err error
 			s.old, err = r.Binary(t.Context())
 			s.must(err)
-			s.today, err = buildToday()
-			s.must(err)
+			s.today = testkit.Binary(t)
 			s.dir, err = os.MkdirTemp("", "site-")
 			s.must(err)
 			t.Cleanup(func() { s.must(os.RemoveAll(s.dir)) })
@@ -199,10 +180,10 @@ func (s *site) end(name string, signal syscall.Signal) (line string) {
 // await asks until check returns nil. It gives up at once if a server ends by itself.
 func (s *site) await(check func() error) {
 	s.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+	testkit.Within(s.t, patience, func() error {
 		err := check()
 		if err == nil {
-			return
+			return nil
 		}
 		for name, p := range s.running {
 			select {
@@ -211,10 +192,8 @@ func (s *site) await(check func() error) {
 			default:
 			}
 		}
-		if time.Now().After(deadline) {
-			s.t.Fatalf("after %s: %v", patience, err)
-		}
-	}
+		return err
+	})
 }
 
 // awaitText asks url until it answers 200 with want in the body, and returns the body.
@@ -240,17 +219,6 @@ func get(url string) (status int, body string, err error) {
 	return res.StatusCode, string(text), err
 }
 
-// address returns a free address on loopback. On Linux the host is random, too.
-func (s *site) address() string {
-	if runtime.GOOS != "linux" {
-		return s.addressOn("127.0.0.1")
-	}
-	return s.addressOn(fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254)))
-}
+func (s *site) address() string { return testkit.Address(s.t) }
 
-func (s *site) addressOn(host string) string {
-	s.t.Helper()
-	address, err := released.FreeAddress(host)
-	s.must(err)
-	return address
-}
+func (s *site) addressOn(host string) string { return testkit.AddressOn(s.t, host) }

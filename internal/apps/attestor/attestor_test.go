@@ -19,6 +19,7 @@ import (
 
 	"github.com/dcann/dcann/internal/apps/attestor"
 	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -246,7 +247,7 @@ func TestOneLivePassportForEachAccount(t *testing.T) {
 	s.Fail(s.alice.ID, gatetest.Lying) // says without a proof that her passport is gone
 	expect(second, attest.AccountLinked)
 	s.Fail(s.alice.ID, nil)
-	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, rogue.NewKey().Public().Multikey()) // stronger than the key that signs
+	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // stronger than the key that signs
 	s.alice.Update()
 	s.alice.Deactivate()
 	s.pass(registry.DefaultRecoveryWindow - time.Hour)

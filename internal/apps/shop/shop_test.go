@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -16,10 +17,7 @@ import (
 
 // An answer counts only in the browser that has asked, and only with the state of its request.
 func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.Key()
 	c := company.New(grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf(nil))), KeyID: "sign-1", Key: key}, nil, company.Options{})
 	defer c.Close()
 	s := &Shop{URL: "https://shop.example", Company: c, Show: ShowHTML}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -20,10 +21,7 @@ func refusal[T any](_ T, err error) error { return err }
 
 // A newer release raises the version, and may add members. Neither is damage, and damage is no newer release.
 func TestFormatsNameANewerRelease(t *testing.T) {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.Key()
 	for name, read := range map[string]func(text string) error{
 		"bundle":   func(text string) error { return refusal(proof.ParseBundle([]byte(text))) },
 		"zone":     func(text string) error { return refusal(federation.ParseCountries([]byte(text))) },

@@ -17,6 +17,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -94,7 +95,7 @@ func TestPeriods(t *testing.T) {
 
 func TestSignedTable(t *testing.T) {
 	_, table := load(t)
-	key, id := rogue.NewKey(), registry.NewID("xz", registry.OpIDOf([32]byte{1}))
+	key, id := testkit.Key(), registry.NewID("xz", registry.OpIDOf([32]byte{1}))
 	record := &registry.Record{Keys: []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}}
 	text := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: key}))
 	if got, err := table.VerifyTable(text+"\n", id, record); err != nil || !reflect.DeepEqual(got, table) {
@@ -108,7 +109,7 @@ func TestSignedTable(t *testing.T) {
 			t.Errorf("a table with %s: got %v", edit[1], err)
 		}
 	}
-	forged := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: rogue.NewKey()}))
+	forged := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: testkit.Key()}))
 	if _, err := table.VerifyTable(forged, id, record); !errors.Is(err, registry.BadSignature) {
 		t.Errorf("a forged table: got %v", err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -36,7 +37,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-var key = must(jws.GenerateKey(jws.Ed25519))
+var key = testkit.Key()
 
 func idOf(name string) registry.ID {
 	return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name))))

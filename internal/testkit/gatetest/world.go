@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -123,7 +124,7 @@ type Record struct {
 
 // create publishes a record with its first key, which also makes its identifier unique.
 func (w *World) create(content registry.Record, keyID string, use registry.Use) (*Record, grant.Signer) {
-	r, key := &Record{Record: content, w: w}, rogue.NewKey()
+	r, key := &Record{Record: content, w: w}, testkit.Key()
 	r.Keys = []registry.Key{{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}}}
 	r.ID = w.registry.Create(&r.Record)
 	w.publish()
@@ -150,7 +151,7 @@ func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
 
 // AddKey lists a new key, and publishes that.
 func (r *Record) AddKey(id string, use registry.Use, alg jws.Algorithm) grant.Signer {
-	key := rogue.Must(jws.GenerateKey(alg))
+	key := testkit.KeyOf(alg)
 	r.Keys = append(r.Keys, registry.Key{ID: id, Key: key.Public().Multikey(), Use: []registry.Use{use}})
 	r.Update()
 	return grant.Signer{ID: r.ID, KeyID: id, Key: key}

@@ -12,7 +12,7 @@ import (
 )
 
 // chain is the state of a passport in the model: a byte for each operation, the create first. The byte is
-// the number of the operation within the subject. The empty history is a passport that does not exist.
+// the number of the operation within the subject. The empty chain is a passport that does not exist.
 type chain string
 
 func (c chain) head() byte { return c[len(c)-1] }

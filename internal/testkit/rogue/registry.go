@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
@@ -52,14 +53,11 @@ func Must[T any](v T, err error) T {
 	return v
 }
 
-// NewKey returns a new Ed25519 key.
-func NewKey() jws.PrivateKey { return Must(jws.GenerateKey(jws.Ed25519)) }
-
 // New returns a registry whose entries are a week old.
 func New() *Registry {
 	r := &Registry{
 		Origin: proof.Origin("rogue.example", Country, 0), Epoch: 1, Skew: -7 * 24 * time.Hour,
-		key: NewKey(), listed: NewKey(), LogKey: NewKey(), subjects: map[merkle.Key]subject{},
+		key: testkit.Key(), listed: testkit.Key(), LogKey: testkit.Key(), subjects: map[merkle.Key]subject{},
 	}
 	p := registry.DefaultPolicy(Country)
 	p.Accreditation, p.Iat = r.Accreditation(), r.tick().Unix()

@@ -3,15 +3,15 @@ package storagetest
 import (
 	"context"
 	"io"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // start runs a server until the test ends, and returns once ready succeeds.
@@ -23,7 +23,7 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	cmd.Stdout, cmd.Stderr = log, log
 	dieWithParent(cmd)
 	Must(t, cmd.Start())
-	running, ended := context.WithTimeout(context.Background(), 4*time.Minute)
+	running, ended := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
 		_ = cmd.Wait()
@@ -38,34 +38,14 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 			t.Logf("%s ended with %v. The end of its log:\n%s", cmd.Path, cmd.ProcessState, out[max(0, len(out)-4000):])
 		}
 	})
-	for tick := time.Tick(50 * time.Millisecond); ; <-tick {
+	err = testkit.Poll(running, 4*time.Minute, func() error {
 		attempt, cancel := context.WithTimeout(running, 20*time.Second)
-		err := ready(attempt)
-		cancel()
-		if err == nil {
-			return
-		}
-		if running.Err() != nil {
-			t.Fatalf("%s did not start: %v", cmd.Path, err)
-		}
+		defer cancel()
+		return ready(attempt)
+	})
+	if err != nil {
+		t.Fatalf("%s did not start: %v", cmd.Path, err)
 	}
-}
-
-// freePorts picks ports below those that the system hands out, so that no connection takes one before the server does.
-func freePorts(t testing.TB, n int) (ports []string) {
-	for failed := 0; len(ports) < n; {
-		port := strconv.Itoa(12000 + rand.IntN(6000))
-		l, err := net.Listen("tcp", "127.0.0.1:"+port)
-		if err != nil {
-			if failed++; failed == 100 {
-				t.Fatal(err)
-			}
-			continue
-		}
-		defer l.Close()
-		ports = append(ports, port)
-	}
-	return ports
 }
 
 func listen(t testing.TB) net.Listener {

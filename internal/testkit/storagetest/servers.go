@@ -13,6 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // Password is that of the PostgreSQL user, and the secret key of the S3 server.
@@ -42,7 +44,7 @@ func Postgres(t testing.TB) (database func(testing.TB) string) {
 	if err != nil {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
-	port := freePorts(t, 1)[0]
+	port := testkit.Port(t)
 	url := func(name string) string {
 		return "postgres://gate:" + Password + "@127.0.0.1:" + port + "/" + name + "?sslmode=disable"
 	}
@@ -79,7 +81,10 @@ func S3(t testing.TB) (endpoint string) {
 		"-master.electionTimeout=1s", "-master.volumeSizeLimitMB=1024", "-volume.max=20", "-volume.minFreeSpace=0",
 		"-filer.localSocket=filer.sock", "-s3", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0")
 	cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "TMPDIR=" + dir}
-	ports := freePorts(t, 8)
+	ports := make([]string, 8)
+	for i := range ports {
+		ports[i] = testkit.Port(t)
+	}
 	for i, part := range []string{"s3", "master", "volume", "filer"} {
 		cmd.Args = append(cmd.Args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
 		// SeaweedFS makes these sockets whatever TMPDIR says, and leaves them when it is killed.

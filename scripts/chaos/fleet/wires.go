@@ -7,8 +7,9 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // Wires is the network between the nodes. Nodes are numbered from 0.
@@ -26,25 +27,14 @@ type Wires interface {
 // each.
 type loopback []string
 
-// newLoopback finds free ports below the range that the system uses for outgoing connections. A port in that
-// range could be taken while its node is down. On Linux it also draws a random loopback address, because
-// other programs hardly ever listen on that one.
+// newLoopback reserves the ports, so that a node finds its own free after a restart.
 func newLoopback(nodes int) (loopback, error) {
-	var found loopback
-	host := "127.0.0.1"
-	if runtime.GOOS == "linux" {
-		host = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-	}
-	for tries := 0; len(found) < 2*nodes; tries++ {
-		l, err := net.Listen("tcp", fmt.Sprintf("%s:%d", host, 20000+rand.IntN(12000)))
-		if err != nil {
-			if tries > 1000 {
-				return nil, err
-			}
-			continue
+	found, host := make(loopback, 2*nodes), testkit.Loopback()
+	for i := range found {
+		var err error
+		if found[i], err = testkit.ReserveAddress(host); err != nil {
+			return nil, err
 		}
-		defer l.Close() // kept until all are found, so that none is found twice
-		found = append(found, l.Addr().String())
 	}
 	return found, nil
 }

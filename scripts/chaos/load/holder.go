@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -19,11 +20,9 @@ type holder struct {
 }
 
 func newHolder(country registry.Country) (*holder, error) {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return nil, err
-	}
+	key := testkit.Key()
 	h := &holder{key: key}
+	var err error
 	h.create, err = registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: h.record()}.Sign(key)
 	if err != nil {
 		return nil, fmt.Errorf("sign a create: %w", err)
