@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
+	"net/http"
 	"strings"
 	"time"
 
@@ -13,12 +15,22 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
 )
 
+// acceptor submits the provider's acceptances of public strands to the holders' registries.
+type acceptor struct {
+	provider  *provider
+	trust     resolver.Trust
+	transport http.RoundTripper // the resolver's
+	now       func() time.Time
+	log       *slog.Logger
+}
+
 // accept tells the passport's registry that the provider holds the public strand of a place. It does nothing
-// if that is known there, or if the provider has withdrawn. A granted strand gets no acceptance: its time would
+// if the registry knows that, or if the provider has withdrawn. A granted strand gets no acceptance: its time would
 // tie the strand to the holder's update.
-func (g *Gate) accept(ctx context.Context, holder *party, p *place) error {
+func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
 	in := p.inRecord(holder.Record)
 	if in == nil || !in.Public {
 		return nil
@@ -27,11 +39,11 @@ func (g *Gate) accept(ctx context.Context, holder *party, p *place) error {
 		if s.Digest != in.Digest || s.Accepted || s.Withheld == registry.Withdrawn {
 			continue
 		}
-		if err := g.mayBegin(ctx); err != nil {
+		if err := ar.provider.requireActive(ctx); err != nil {
 			return err
 		}
-		if err := g.submitAcceptance(ctx, holder, s.Digest); err != nil {
-			g.config.Log.Warn("an acceptance was not taken", "country", holder.home, "error", err)
+		if err := ar.submit(ctx, holder, s.Digest); err != nil {
+			ar.log.Warn("an acceptance was not taken", "country", holder.home, "error", err)
 			return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 				Detail: "the disclosure is kept, but the registry has not taken the provider's acceptance: send it again"}
 		}
@@ -39,16 +51,16 @@ func (g *Gate) accept(ctx context.Context, holder *party, p *place) error {
 	return nil
 }
 
-func (g *Gate) submitAcceptance(ctx context.Context, holder *party, strand registry.Digest) error {
+func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.Digest) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	by := g.signer()
+	by := ar.provider.signer()
 	statement, err := registry.AcceptanceContent{Iss: by.ID, Sub: holder.id, Strand: strand, Accepted: new(true),
-		Iat: g.now().Unix()}.Sign(by.Key, by.KeyID)
+		Iat: ar.now().Unix()}.Sign(by.Key, by.KeyID)
 	if err != nil {
 		return err
 	}
-	home, err := g.registryOf(ctx, holder.home)
+	home, err := ar.registryOf(ctx, holder.home)
 	if err != nil {
 		return err
 	}
@@ -56,7 +68,7 @@ func (g *Gate) submitAcceptance(ctx context.Context, holder *party, strand regis
 		_, err = home.Submit(ctx, []byte(statement.Compact()))
 		return err
 	}
-	own, err := g.registryOf(ctx, by.ID.Country())
+	own, err := ar.registryOf(ctx, by.ID.Country())
 	if err != nil {
 		return err
 	}
@@ -68,14 +80,14 @@ func (g *Gate) submitAcceptance(ctx context.Context, holder *party, strand regis
 }
 
 // registryOf returns a client for the nodes that the gate's resolver asks. It shares their connections.
-func (g *Gate) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
-	r, err := g.config.Trust.Registry(ctx, country)
+func (ar *acceptor) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
+	r, err := ar.trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err
 	}
 	if len(r.Nodes) == 0 {
 		return nil, errors.New("no node of the country is known")
 	}
-	transport := cmp.Or(r.Transport, g.config.Resolver.Transport)
+	transport := cmp.Or(r.Transport, ar.transport)
 	return registryclient.New(strings.Join(r.Nodes, ","), registryclient.Options{Transport: transport})
 }

@@ -51,16 +51,13 @@ func (f *frameWriter) frame(kind byte, key string, value []byte) {
 	}
 }
 
-// Backup writes all places, grants and receipts as of one moment, while the gate serves. With withFiles, and
-// without an upstream, it also has the content of all files. A backup has personal data, and no secret of
-// the gate.
-func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
-	withFiles = withFiles && g.config.Blobs != nil
-	header, err := cbor.Marshal(backupHeader{format, g.config.Provider, g.now().Unix(), withFiles})
+// writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that those rows name.
+func writeBackup(ctx context.Context, w io.Writer, s store, blobs storage.Blobs, h backupHeader) error {
+	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err
 	}
-	// The names of the blobs wait in a file: they may be many, and the snapshot should end soon.
+	// The blobs are copied after the snapshot, to keep it short. Their names go to a file, as there may be many.
 	names, err := os.CreateTemp("", "dcann-gate-backup-")
 	if err != nil {
 		return err
@@ -70,11 +67,11 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	out := &frameWriter{w: bufio.NewWriterSize(w, partBytes), sum: sha256.New()}
 	_, out.err = out.w.WriteString(backupMagic)
 	out.frame(frameHeader, "", header)
-	if err := g.backUpRows(ctx, out, names); err != nil {
+	if err := backUpRows(ctx, s, out, names); err != nil {
 		return err
 	}
-	if withFiles {
-		if err := g.backUpBlobs(ctx, out, names); err != nil {
+	if h.Files {
+		if err := backUpBlobs(ctx, s, blobs, out, names); err != nil {
 			return err
 		}
 	}
@@ -84,10 +81,10 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	return out.w.Flush()
 }
 
-// backUpRows writes the rows, and to names a line for each blob: its name, and the key of its row.
-func (g *Gate) backUpRows(ctx context.Context, out *frameWriter, names io.Writer) error {
+// backUpRows writes the rows to out. For each blob it writes a line to names: the blob's name and its row's key.
+func backUpRows(ctx context.Context, s store, out *frameWriter, names io.Writer) error {
 	lines := bufio.NewWriter(names)
-	return g.store.Snapshot(ctx, func(r storage.Reader) error {
+	return s.Snapshot(ctx, func(r storage.Reader) error {
 		t := &rows{reader: r}
 		err := r.Scan("", "", func(key string, value []byte) bool {
 			if key == keyGate || strings.HasPrefix(key, assertions) {
@@ -109,16 +106,16 @@ func (g *Gate) backUpRows(ctx context.Context, out *frameWriter, names io.Writer
 	})
 }
 
-func (g *Gate) backUpBlobs(ctx context.Context, out *frameWriter, names io.ReadSeeker) error {
+func backUpBlobs(ctx context.Context, s store, blobs storage.Blobs, out *frameWriter, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
 	lines, part := bufio.NewScanner(names), make([]byte, partBytes)
 	for out.err == nil && lines.Scan() {
 		name, key, _ := strings.Cut(lines.Text(), " ")
-		content, err := g.config.Blobs.Open(ctx, name)
+		content, err := blobs.Open(ctx, name)
 		if errors.Is(err, storage.ErrNotFound) {
-			if still, err := g.store.read(ctx, key, new(anyValue)); err == nil && !still {
+			if still, err := s.read(ctx, key, new(anyValue)); err == nil && !still {
 				continue // it was removed for good since the snapshot
 			}
 		}

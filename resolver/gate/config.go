@@ -12,6 +12,7 @@ import (
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
@@ -50,7 +51,7 @@ type Config struct {
 	// Invitations lets only passports with an invitation get their first place.
 	Invitations bool
 
-	// HasRoom reports whether uploads may go on. With it, files leave space for receipts and revocations.
+	// HasRoom reports whether uploads may go on. Use it to keep disk space free for receipts and revocations.
 	// Default: always.
 	HasRoom func() bool
 
@@ -72,8 +73,8 @@ type Config struct {
 // Limits bound what one passport, one grant or one address may use. A field that is 0 has its value in
 // DefaultLimits.
 type Limits struct {
-	// For a passport. With what was deleted and can still be brought back, it may have twice as much. With an
-	// upstream, Files and Bytes are that vault's matter.
+	// For a passport. Including deleted data that can still be brought back, it may have twice as much. With an
+	// upstream, the gate does not enforce Files and Bytes.
 	Places, Files, Bytes int64
 
 	Grants   int64 // live ones of a passport
@@ -97,8 +98,11 @@ func DefaultLimits() Limits {
 const (
 	DefaultOutage = time.Hour
 	TokenLife     = 5 * time.Minute
-	KeepDeleted   = 4 * day // a thief's operations can be undone for three
+	KeepDeleted   = 4 * day // longer than the three days in which a thief's operations can be undone
 	KeepKeys      = day     // how long the last proved keys allow revoking and listing
+
+	// fresh is the greatest age of a proof for anything new, and for a holder's own data.
+	fresh = proof.MaxAge
 
 	day       = 24 * time.Hour
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked

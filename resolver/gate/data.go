@@ -1,124 +1,135 @@
 package gate
 
 import (
-	"context"
 	"errors"
-	"iter"
 	"net/http"
 	"strings"
 
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// contents are the files of all places: the gate's own (stored.go), or those of a vault behind it (proxied.go).
-// Whether a request is allowed is decided before.
-type contents interface {
-	// read answers a GET or HEAD, to w.
-	read(w http.ResponseWriter, c *call, at target) error
-	// write answers a holder's PUT or DELETE of a file, to w. body is nil for a DELETE.
-	write(w http.ResponseWriter, c *call, at target, body *upload) error
-	// add stores a new file, if commit succeeds. That runs in an update under the holder's lock.
-	add(ctx context.Context, at target, body *upload, commit func(*rows) error) error
-	// clear is called when a place was deleted.
-	clear(ctx context.Context, path string) error
-	isEmpty(ctx context.Context, p place) (bool, error)
+// dataHandlers answer the requests for files and folders.
+type dataHandlers struct {
+	access   *access
+	tokens   *tokens
+	uploads  *uploads
+	contents contents
+	files    *fileSet
 }
 
-// target is a file or a folder of a place.
-type target struct {
-	holder registry.ID
-	path   string // of the place
-	name   string // empty for the place itself; that of a folder ends in "/"
-}
-
-func (t target) folder() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
-
-// route is the target's address below the issuer.
-func (t target) route() string { return t.path + "/" + t.name }
-
-// targetOf returns what a route means in the place at path.
-func targetOf(holder registry.ID, path, route string) (target, error) {
-	t := target{holder, path, route[len(path)+1:]}
-	if t.name == "" {
-		return t, nil
-	}
-	return t, vault.CheckName(strings.TrimSuffix(t.name, "/"))
-}
-
-// pathsIn returns the beginnings of a route that can be the path of a place. No path contains another, so at
-// most one of them is.
-func pathsIn(route string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for end, segments := 0, 0; end < len(route) && segments < 4; end++ {
-			if route[end] == '/' {
-				if segments++; !yield(route[:end]) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// data answers the requests for files and folders.
-func (g *Gate) data(c *call, route string) error {
+// serve chooses the handler by the request's token and method.
+func (h *dataHandlers) serve(c *call, route string) error {
 	if raw := c.r.URL.RawPath; strings.Contains(raw, "%2f") || strings.Contains(raw, "%2F") {
 		return grant.Errorf(vault.Invalid, "the path has an encoded slash: a name cannot contain one")
 	}
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
-	b, err := g.bearer(c)
+	b, err := h.tokens.open(c.caller().authorization)
 	name, isGrant := b.grant()
 	switch {
 	case reading && errors.Is(err, errNoToken):
-		return g.readOpen(c, route)
+		return h.readOpen(c, route)
 	case err != nil:
 		return err
 	case isGrant && reading:
-		return g.readGranted(c, name, b.key, route)
+		return h.readGranted(c, name, b.key, route)
 	case isGrant:
-		return g.appendGranted(c, name, b.key, route)
+		return h.appendGranted(c, name, b.key, route)
 	}
-	return g.ownData(c, route, reading)
+	return h.ownData(c, route, reading)
 }
 
 // ownData answers a holder. She reads and writes her places whatever their state.
-func (g *Gate) ownData(c *call, route string, reading bool) error {
-	who, err := g.client(c, recentProof, vault.ScopeHolder)
+func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
-	var at target
-	err = g.store.view(c.r.Context(), func(t *rows) (err error) {
-		for path := range pathsIn(route) {
-			if _, ok := t.placeOf(who.id, path); ok {
-				at, err = targetOf(who.id, path, route)
-				return err
-			}
-		}
-		return errNotYours
-	})
-	stillHers := func() error { _, err := g.clientOf(c, recentProof, who.token); return err }
+	at, err := h.files.locate(c.r.Context(), who.id, route)
+	if err != nil {
+		return err
+	}
+	stillHers := func() error {
+		_, err := h.tokens.verify(c.r.Context(), c.from, recentProof, who.token)
+		return err
+	}
 	w := &transfer{call: c}
 	w.watch(nil, stillHers)
 	switch method := c.r.Method; {
-	case err != nil:
-		return err
 	case reading:
-		return w.result(g.contents.read(w, c, at))
+		return w.result(h.contents.read(w, c.r, at))
 	case at.folder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")
 		return grant.Errorf(vault.WrongMethod, "a holder writes with PUT and DELETE, to the name of a file")
 	case method == http.MethodDelete:
-		return w.result(g.contents.write(w, c, at, nil))
+		return w.result(h.contents.write(w, c.r, at, nil))
 	case who.account.Blocked:
 		return errBlocked
 	}
-	body, err := g.upload(c, who.token.key)
+	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), who.token.key)
 	if err != nil {
 		return err
 	}
 	defer body.end()
 	body.watch(nil, stillHers)
-	return body.result(w.result(g.contents.write(w, c, at, body)))
+	return body.result(w.result(h.contents.write(w, c.r, at, body)))
+}
+
+func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
+	ctx := c.r.Context()
+	a, err := h.access.allow(ctx, name, key, grant.Read, containing(route))
+	if err != nil {
+		return err
+	}
+	return h.read(c, a, route, func() error { return h.access.recordRead(ctx, a) })
+}
+
+// readOpen answers a read without a token, if an open grant allows it. It writes no receipt.
+func (h *dataHandlers) readOpen(c *call, route string) error {
+	a, err := h.access.allowOpen(c.r.Context(), route)
+	if err != nil {
+		return err
+	}
+	return h.read(c, a, route, func() error {
+		c.w.Header().Add("Link", "<"+a.row.Content.Terms.URI+`>; rel="license"`)
+		return nil
+	})
+}
+
+// read sends a file or a listing. begin runs before the first byte of a successful answer.
+func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() error) error {
+	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
+	if err != nil {
+		return err
+	}
+	w := &transfer{call: c, begin: begin}
+	w.watch(h.access.watches(c.r.Context(), a))
+	return w.result(h.contents.read(w, c.r, at))
+}
+
+// appendGranted answers any request under a grant that is not a read.
+func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
+	ctx, action := c.r.Context(), grant.Append
+	if c.r.Method != http.MethodPost {
+		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
+	}
+	a, err := h.access.allow(ctx, name, key, action, containing(route))
+	if err != nil {
+		return err
+	}
+	if route != a.facts.Path+"/" {
+		return grant.Errorf(grant.OutsideGrant, "post to the strand's location itself: the vault chooses the file's name")
+	}
+	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), key)
+	if err != nil {
+		return err
+	}
+	defer body.end()
+	at, receipt, err := h.files.append(ctx, a, body)
+	if err != nil {
+		return err
+	}
+	c.w.Header().Set("Location", c.self.Issuer+at.route())
+	return c.json(http.StatusCreated, vault.Receipted{Name: at.name, Receipt: receipt})
 }

@@ -11,8 +11,8 @@ const (
 	decodedBytes = 2 << 10 // a larger row is decoded each time
 )
 
-// decodedRows remembers what the bytes of recent rows decode to. It is looked up by those bytes and not by a key,
-// so it cannot be out of date. A row takes the place of whichever had its slot.
+// decodedRows caches the decoded values of recent rows. It is indexed by a row's bytes and not by its key, so it
+// cannot be out of date. A new row evicts the row in its slot.
 type decodedRows struct {
 	seed  maphash.Seed
 	slots [decodedSlots]atomic.Pointer[decodedRow]

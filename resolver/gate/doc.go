@@ -5,11 +5,36 @@
 // gates of one provider may share both: a gate keeps nothing in memory that a request depends on, except
 // proved records.
 //
-// A request passes three steps, and each calls only the next:
+// A Gate is assembled from parts, in gate.go. Each line below is one part. A file uses only what is declared on
+// its own line and on later lines. TestCallsGoDownwards checks the code against this list.
 //
-//	handler.go, token.go, client.go             which route, who asks
-//	places.go, grants.go, access.go             what is allowed; package grant decides, on records from parties.go
-//	receipts.go, stored.go, proxied.go, rows.go what is kept
+//	gate.go admin.go                    Gate: the exported methods
+//	router.go                           router: routes, rate limit and refusals
+//	handlers.go token.go                handlers: parse and reply, for the routes below dcann/
+//	data.go transfer.go                 dataHandlers: the same, for files and folders
+//	call.go                             call: one request and its answer
+//	backup.go restore.go                the backup format
+//	sweep.go                            upkeep: runs scheduled work
+//	places.go places_admin.go           placeSet: places and their disclosures
+//	customers.go                        customers: invitations and blocking
+//	accept.go                           acceptor: acceptances of public strands
+//	files.go                            fileSet: finds files, and appends under a grant
+//	contents.go stored.go proxied.go    contents: the gate's own files, or those of an upstream
+//	upload.go watcher.go                uploads: limits and checks during a transfer
+//	trash.go                            trash: what was deleted and can be brought back
+//	grants.go revoke.go                 grantSet: deposits and revocations
+//	tokens.go client.go                 tokens: issues tokens, and authenticates clients
+//	access.go                           access: gathers the facts for grant.Check
+//	bearer.go                           the token format
+//	receipts.go                         receiptLog: signs and lists receipts
+//	provider.go                         provider: the provider's record and key
+//	parties.go                          parties: proved records of holders and grantees
+//	revocations.go                      revocations: the file that a restore replays
+//	rows.go target.go quota.go work.go  row keys, row types and their queries
+//	store.go decoded.go                 store: typed views and updates
+//	config.go                           Config
+//
+// Below call.go, only contents takes an http.ResponseWriter, to stream files and listings to it.
 //
 // Each change of a passport's rows holds the lock of that passport. A change that writes a receipt then takes
 // the lock of one grantee. No change takes them in the other order.

@@ -13,6 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// bearer opens the token of a request. It needs only the gate's secret and clock.
+func (g *Gate) bearer(c *call) (bearer, error) {
+	return (&tokens{secret: g.secret, now: g.now}).open(c.caller().authorization)
+}
+
 // CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
 // another name. It returns tokens for the first copies.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (tokens []string, _ error) {

@@ -4,39 +4,33 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
-	"strings"
+	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/resolver"
 )
 
 // Gate is the handler of a vault. It is safe for concurrent use.
 type Gate struct {
-	config      Config
-	now         func() time.Time
-	store       store
-	contents    contents
-	parties     *parties
-	revocations *revocations
-	self        atomic.Pointer[identity] // nil until the provider's record was proved once
-	secret      []byte                   // of tokens; the same at all gates of the provider
-	restored    int64                    // assertions from before this time may have been used
+	config Config
+	now    func() time.Time
+	store  store
+	secret []byte // of tokens; the same at all gates of the provider
 
-	clients           limit.Clients
-	requests, lookups *limit.Rates
-	uploads           uploads
+	revocations *revocations
+	parties     *parties
+	provider    *provider
+	files       *fileSet
+	customers   *customers
+	places      *placeSet
+	upkeep      *upkeep
+	router      *router
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
 }
-
-// format is the version of the rows, of backups and of the file of revocations.
-const format = 1
 
 // New returns a gate, and begins its background work. It asks no registry: until the provider's record is
 // proved for the first time, the gate answers 503. Call Close.
@@ -44,67 +38,89 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	if err := c.complete(); err != nil {
 		return nil, err
 	}
-	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows),
-		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
-		requests: rates(c.Limits.RequestsPerSecond, 2), lookups: rates(c.Limits.LookupsPerSecond, 20)}
-	if g.contents = (stored{g}); c.Upstream != nil {
-		g.contents = proxied{c.Upstream, g.store}
-	}
-	if err := g.store.update(ctx, keyGate, g.open); err != nil {
+	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
+	own, last, err := claimStore(ctx, g.store, c.Provider)
+	if err != nil {
 		return nil, err
 	}
-	var err error
-	if g.revocations, err = openRevocations(c.Revocations); err != nil {
+	g.secret = own.Secret
+	if g.revocations, err = openRevocations(c.Revocations, g.store, g.now); err != nil {
 		return nil, err
 	}
-	if err := g.noteRevocationFile(ctx); err != nil {
+	if err := g.revocations.noteInUse(ctx); err != nil {
 		return nil, errors.Join(err, g.revocations.close())
 	}
-	g.parties = newParties(resolver.New(c.Trust, c.Resolver), g.store, c)
+	g.assemble(own.Restored)
+	if last.Issuer != "" && last.Key == c.Key.Public().Multikey() {
+		g.provider.self.Store(&last)
+	}
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
-	g.stopped.Go(func() { g.every(ctx, 5*time.Second, func(ctx context.Context) error { g.provider(ctx); return nil }) })
+	g.stopped.Go(func() {
+		g.every(ctx, 5*time.Second, func(ctx context.Context) error { g.provider.record(ctx); return nil })
+	})
 	return g, nil
 }
 
-// rates allows perSecond in the long run, and those of so many seconds at once.
-func rates(perSecond, seconds float64) *limit.Rates {
-	if perSecond < 0 {
+// claimStore checks that the store belongs to the provider, and initialises an empty store. It returns the gate's
+// row, and the identity that was last stored, which may be zero.
+func claimStore(ctx context.Context, s store, provider registry.ID) (own gateRow, last identity, _ error) {
+	err := s.update(ctx, keyGate, func(t *rows) error {
+		own = gateRow{Format: format, Provider: provider}
+		t.get(keyGate, &own)
+		if err := own.check("the gate's store", provider); err != nil {
+			return err
+		}
+		if own.Restoring {
+			return errors.New("the restore into the gate's store did not finish: restore again")
+		}
+		if own.Secret == nil {
+			own.Secret = []byte(rand.Text() + rand.Text())
+			t.put(keyGate, own)
+		}
+		t.get(keyIdentity, &last)
 		return nil
-	}
-	return limit.NewRates(perSecond, max(perSecond*seconds, 1))
+	})
+	return own, last, err
 }
 
-// open checks whose rows these are, or begins them.
-func (g *Gate) open(t *rows) error {
-	own := gateRow{Format: format, Provider: g.config.Provider}
-	t.get(keyGate, &own)
-	if err := own.check("the gate's store", g.config.Provider); err != nil {
-		return err
-	}
-	if own.Restoring {
-		return errors.New("the restore into the gate's store did not finish: restore again")
-	}
-	if own.Secret == nil {
-		own.Secret = []byte(rand.Text() + rand.Text())
-		t.put(keyGate, own)
-	}
-	g.secret, g.restored = own.Secret, own.Restored
-	var last identity
-	if t.get(keyIdentity, &last) && last.Key == g.config.Key.Public().Multikey() {
-		g.self.Store(&last)
-	}
-	return nil
-}
+// assemble builds the parts from the bottom up. Each part gets only parts that were built before it.
+func (g *Gate) assemble(restored int64) {
+	c, s, now := g.config, g.store, g.now
+	g.parties = newParties(s, c)
+	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
+	receipts := &receiptLog{store: s, provider: g.provider, now: now, restored: restored}
+	access := &access{store: s, parties: g.parties, provider: g.provider, receipts: receipts, now: now, outage: c.Outage}
+	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, restored: restored}
+	grants := &grantSet{store: s, revocations: g.revocations, parties: g.parties, provider: g.provider, receipts: receipts,
+		now: now, log: c.Log, limits: c.Limits}
 
-func (r gateRow) check(what string, provider registry.ID) error {
-	switch {
-	case r.Format > format:
-		return fmt.Errorf("%s has version %d, and this release reads up to %d: it is from a newer release", what, r.Format, format)
-	case provider != "" && r.Provider != provider:
-		return fmt.Errorf("%s belongs to the provider %s: expected %s", what, r.Provider, provider)
+	trash := &trash{store: s, now: now}
+	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}
+	var contents contents = &stored{store: s, blobs: c.Blobs, trash: trash, now: now, limits: c.Limits}
+	if c.Upstream != nil {
+		contents = proxied{c.Upstream, s}
 	}
-	return nil
+	g.files = &fileSet{store: s, contents: contents, access: access, now: now, limits: c.Limits}
+
+	g.customers = &customers{store: s, now: now, byInvitation: c.Invitations}
+	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
+	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, contents: contents,
+		acceptor: acceptor, customers: g.customers, now: now, limits: c.Limits}
+	g.upkeep = &upkeep{store: s, blobs: c.Blobs, revocations: g.revocations, provider: g.provider, grants: grants, trash: trash,
+		places: g.places, now: now}
+
+	g.router = &router{
+		provider: g.provider,
+		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
+			places: g.places, now: now},
+		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files},
+		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
+		requests: rates(c.Limits.RequestsPerSecond, 2),
+		now:      now,
+		log:      c.Log,
+		onAnswer: c.OnAnswer,
+	}
 }
 
 // every does work now, and again after each pause.
@@ -129,9 +145,13 @@ func (g *Gate) Close() error {
 	return g.revocations.close()
 }
 
+// ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with their paths unchanged. It
+// renews the deadlines of the connection during a file transfer.
+func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.router.serve(w, r) }
+
 // Issuer returns the URL below which the gate answers, or "" until the provider's record was proved.
 func (g *Gate) Issuer() string {
-	if self := g.self.Load(); self != nil {
+	if self := g.provider.identity(); self != nil {
 		return self.Issuer
 	}
 	return ""
@@ -143,8 +163,8 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	if err := g.store.view(ctx, func(t *rows) error { t.get(keyGate, new(gateRow)); return nil }); err != nil {
 		return nil, err
 	}
-	p, err := g.provider(ctx)
-	if g.self.Load() == nil {
+	p, err := g.provider.record(ctx)
+	if g.provider.identity() == nil {
 		return nil, err
 	}
 	if err == nil && p.aged(fresh, g.now()).Unproved != nil {
@@ -161,6 +181,3 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	}
 	return warnings, nil
 }
-
-// randomName returns 26 random characters of a-z and 2-7.
-func randomName() string { return strings.ToLower(rand.Text()) }

@@ -1,73 +1,67 @@
 package gate
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"net/http"
+	"log/slog"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// maxOpenGrants bounds the work for a request without a token, which tries each open grant of its strand.
-const maxOpenGrants = 8
+// grantSet keeps the grants. It takes deposits, lists grants, and ends them (revoke.go).
+type grantSet struct {
+	store       store
+	revocations *revocations
+	parties     *parties
+	provider    *provider
+	receipts    *receiptLog
+	now         func() time.Time
+	log         *slog.Logger
+	limits      Limits
+}
 
-// deposit answers POST dcann/grants.
-func (g *Gate) deposit(c *call) error {
-	ctx := c.r.Context()
-	who, err := g.client(c, newProof, vault.ScopeHolder)
-	if err != nil {
-		return err
-	}
-	body, err := c.body("application/jwt", grant.MaxText+2)
-	if err != nil {
-		return err
-	}
-	given, err := grant.Parse(string(bytes.TrimSpace(body)))
+// deposit stores a holder's grant, and returns its first receipt. known is true if the grant was here already.
+func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *party,
+	given *grant.Grant) (receipt string, known bool, err error) {
 	switch {
-	case err != nil:
-		return err
-	case given.Iss != who.id:
-		return grant.Errorf(grant.NotYours, "the grant is one of %s, and the token one of %s", given.Iss, who.id)
-	case given.Aud != g.config.Provider:
-		return grant.Errorf(grant.NotYours, "the grant is for the vault of %s, and this is that of %s", given.Aud, g.config.Provider)
+	case given.Iss != holder.id:
+		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s", given.Iss, holder.id)
+	case given.Aud != gs.provider.id:
+		return "", false, grant.Errorf(grant.NotYours, "the grant is for the vault of %s, but this vault's provider is %s",
+			given.Aud, gs.provider.id)
 	}
 	var row grantRow
-	known, err := g.store.read(ctx, grants+string(given.Name), &row)
+	known, err = gs.store.read(ctx, grants+string(given.Name), &row)
 	if err != nil {
-		return err
+		return "", false, err
 	}
 	var grantee *party
 	if !known {
-		if row.Deposit, grantee, err = g.checkDeposit(c, who, given); err != nil {
-			return err
+		if row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, given); err != nil {
+			return "", false, err
 		}
 	}
-	answer := vault.Receipted{Name: string(given.Name)}
-	err = g.store.update(ctx, who.id, func(t *rows) (err error) {
-		if known = t.get(grants+answer.Name, &row); known {
-			answer.Receipt, err = g.confirm(t, given, row)
+	err = gs.store.update(ctx, holder.id, func(t *rows) (err error) {
+		if known = t.get(grants+string(given.Name), &row); known {
+			receipt, err = gs.confirm(t, given, row)
 		} else {
-			answer.Receipt, err = g.addGrant(t, given, row.Deposit, who.party, grantee)
+			receipt, err = gs.add(t, given, row.Deposit, holder, grantee)
 		}
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	if known {
-		return c.json(http.StatusOK, answer)
-	}
-	return c.json(http.StatusCreated, answer)
+	return receipt, known, err
+
 }
 
-// checkDeposit judges a new grant. It returns the grantee's record, or nil for an open grant.
-func (g *Gate) checkDeposit(c *call, who *client, given *grant.Grant) (d grant.Deposit, grantee *party, _ error) {
-	ctx, now := c.r.Context(), g.now()
-	key, err := given.Verify(who.Record)
+// checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
+func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder *party,
+	given *grant.Grant) (d grant.Deposit, grantee *party, _ error) {
+	now := gs.now()
+	key, err := given.Verify(holder.Record)
 	switch {
 	case err != nil:
 		return d, nil, err
@@ -77,17 +71,17 @@ func (g *Gate) checkDeposit(c *call, who *client, given *grant.Grant) (d grant.D
 		return d, nil, grant.Errorf(vault.Invalid, "iat lies in the future: the time here is %s", now.UTC().Format(time.RFC3339))
 	}
 	var all []place
-	err = g.store.view(ctx, func(t *rows) error {
+	err = gs.store.view(ctx, func(t *rows) error {
 		if given.LinksAlone() {
-			all = []place{t.allPlaces(who.id)}
-			if all[0].inRecord(who.Record) == nil {
-				return grant.Errorf(grant.NotYours, "this passport has no ready place here: deposit the grant at a vault of hers")
+			all = []place{t.allPlaces(holder.id)}
+			if all[0].inRecord(holder.Record) == nil {
+				return grant.Errorf(grant.NotYours, "this passport has no ready place here: deposit the grant at one of its vaults")
 			}
 		}
 		for _, path := range given.Paths {
-			p, ok := t.placeOf(who.id, path)
-			if !ok || p.inRecord(who.Record) == nil {
-				return grant.Errorf(grant.NotYours, "%s is not a ready place of this passport", path)
+			p, ok := t.placeOf(holder.id, path)
+			if !ok || p.inRecord(holder.Record) == nil {
+				return grant.Errorf(grant.NotYours, `this passport has no ready place at %s: add one with "dcann vault add"`, path)
 			}
 			all = append(all, p)
 		}
@@ -96,8 +90,8 @@ func (g *Gate) checkDeposit(c *call, who *client, given *grant.Grant) (d grant.D
 	if err != nil {
 		return d, nil, err
 	}
-	provider, _ := g.provider(ctx) // Check says what is wrong with it
-	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: who.Party,
+	provider, _ := gs.provider.record(ctx) // Check says what is wrong with it
+	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.aged(fresh, now)}
 	check := func(resolve func(context.Context, registry.ID) *party) error {
 		if !given.Open() {
@@ -112,44 +106,26 @@ func (g *Gate) checkDeposit(c *call, who *client, given *grant.Grant) (d grant.D
 		}
 		return nil
 	}
-	if err = check(g.parties.get); err != nil && g.mayLookUp(c) { // the wallet may have seen a newer record of the grantee
-		err = check(g.parties.afresh)
+	err = check(gs.parties.get)
+	if err != nil && gs.parties.mayLookUp(from) { // the wallet may have seen a newer record of the grantee
+		err = check(gs.parties.afresh)
 	}
 	return f.Deposit, grantee, err
 }
 
-func (p *place) strands() []grant.Strand {
-	all := make([]grant.Strand, len(p.Strands))
-	for i, s := range p.Strands {
-		all[i] = s.Strand
-	}
-	return all
-}
-
-// allPlaces returns a place without a path that has the disclosures of all her places. A grant for links alone holds
-// while one of them is in her record.
-func (t *rows) allPlaces(holder registry.ID) (all place) {
-	for _, p := range t.placesOf(holder) {
-		if p.belongsTo(holder) {
-			all.Strands = append(all.Strands, p.Strands...)
-		}
-	}
-	return all
-}
-
-// addGrant stores a grant that was checked, and returns its first receipt.
-func (g *Gate) addGrant(t *rows, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
-	name, a, l := string(given.Name), t.account(holder.id), g.config.Limits
+// add stores a grant that was checked, and returns its first receipt.
+func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
+	name, a, l := string(given.Name), t.account(holder.id), gs.limits
 	if today := d.Time / int64(day/time.Second); a.Day != today {
 		a.Day, a.Deposits = today, 0
 	}
 	switch a.Grants, a.Deposits = a.Grants+1, a.Deposits+1; {
 	case a.Blocked:
 		return "", errBlocked
-	case a.Grants > l.Grants && !g.replacesLive(t, given, a):
+	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):
 		return "", grant.Errorf(vault.Quota, "a passport may have %d live grants here: revoke some", l.Grants)
 	case a.Deposits > l.Deposits:
-		return "", grant.Errorf(vault.Quota, "a passport may deposit %d grants a day here: go on tomorrow", l.Deposits)
+		return "", grant.Errorf(vault.Quota, "a passport may deposit %d grants a day here: try again tomorrow", l.Deposits)
 	}
 	for _, path := range given.Paths {
 		p, ok := t.placeOf(holder.id, path)
@@ -178,36 +154,36 @@ func (g *Gate) addGrant(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	}
 	t.put(grantsOf+string(holder.id)+"/"+name, true)
 	t.schedule(time.Unix(given.Exp, 0), workExpire, name)
-	receipt, err := g.addReceipt(t, given.Name, &grantRow{Content: given.Content, Deposit: d},
+	receipt, err := gs.receipts.add(t, given.Name, &grantRow{Content: given.Content, Deposit: d},
 		grant.ReceiptContent{Event: grant.EventGranted})
 	t.put(texts+name, grantTexts{Grant: given.Text(), Granted: receipt})
 	return receipt, err
 }
 
 // replacesLive reports whether a grant renews a live one. A holder at her quota can still do that.
-func (g *Gate) replacesLive(t *rows, given *grant.Grant, a account) bool {
+func (gs *grantSet) replacesLive(t *rows, given *grant.Grant, a account) bool {
 	var old grantRow
-	return given.Replaces != "" && a.Grants <= 2*g.config.Limits.Grants && t.get(grants+string(given.Replaces), &old) &&
+	return given.Replaces != "" && a.Grants <= 2*gs.limits.Grants && t.get(grants+string(given.Replaces), &old) &&
 		old.counts() && given.Succeeds(given.Replaces, &old.Content) == nil
 }
 
-// confirm answers a repeated deposit with the first receipt. It ends a pause.
-func (g *Gate) confirm(t *rows, given *grant.Grant, row grantRow) (string, error) {
+// confirm answers a repeated deposit with the first receipt. It also resumes a paused grant.
+func (gs *grantSet) confirm(t *rows, given *grant.Grant, row grantRow) (string, error) {
 	if row.Deposit.Stopped == grant.Paused {
 		row.Deposit.Stopped = ""
 		t.put(grants+string(given.Name), row)
 	}
 	var signed grantTexts
 	t.get(texts+string(given.Name), &signed)
-	f := grant.Facts{Now: g.now(), Deposit: row.Deposit}
+	f := grant.Facts{Now: gs.now(), Deposit: row.Deposit}
 	if !given.LinksAlone() {
 		f.Path = given.Paths[0]
 	}
 	return signed.Granted, grant.CheckScope(&given.Content, &f)
 }
 
-// grantsOf returns a page of a holder's grants, and the cursor of the next one.
-func (g *Gate) grantsOf(t *rows, holder registry.ID, after string) (all []vault.Held, next string) {
+// list returns a page of a holder's grants, and the cursor of the next one.
+func (gs *grantSet) list(t *rows, holder registry.ID, after string) (all []vault.Held, next string) {
 	const most = 500
 	for _, e := range scan[anyValue](t, grantsOf+string(holder)+"/", after, most) {
 		var row grantRow
@@ -215,7 +191,7 @@ func (g *Gate) grantsOf(t *rows, holder registry.ID, after string) (all []vault.
 		t.get(grants+e.key, &row)
 		t.get(texts+e.key, &signed)
 		d := row.Deposit
-		if row.counts() && g.now().Unix() >= row.Content.Exp {
+		if row.counts() && gs.now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}
 		all = append(all, vault.Held{Name: grant.Name(e.key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),

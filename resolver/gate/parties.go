@@ -4,22 +4,18 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/url"
-	"slices"
 	"time"
 
 	"github.com/maypok86/otter/v2"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
-
-// fresh is the greatest age of a proof for anything new, and for a holder's own data.
-const fresh = proof.MaxAge
 
 // party is a record as the gate's resolver has proved it. It is immutable.
 type party struct {
@@ -33,7 +29,7 @@ type party struct {
 	stamp   resolver.Stamp
 }
 
-// aged returns what is proved if a proof may be so old.
+// aged returns the record if its proof is at most this old. Otherwise it returns an unproved party.
 func (p *party) aged(most time.Duration, now time.Time) grant.Party {
 	if p.Record != nil && now.Sub(p.asOf) > most {
 		return grant.Party{Unproved: unproved(grant.CountryUnreachable, p.id, 0)}
@@ -47,7 +43,7 @@ func (p *party) gone() bool { return p.Record == nil && p.Unproved == nil && !p.
 // settled reports whether no recovery can change the record.
 func (p *party) settled(now time.Time) bool { return now.After(p.finalAt) }
 
-// unproved is the refusal for strangers. The resolver's own words name the gate's nodes, so they go to the log.
+// unproved is the refusal that clients get. The resolver's error names the gate's nodes, so only the log gets it.
 func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.Error {
 	e := grant.Errorf(reason, "the registry of %s %s", id, map[grant.Reason]string{
 		grant.CountryUnreachable: "gives no recent proof; try again later",
@@ -60,20 +56,35 @@ func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.E
 	return e
 }
 
+// refusalFor returns an error if the record is unproved, or is moving between countries.
+func refusalFor(p grant.Party) error {
+	switch {
+	case p.Unproved != nil:
+		return p.Unproved
+	case p.Moving:
+		return grant.Errorf(grant.PassportMoving, "the passport is between two countries; try again when it has arrived")
+	}
+	return nil
+}
+
 // parties resolves records. It keeps them parsed for as long as the resolver would give the same answer.
 type parties struct {
 	resolver *resolver.Resolver
 	parsed   *otter.Cache[registry.ID, *party]
 	catching singleflight.Group
 	store    store
-	config   Config
+	lookups  *limit.Rates  // of each address
+	timeout  time.Duration // of the resolver
+	now      func() time.Time
+	log      *slog.Logger
 	warned   *otter.Cache[registry.Country, bool]
 }
 
 const parsedParties = 20_000
 
-func newParties(r *resolver.Resolver, s store, c Config) *parties {
-	return &parties{resolver: r, store: s, config: c,
+func newParties(s store, c Config) *parties {
+	return &parties{resolver: resolver.New(c.Trust, c.Resolver), store: s, lookups: rates(c.Limits.LookupsPerSecond, 20),
+		timeout: c.Resolver.Timeout, now: c.Resolver.Now, log: c.Log,
 		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
 			ExpiryCalculator: otter.ExpiryCreating[registry.Country, bool](time.Minute)})}
@@ -85,6 +96,23 @@ func (ps *parties) close() {
 	ps.warned.StopAllGoroutines()
 }
 
+// rates allows perSecond on average, with a burst of that many seconds' worth. A negative rate means no limit.
+func rates(perSecond, seconds float64) *limit.Rates {
+	if perSecond < 0 {
+		return nil
+	}
+	return limit.NewRates(perSecond, max(perSecond*seconds, 1))
+}
+
+// takeLookup charges an address for one immediate query to a registry. It returns 0, or how long the address
+// must wait.
+func (ps *parties) takeLookup(from limit.Source) time.Duration {
+	return ps.lookups.Take(from, 1, ps.now())
+}
+
+// mayLookUp charges the address like takeLookup, and reports whether the query is allowed.
+func (ps *parties) mayLookUp(from limit.Source) bool { return ps.takeLookup(from) == 0 }
+
 // get returns a record from the cache, or from its registry once the cache is older than Refresh.
 func (ps *parties) get(ctx context.Context, id registry.ID) *party {
 	if p, ok := ps.parsed.GetIfPresent(id); ok && ps.resolver.Current(&p.stamp) {
@@ -93,7 +121,7 @@ func (ps *parties) get(ctx context.Context, id registry.ID) *party {
 	return ps.find(ctx, id, false)
 }
 
-// afresh asks the registry. If that does not answer, the last proof stays.
+// afresh asks the registry. If the registry is unreachable, it falls back to the last proof.
 func (ps *parties) afresh(ctx context.Context, id registry.ID) *party {
 	p := ps.find(ctx, id, true)
 	if p.Unproved == nil || p.Unproved.Reason != grant.CountryUnreachable {
@@ -117,13 +145,13 @@ func (ps *parties) atLeast(ctx context.Context, id registry.ID, seq uint64) *par
 }
 
 func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party {
-	asking, cancel := context.WithTimeout(ctx, 2*ps.config.Resolver.Timeout)
+	asking, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
 	p := &party{id: id}
 	r, err := ps.resolver.Find(asking, string(id), resolver.Query{Fresh: afresh, RecordOnly: true, Stamp: &p.stamp})
 	if p.Party = resolver.Party(r, err); p.Unproved != nil {
 		if _, first := ps.warned.SetIfAbsent(id.Country(), true); first && ctx.Err() == nil {
-			ps.config.Log.Warn("a record cannot be proved", slog.String("country", string(id.Country())), slog.Any("error", err))
+			ps.log.Warn("a record cannot be proved", slog.String("country", string(id.Country())), slog.Any("error", err))
 		}
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
 		return p
@@ -139,7 +167,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 			p.seq = 1 << 62
 		}
 		if err := ps.remember(ctx, p); err != nil && ctx.Err() == nil {
-			ps.config.Log.Error("the keys of a record could not be stored", "error", err)
+			ps.log.Error("the keys of a record could not be stored", "error", err)
 		}
 	}
 	if p.Record != nil {
@@ -148,8 +176,8 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 	return p
 }
 
-// remember stores the keys of a record that has an account. With them it can revoke while its country gives
-// no proof, also after a restart and at a sibling gate.
+// remember stores the keys of a record that has an account. With those keys its owner can revoke while the
+// country gives no proof, even after a restart or at a sibling gate.
 func (ps *parties) remember(ctx context.Context, p *party) error {
 	var a account
 	found, err := ps.store.read(ctx, accounts+string(p.id), &a)
@@ -164,7 +192,7 @@ func (ps *parties) remember(ctx context.Context, p *party) error {
 	})
 }
 
-// prove notes what was proved, unless the account knows something newer.
+// prove copies the proved keys into the account, unless the account has a newer proof.
 func (a *account) prove(p *party) {
 	if p.asOf.IsZero() || p.seq < a.Seq || p.seq == a.Seq && p.asOf.Unix() < a.Proved {
 		return
@@ -173,55 +201,4 @@ func (a *account) prove(p *party) {
 	if p.Record != nil {
 		a.Keys = p.Record.Keys
 	}
-}
-
-// provider returns the provider's record, and follows its endpoint. The error says why the gate may not act
-// for the provider; the record then has no standing.
-func (g *Gate) provider(ctx context.Context) (*party, error) {
-	p := g.parties.get(ctx, g.config.Provider)
-	if p.Unproved != nil {
-		return p, p.Unproved
-	}
-	err := g.follow(ctx, p)
-	if err == nil && !p.ActiveProvider() {
-		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is %s, and not active", p.id, p.Standing)
-	}
-	if err != nil {
-		return &party{id: p.id}, err
-	}
-	return p, nil
-}
-
-// follow takes the issuer and the id of the gate's key from the provider's record.
-func (g *Gate) follow(ctx context.Context, p *party) error {
-	if p.Record == nil || len(p.Record.Endpoints) == 0 {
-		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.id)
-	}
-	key := g.config.Key.Public().Multikey()
-	at := slices.IndexFunc(p.Record.Keys, func(k registry.Key) bool {
-		return k.Key == key && k.Retired == nil && (g.config.KeyID == "" || g.config.KeyID == k.ID)
-	})
-	if at < 0 {
-		return grant.Errorf(grant.ProviderInactive, "%s does not list the gate's key %s as a sign key in use, or not under its id",
-			p.id, key)
-	}
-	issuer, keyID := p.Record.Endpoints[0].URL, p.Record.Keys[at].ID
-	if old := g.self.Load(); old != nil && old.Issuer == issuer && old.KeyID == keyID {
-		return nil
-	}
-	u, err := url.Parse(issuer)
-	if err != nil {
-		return err
-	}
-	self := &identity{Issuer: issuer, Base: u.Path, Key: key, KeyID: keyID}
-	g.self.Store(self)
-	if err := g.store.update(ctx, keyGate, func(t *rows) error { t.put(keyIdentity, self); return nil }); err != nil {
-		g.config.Log.Error("the gate's issuer could not be stored", "error", err)
-	}
-	return nil
-}
-
-// signer returns the key that signs for the provider. The identity is known.
-func (g *Gate) signer() grant.Signer {
-	return grant.Signer{ID: g.config.Provider, KeyID: g.self.Load().KeyID, Key: g.config.Key}
 }

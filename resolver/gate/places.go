@@ -2,96 +2,67 @@ package gate
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 const (
-	placePrefix    = "s" // the first segment of each path that the gate gives
+	placePrefix    = "s" // the first segment of each path that the gate chooses
 	maxDisclosures = 64  // of a place
 )
 
-var errNotYours = grant.Errorf(grant.NotYours, "this passport has no place with that path here")
-
-// place answers PUT and DELETE of dcann/places/{id}.
-func (g *Gate) place(c *call, id string) error {
-	if !registry.ValidLabel(id) {
-		return grant.Errorf(vault.Invalid, "id %.40q: expected that of a strand, [a-z][a-z0-9-]{0,31}", id)
-	}
-	if c.r.Method == http.MethodDelete {
-		return g.deletePlace(c, id)
-	}
-	if _, err := g.bearer(c); err != nil { // before the body is read
-		return err
-	}
-	body, err := c.body(wire.TypeJSON, grant.MaxText)
-	if err != nil {
-		return err
-	}
-	var asked vault.PlaceRequest
-	if err := jws.DecodeJSON(body, &asked); err != nil {
-		return err
-	}
-	if asked.Disclosure != "" {
-		return g.disclose(c, id, asked.Disclosure)
-	}
-	return g.newPlace(c, id, asked.Invitation)
+// placeSet keeps the places and their disclosures. A place is the folder of one strand.
+type placeSet struct {
+	store     store
+	parties   *parties
+	provider  *provider
+	grants    *grantSet
+	trash     *trash
+	contents  contents
+	acceptor  *acceptor
+	customers *customers
+	now       func() time.Time
+	limits    Limits
 }
 
-func (g *Gate) newPlace(c *call, id, invitation string) error {
-	who, err := g.client(c, recentProof, vault.ScopeHolder)
-	if err != nil {
-		return err
+func checkPlaceID(id string) error {
+	if !registry.ValidLabel(id) {
+		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", id)
 	}
-	if err := g.mayBegin(c.r.Context()); err != nil {
-		return err
+	return nil
+}
+
+// create returns the holder's place with this id. If she has none, it makes one at a random path.
+func (ps *placeSet) create(ctx context.Context, holder *party, id, invitation string) (_ vault.Place, created bool, _ error) {
+	if err := ps.provider.requireActive(ctx); err != nil {
+		return vault.Place{}, false, err
 	}
-	p, status := place{Holder: who.id, ID: id, Path: placePrefix + "/" + randomName()}, http.StatusCreated
-	err = g.store.update(c.r.Context(), who.id, func(t *rows) error {
-		for _, old := range t.placesOf(who.id) {
+	p, created := place{Holder: holder.id, ID: id, Path: placePrefix + "/" + randomName()}, true
+	err := ps.store.update(ctx, holder.id, func(t *rows) error {
+		for _, old := range t.placesOf(holder.id) {
 			if old.ID == id && old.Deleted == "" {
-				p, status = old, http.StatusOK
+				p, created = old, false
 				return nil
 			}
 		}
-		a := t.account(who.id)
-		if a.Blocked {
-			return errBlocked
+		a := t.account(holder.id)
+		if err := ps.customers.admit(t, a, invitation); err != nil {
+			return err
 		}
-		if g.config.Invitations && !a.Customer {
-			if err := g.useInvitation(t, invitation); err != nil {
-				return err
-			}
-		}
-		a.prove(who.party)
-		t.schedule(g.now().Add(day), workUnused, p.Path)
-		return g.addPlace(t, a, p)
+		a.prove(holder)
+		t.schedule(ps.now().Add(day), workUnused, p.Path)
+		return ps.add(t, a, p)
 	})
-	if err != nil {
-		return err
-	}
-	return c.json(status, p.shown(who.Party))
+	return p.shown(holder.Party), created, err
 }
 
-// mayBegin returns an error unless the provider is proved to be active now.
-func (g *Gate) mayBegin(ctx context.Context) error {
-	p, err := g.provider(ctx)
-	if err != nil {
-		return err
-	}
-	return refusalFor(p.aged(fresh, g.now()))
-}
-
-func (g *Gate) addPlace(t *rows, a account, p place) error {
-	p.Usage, p.Created, a.Customer = usage{Places: 1}, g.now().Unix(), true
-	if err := g.config.Limits.admit(a, p.Usage, p.Usage); err != nil {
+func (ps *placeSet) add(t *rows, a account, p place) error {
+	p.Usage, p.Created, a.Customer = usage{Places: 1}, ps.now().Unix(), true
+	if err := ps.limits.admit(a, p.Usage, p.Usage); err != nil {
 		return err
 	}
 	a.Live.add(1, p.Usage)
@@ -99,37 +70,6 @@ func (g *Gate) addPlace(t *rows, a account, p place) error {
 	t.putAccount(p.Holder, a)
 	t.put(places+p.Path, p)
 	t.put(placesOf+string(p.Holder)+"/"+p.Path, p.ID)
-	return nil
-}
-
-// admit checks that an account may grow by live, and by held with what it has deleted.
-func (l Limits) admit(a account, live, held usage) error {
-	for _, q := range []struct {
-		what                               string
-		most, live, held, addLive, addHeld int64
-	}{
-		{"places", l.Places, a.Live.Places, a.Held.Places, live.Places, held.Places},
-		{"files", l.Files, a.Live.Files, a.Held.Files, live.Files, held.Files},
-		{"bytes", l.Bytes, a.Live.Bytes, a.Held.Bytes, live.Bytes, held.Bytes},
-	} {
-		if q.addLive > 0 && q.live+q.addLive > q.most {
-			return grant.Errorf(vault.Quota, "a passport may have %d %s here, and this one has %d: delete some", q.most, q.what, q.live)
-		}
-		if q.addHeld > 0 && q.held+q.addHeld > 2*q.most {
-			return grant.Errorf(vault.Quota, "with what it has deleted or overwritten, a passport may have %d %s here: "+
-				"each deletion counts for four days", 2*q.most, q.what)
-		}
-	}
-	return nil
-}
-
-// inRecord returns the disclosure of the place that a record has, or nil.
-func (p *place) inRecord(record *registry.Record) *disclosed {
-	for i := range p.Strands {
-		if p.Strands[i].In(record) {
-			return &p.Strands[i]
-		}
-	}
 	return nil
 }
 
@@ -143,47 +83,35 @@ func (p *place) shown(holder grant.Party) vault.Place {
 	return vault.Place{ID: p.ID, Path: p.Path, State: state}
 }
 
-func (g *Gate) disclose(c *call, id, text string) error {
-	d, err := registry.ParseDisclosure(text)
-	if err != nil {
-		return err
-	}
-	if d.Strand.Provider != g.config.Provider {
-		return grant.Errorf(grant.NotYours, "the disclosure names the provider %s: expected %s", d.Strand.Provider, g.config.Provider)
-	}
-	who, err := g.client(c, newProof, vault.ScopeHolder)
-	if err != nil {
-		return err
-	}
+// disclose stores the disclosure of a place's strand, and accepts the strand if it is public. d is text, parsed.
+func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d registry.Disclosure,
+	text string) (vault.Place, error) {
 	var p place
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
-	err = g.store.update(c.r.Context(), who.id, func(t *rows) (err error) {
+	err := ps.store.update(ctx, holder.id, func(t *rows) (err error) {
 		var ok bool
-		if p, ok = t.placeOf(who.id, d.Strand.Path); !ok || p.ID != id {
+		if p, ok = t.placeOf(holder.id, d.Strand.Path); !ok || p.ID != id {
 			return errNotYours
 		}
-		if strand.Public && !strand.In(who.Record) {
-			t.schedule(g.now().Add(time.Minute), workAccept, p.Path)
+		if strand.Public && !strand.In(holder.Record) {
+			t.schedule(ps.now().Add(time.Minute), workAccept, p.Path)
 		}
-		return g.addDisclosure(t, &p, who.party, strand, text)
+		return ps.addDisclosure(t, &p, holder, strand, text)
 	})
 	if err == nil {
-		err = g.accept(c.r.Context(), who.party, &p)
+		err = ps.acceptor.accept(ctx, holder, &p)
 	}
-	if err != nil {
-		return err
-	}
-	return c.json(http.StatusOK, p.shown(who.Party))
+	return p.shown(holder.Party), err
 }
 
 // addDisclosure keeps a disclosure beside the earlier ones. It drops only those that no recovery can bring
 // back, so a thief cannot push the owner's out.
-func (g *Gate) addDisclosure(t *rows, p *place, holder *party, strand grant.Strand, text string) error {
+func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s disclosed) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, disclosed{Strand: strand})
 		t.put(disclosures+p.Path+" "+string(strand.Digest), text)
 	}
-	now, kept := g.now(), p.Strands[:0]
+	now, kept := ps.now(), p.Strands[:0]
 	for _, s := range p.Strands {
 		switch {
 		case s.In(holder.Record):
@@ -203,43 +131,40 @@ func (g *Gate) addDisclosure(t *rows, p *place, holder *party, strand grant.Stra
 	return nil
 }
 
-func (g *Gate) deletePlace(c *call, id string) error {
-	who, err := g.client(c, recentProof, vault.ScopeHolder)
-	if err != nil {
-		return err
-	}
+// acceptAt accepts the public strand of the place at a path, if the holder's record has the strand by now.
+func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
 	var p place
-	path := c.r.URL.Query().Get("path")
-	if !registry.ValidPath(path) {
-		return grant.Errorf(vault.Invalid, "path: expected that of the place, so that a repeated request cannot delete a newer one")
-	}
-	found, err := g.store.read(c.r.Context(), places+path, &p)
-	if err != nil {
+	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	if found && p.Holder == who.id && p.ID == id { // otherwise it is gone already, for all that she may know
-		if err := g.removePlace(c.r.Context(), p); err != nil {
-			return err
-		}
-	}
-	return c.empty(http.StatusNoContent)
+	return ps.acceptor.accept(ctx, ps.parties.afresh(ctx, p.Holder), &p)
 }
 
-// removePlace revokes the grants of a place, and deletes it so that it can be brought back.
-func (g *Gate) removePlace(ctx context.Context, p place) error {
-	for done := false; !done; { // a grant may be deposited meanwhile
+// delete deletes a holder's place. It succeeds if she has no such place, and so reveals nothing about others' places.
+func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path string) error {
+	var p place
+	found, err := ps.store.read(ctx, places+path, &p)
+	if err != nil || !found || p.Holder != holder || p.ID != id {
+		return err
+	}
+	return ps.remove(ctx, p)
+}
+
+// remove revokes the grants of a place, and moves the place to the trash.
+func (ps *placeSet) remove(ctx context.Context, p place) error {
+	for done := false; !done; { // repeat if a grant was deposited meanwhile
 		var before account
-		if _, err := g.store.read(ctx, accounts+string(p.Holder), &before); err != nil {
+		if _, err := ps.store.read(ctx, accounts+string(p.Holder), &before); err != nil {
 			return err
 		}
-		if err := g.revokeAll(ctx, p); err != nil {
+		if err := ps.grants.revokeAll(ctx, p); err != nil {
 			return err
 		}
-		err := g.store.update(ctx, p.Holder, func(t *rows) error {
+		err := ps.store.update(ctx, p.Holder, func(t *rows) error {
 			a := t.account(p.Holder)
 			done = a.Day == before.Day && a.Deposits == before.Deposits
 			if now, ok := t.placeOf(p.Holder, p.Path); ok && done {
-				now.Deleted = g.keepDeleted(t, now, "", file{Size: now.Usage.Bytes})
+				now.Deleted = ps.trash.keep(t, now, "", file{Size: now.Usage.Bytes})
 				a.Live.add(-1, now.Usage)
 				t.putAccount(p.Holder, a)
 				t.put(places+p.Path, now)
@@ -250,26 +175,42 @@ func (g *Gate) removePlace(ctx context.Context, p place) error {
 			return err
 		}
 	}
-	return g.contents.clear(ctx, p.Path)
+	return ps.contents.clear(ctx, p.Path)
 }
 
-// listHolder answers GET dcann/holder.
-func (g *Gate) listHolder(c *call) error {
-	who, err := g.client(c, lastProof, vault.ScopeHolder)
-	if err != nil {
+// dropUnused removes the place at a path for good, if it is empty and has never been ready.
+func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
+	var p place
+	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	after, err := c.after()
-	if err != nil {
+	if empty, err := ps.contents.isEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
+	if len(p.Strands) > 0 { // it may have become ready, and nobody has asked since
+		holder := ps.parties.get(ctx, p.Holder)
+		if err := refusalFor(holder.aged(fresh, ps.now())); err != nil || p.inRecord(holder.Record) != nil {
+			return err
+		}
+	}
+	return ps.store.update(ctx, p.Holder, func(t *rows) error {
+		now, ok := t.placeOf(p.Holder, p.Path)
+		if ok && !now.Used && now.Usage.Files == 0 && len(now.Strands) == len(p.Strands) && !t.hasDeleted(now) {
+			ps.trash.dropPlace(t, now)
+		}
+		return nil
+	})
+}
+
+// holdings returns a holder's places and a page of her grants, from one view of the store.
+func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (vault.Holder, error) {
 	var all vault.Holder
-	err = g.store.view(c.r.Context(), func(t *rows) error {
-		for _, p := range t.placesOf(who.id) {
+	err := ps.store.view(ctx, func(t *rows) error {
+		for _, p := range t.placesOf(holder.id) {
 			if p.Deleted != "" {
 				continue
 			}
-			shown, s := p.shown(who.Party), p.inRecord(who.Record)
+			shown, s := p.shown(holder.Party), p.inRecord(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
 				s = &p.Strands[len(p.Strands)-1]
 			}
@@ -278,11 +219,8 @@ func (g *Gate) listHolder(c *call) error {
 			}
 			all.Places = append(all.Places, shown)
 		}
-		all.Grants, all.Next = g.grantsOf(t, who.id, after)
+		all.Grants, all.Next = ps.grants.list(t, holder.id, after)
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return c.json(http.StatusOK, all)
+	return all, err
 }

@@ -31,7 +31,7 @@ func failed(err error) error {
 	return fmt.Errorf("%w: %w", vault.UpstreamFailed, err)
 }
 
-// forward returns an error for a transfer that broke. Whether the client has got a part of it, only w knows.
+// forward proxies a request. It returns an error if the transfer breaks off; w knows whether a part was sent.
 func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
@@ -43,18 +43,18 @@ func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err
 	return failed(p.vault.Forward(w, r, at.route()))
 }
 
-// read passes a listing on as it is if the client asks for a form of that vault, such as Turtle. Otherwise it
-// answers with the listing that every gate has.
-func (p proxied) read(w http.ResponseWriter, c *call, at target) error {
-	accept := c.r.Header.Get("Accept")
+// read forwards a request for a file, or for a listing in a format of the upstream, such as Turtle. It answers
+// other requests for a listing in the gate's own format.
+func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
+	accept := r.Header.Get("Accept")
 	if !at.folder() || accept != "" && accept != "*/*" && !strings.HasPrefix(accept, wire.TypeJSON) {
-		return p.forward(w, c.r, at)
+		return p.forward(w, r, at)
 	}
-	after, err := c.after()
+	after, err := cursorOf(r)
 	if err != nil {
 		return err
 	}
-	items, err := p.vault.ListAll(c.r.Context(), at.route())
+	items, err := p.vault.ListAll(r.Context(), at.route())
 	if err != nil {
 		return failed(err)
 	}
@@ -76,12 +76,12 @@ func (p proxied) read(w http.ResponseWriter, c *call, at target) error {
 	return writeListing(w, l)
 }
 
-func (p proxied) write(w http.ResponseWriter, c *call, at target, body *upload) error {
-	r := *c.r
+func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *upload) error {
+	forwarded := *r
 	if body != nil {
-		r.Body = io.NopCloser(body)
+		forwarded.Body = io.NopCloser(body)
 	}
-	return p.forward(w, &r, at)
+	return p.forward(w, &forwarded, at)
 }
 
 func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {

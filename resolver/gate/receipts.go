@@ -1,34 +1,39 @@
 package gate
 
 import (
-	"cmp"
-	"net/http"
+	"context"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/registry/wire"
 )
 
-// addReceipt signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
-// grant's row. The update holds the holder's lock.
-func (g *Gate) addReceipt(t *rows, name grant.Name, row *grantRow, c grant.ReceiptContent) (string, error) {
-	if row.Restored < g.restored {
+// receiptLog signs the receipts of grants, and keeps a list of them for each holder and each grantee.
+type receiptLog struct {
+	store    store
+	provider *provider
+	now      func() time.Time
+	restored int64 // when the store was last restored; 0 if never
+}
+
+// add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
+// grant's row. The caller holds the holder's lock, and add takes the grantee's.
+func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.ReceiptContent) (string, error) {
+	if row.Restored < rl.restored {
 		// Holder and grantee may have receipts that the backup lacked. No number may be used twice.
-		if row.Restored = g.restored; row.Seq > 0 {
-			row.Seq = max(row.Seq, uint64(g.restored)*1000)
-			if _, err := g.addReceipt(t, name, row, grant.ReceiptContent{Event: grant.EventRestored}); err != nil {
+		if row.Restored = rl.restored; row.Seq > 0 {
+			row.Seq = max(row.Seq, uint64(rl.restored)*1000)
+			if _, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored}); err != nil {
 				return "", err
 			}
 		}
 	}
-	now, receipt := g.now(), t.signed
-	if c = g.nextReceipt(name, row, c, now); receipt == nil || receipt.ReceiptContent != c {
+	now, receipt := rl.now(), t.signed
+	if c = rl.next(name, row, c, now); receipt == nil || receipt.ReceiptContent != c {
 		var err error
-		if receipt, err = c.Sign(g.signer()); err != nil {
+		if receipt, err = c.Sign(rl.provider.signer()); err != nil {
 			return "", err
 		}
 	}
@@ -43,14 +48,14 @@ func (g *Gate) addReceipt(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	return text, nil
 }
 
-// nextReceipt completes c as the next receipt of a grant.
-func (g *Gate) nextReceipt(name grant.Name, row *grantRow, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
-	c.V, c.Iss, c.Grant, c.Seq, c.Prev, c.Iat = 1, g.config.Provider, name, row.Seq, row.Prev, now.Unix()
+// next completes c as the next receipt of a grant.
+func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
+	c.V, c.Iss, c.Grant, c.Seq, c.Prev, c.Iat = 1, rl.provider.id, name, row.Seq, row.Prev, now.Unix()
 	return c
 }
 
-// listReceipt appends to a party's list, under that party's lock. So cursors rise in the order of commits, and
-// a reader skips nothing. They are times, so they go on rising after a restore.
+// listReceipt appends to a party's list, under that party's lock. Cursors therefore rise in commit order,
+// and a reader skips nothing. Cursors are times, so they keep rising after a restore.
 func (t *rows) listReceipt(id registry.ID, receipt string, now time.Time) {
 	var last int64
 	t.get(receiptsOf+string(id)+"~", &last)
@@ -59,46 +64,25 @@ func (t *rows) listReceipt(id registry.ID, receipt string, now time.Time) {
 	t.put(receiptsOf+string(id)+"/"+timeKey(time.UnixMicro(last)), receipt)
 }
 
-// listReceipts answers GET dcann/receipts with a page. An empty page is the end.
-func (g *Gate) listReceipts(c *call) error {
-	who, err := g.client(c, lastProof, vault.ScopeHolder, vault.ScopeGrantee)
-	if err != nil {
-		return err
-	}
-	after, err := c.after()
-	if err != nil {
-		return err
-	}
-	query := c.r.URL.Query()
-	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
-	if err != nil || limit < 1 || limit > page {
-		return grant.Errorf(vault.Invalid, "limit: expected 1 to %d", page)
-	}
-	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
-	if err != nil || query.Has("before") && after != "" {
-		return grant.Errorf(vault.Invalid, "before: expected nothing or the cursor of a line, and no after beside it")
-	}
-	var some []entry[string]
-	err = g.store.view(c.r.Context(), func(t *rows) error {
-		if query.Has("before") {
-			some = t.receiptsBefore(who.id, int64(before), limit)
+// receiptQuery selects a page of a party's receipts.
+type receiptQuery struct {
+	after     string // oldest first, from after this cursor
+	backwards bool   // newest first instead,
+	before    int64  // from before this time in microseconds
+	limit     int
+}
+
+// list returns a page of a party's receipts. The keys are their cursors.
+func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) (some []entry[string], _ error) {
+	err := rl.store.view(ctx, func(t *rows) error {
+		if q.backwards {
+			some = t.receiptsBefore(id, q.before, q.limit)
 		} else {
-			some = scan[string](t, receiptsOf+string(who.id)+"/", after, limit)
+			some = scan[string](t, receiptsOf+string(id)+"/", q.after, q.limit)
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	var lines []byte
-	for _, e := range some {
-		line, err := encode(vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
-		if err != nil {
-			return err
-		}
-		lines = append(lines, line...)
-	}
-	return c.send(http.StatusOK, wire.TypeNDJSON, lines)
+	return some, err
 }
 
 // afterAllTimes is the greatest result of timeKey.

@@ -33,11 +33,12 @@ type Restored struct {
 }
 
 // Restore fills empty rows from a backup. No gate may use them meanwhile. blobs may be nil if the backup has no
-// files. revocations are the files of revocations of all gates that ran since the backup. If the backup knows
-// of one that is not among them, all grants are paused until their holders confirm them.
+// files. revocations are the files of revocations of all gates that ran since the backup. If the backup names
+// a file that is not among them, all grants are paused until their holders confirm them.
 //
 // After a failure no gate starts on the rows, and Restore can be repeated.
-func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, revocations ...io.Reader) (Restored, error) {
+func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
+	revocations ...io.Reader) (Restored, error) {
 	r := &restore{store: newStore(to), blobs: blobs, in: bufio.NewReaderSize(backup, partBytes), sum: sha256.New()}
 	var ids []string
 	var lines []io.Reader
@@ -106,7 +107,7 @@ func (r *restore) next() (err error) {
 	return nil
 }
 
-// change adds a change to those that are written together. nil writes them now.
+// change adds a change to the batch, and writes the batch when it is full. nil writes it now.
 func (r *restore) change(ctx context.Context, c func(*rows)) error {
 	if c != nil {
 		if r.changes = append(r.changes, c); len(r.changes) < 10*page {
@@ -156,7 +157,7 @@ func (r *restore) begin(ctx context.Context) error {
 	})
 }
 
-// mark writes the row without which no gate starts.
+// mark writes the gate's row. No gate starts on the store while that row says restoring.
 func (r *restore) mark(ctx context.Context, restoring bool) error {
 	own := gateRow{Format: format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring}
 	r.changes = append(r.changes, func(t *rows) { t.put(keyGate, own) })
@@ -205,8 +206,8 @@ func (b *blobFrames) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// replay ends the grants that have ended since the backup. One that the backup lacks gets a row, so that it
-// cannot be deposited again.
+// replay ends the grants that have ended since the backup. A grant that the backup lacks gets a row, so that
+// it cannot be deposited again.
 func (r *restore) replay(ctx context.Context, lines io.Reader) error {
 	err := readRevocations(lines, func(how ending) error {
 		return r.change(ctx, func(t *rows) {

@@ -18,25 +18,36 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// revocations is the file that has the revocations which a backup lacks. Its lines are:
+// revocations is the append-only file of ended grants. A restore replays it, so that a grant which was revoked
+// after the backup stays revoked. Its lines are:
 //
 //	dcann-revocations <format> <random id>
 //	<grant> [<provider> <successor>] <CRC-32 of that> ;
 //
 // A line without its semicolon was torn by a crash or a full disk, and its revocation was written again or
-// never answered. So that it spoils no other line, each write begins with a line end.
+// never answered. Each write begins with a newline, so that a torn line cannot damage the next one.
 type revocations struct {
+	store store
+	now   func() time.Time
+
 	file    *os.File // nil if the gate has none
 	id      string
 	writing chan struct{} // bounds the writes that can hang
 	failing atomic.Bool
 }
 
+// ending is a revocation, or a replacement if it has a successor.
+type ending struct {
+	Grant     grant.Name
+	Provider  registry.ID
+	Successor grant.Name
+}
+
 const revocationsHeader = "dcann-revocations %d %s\n"
 
-func openRevocations(path string) (*revocations, error) {
+func openRevocations(path string, s store, now func() time.Time) (*revocations, error) {
 	if path == "" {
-		return &revocations{id: "none"}, nil
+		return &revocations{store: s, now: now, id: "none"}, nil
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := durable.Create(path, fmt.Appendf(nil, revocationsHeader, format, randomName()), 0o600); err != nil {
@@ -51,7 +62,7 @@ func openRevocations(path string) (*revocations, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
-	return &revocations{file: f, id: id, writing: make(chan struct{}, 64)}, nil
+	return &revocations{store: s, now: now, file: f, id: id, writing: make(chan struct{}, 64)}, nil
 }
 
 func readRevocationsHeader(r *bufio.Reader) (id string, _ error) {
@@ -72,7 +83,7 @@ func (r *revocations) append(how ending) (err error) {
 	done, late := make(chan error, 1), time.After(copyTime)
 	select {
 	case r.writing <- struct{}{}:
-		go func() { // nobody waits for it beyond copyTime, since a hanging disk may never let it end
+		go func() { // the caller waits at most copyTime: on a hung disk this write may never return
 			defer func() { <-r.writing }()
 			_, err := fmt.Fprintf(r.file, "\n%s %s ;\n", text, checksum(text))
 			done <- errors.Join(err, r.file.Sync())
@@ -120,15 +131,14 @@ func readRevocations(r io.Reader, fn func(ending) error) error {
 	return lines.Err()
 }
 
-// noteRevocationFile writes into the rows that this gate's file is in use. So a backup says which files a
-// restore needs.
-func (g *Gate) noteRevocationFile(ctx context.Context) error {
+// noteInUse records in the store that this file is in use. A backup then tells Restore which files it needs.
+func (r *revocations) noteInUse(ctx context.Context) error {
 	var last int64
-	key, now := revokedIn+g.revocations.id, g.now()
-	if _, err := g.store.read(ctx, key, &last); err != nil || now.Sub(time.Unix(last, 0)) < fileInUse/4 {
+	key, now := revokedIn+r.id, r.now()
+	if _, err := r.store.read(ctx, key, &last); err != nil || now.Sub(time.Unix(last, 0)) < fileInUse/4 {
 		return err
 	}
-	return g.store.update(ctx, revokedIn, func(t *rows) error { t.put(key, now.Unix()); return nil })
+	return r.store.update(ctx, revokedIn, func(t *rows) error { t.put(key, now.Unix()); return nil })
 }
 
 // fileInUse is how long after its last note a file of revocations counts as in use.

@@ -2,7 +2,6 @@ package gate
 
 import (
 	"context"
-	"net/http"
 	"slices"
 
 	"github.com/dcann/dcann/registry"
@@ -10,40 +9,26 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// deleteGrant answers DELETE dcann/grants/{name}.
-func (g *Gate) deleteGrant(c *call, text string) error {
-	who, err := g.client(c, lastProof, vault.ScopeHolder, vault.ScopeGrantee)
-	if err != nil {
-		return err
-	}
-	name, err := grant.ParseName(text)
-	if err != nil {
-		return err
-	}
+// revoke ends a grant at the request of its holder or its grantee, and returns the receipt. With replace, how must
+// name a successor.
+func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace bool) (receipt string, _ error) {
 	var row grantRow
-	if _, err := g.store.read(c.r.Context(), grants+text, &row); err != nil {
-		return err
+	if _, err := gs.store.read(ctx, grants+string(how.Grant), &row); err != nil {
+		return "", err
 	}
 	if row.Content.Iss != who.id && row.Content.Grantee.ID != who.id {
-		return grant.Errorf(vault.NotFound, "this vault has no such grant of %s", who.id)
+		return "", grant.Errorf(vault.NotFound, "this vault has no such grant of %s", who.id)
 	}
-	how := ending{Grant: name}
-	if q := c.r.URL.Query(); q.Has("provider") || q.Has("successor") {
-		how.Provider, how.Successor = registry.ID(q.Get("provider")), grant.Name(q.Get("successor"))
-		if err := g.checkSuccessor(c.r.Context(), who, how, &row); err != nil {
-			return err
+	if replace {
+		if err := gs.checkSuccessor(ctx, who, how, &row); err != nil {
+			return "", err
 		}
 	}
-	receipt, err := g.end(context.WithoutCancel(c.r.Context()), how)
-	if err != nil {
-		return err
-	}
-	return c.json(http.StatusOK, vault.Receipted{Receipt: receipt})
+	return gs.end(context.WithoutCancel(ctx), how)
 }
 
-// checkSuccessor checks what this gate can know of a successor. One at another vault is for the grantee to
-// check.
-func (g *Gate) checkSuccessor(ctx context.Context, who *client, how ending, old *grantRow) error {
+// checkSuccessor checks a successor as far as this gate can. The grantee checks a successor at another vault.
+func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending, old *grantRow) error {
 	if !who.holder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a successor")
 	}
@@ -53,11 +38,11 @@ func (g *Gate) checkSuccessor(ctx context.Context, who *client, how ending, old 
 	if _, err := grant.ParseName(string(how.Successor)); err != nil {
 		return grant.Errorf(vault.Invalid, "successor: %v", err)
 	}
-	if how.Provider != g.config.Provider {
+	if how.Provider != gs.provider.id {
 		return nil
 	}
 	var next grantRow
-	if _, err := g.store.read(ctx, grants+string(how.Successor), &next); err != nil {
+	if _, err := gs.store.read(ctx, grants+string(how.Successor), &next); err != nil {
 		return err
 	}
 	if next.Content.Succeeds(how.Grant, &old.Content) != nil {
@@ -66,23 +51,12 @@ func (g *Gate) checkSuccessor(ctx context.Context, who *client, how ending, old 
 	return nil
 }
 
-// ending is a revocation, or a replacement if it has a successor.
-type ending struct {
-	Grant     grant.Name
-	Provider  registry.ID
-	Successor grant.Name
-}
-
-func (r *grantRow) ended() bool {
-	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
-}
-
-// end ends a grant for good, unless it has ended, and returns the receipt that says so.
-func (g *Gate) end(ctx context.Context, how ending) (receipt string, _ error) {
+// end ends a grant for good, and returns its last receipt. A repeated call returns the same receipt.
+func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ error) {
 	var row grantRow
 	var signed grantTexts
 	key := string(how.Grant)
-	err := g.store.view(ctx, func(t *rows) error {
+	err := gs.store.view(ctx, func(t *rows) error {
 		t.get(grants+key, &row)
 		t.get(texts+key, &signed)
 		return nil
@@ -90,23 +64,24 @@ func (g *Gate) end(ctx context.Context, how ending) (receipt string, _ error) {
 	if err != nil || signed.Ended != "" {
 		return signed.Ended, err
 	}
-	// The copy comes first, so no crash leaves an ended grant without it. Its failure refuses nothing.
+	// The file of revocations is written first, so that after a crash it has every ended grant. If that write
+	// fails, the grant still ends, and Sweep retries the write.
 	var uncopied error
 	if !row.ended() {
-		if uncopied = g.revocations.append(how); uncopied != nil {
-			g.config.Log.Error("a revocation could not be copied, and is tried again", "error", uncopied)
+		if uncopied = gs.revocations.append(how); uncopied != nil {
+			gs.log.Error("a revocation could not be copied, and is tried again", "error", uncopied)
 		}
 	}
-	err = g.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
+	err = gs.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
 		if t.get(texts+key, &signed); signed.Ended != "" || !t.get(grants+key, &row) {
 			return nil
 		}
 		t.applyEnding(how, &row)
 		if uncopied != nil {
-			t.schedule(g.now(), workCopy, key)
+			t.schedule(gs.now(), workCopy, key)
 		}
 		d := row.Deposit
-		signed.Ended, err = g.addReceipt(t, how.Grant, &row,
+		signed.Ended, err = gs.receipts.add(t, how.Grant, &row,
 			grant.ReceiptContent{Event: grant.Event(d.Stopped), Provider: d.Provider, Successor: d.Successor})
 		t.put(texts+key, signed)
 		return err
@@ -114,7 +89,7 @@ func (g *Gate) end(ctx context.Context, how ending) (receipt string, _ error) {
 	return signed.Ended, err
 }
 
-// applyEnding changes a row that has not ended. The caller stores it.
+// applyEnding marks a grant as revoked or replaced, unless it has ended. The caller stores the row.
 func (t *rows) applyEnding(how ending, row *grantRow) {
 	if row.ended() {
 		return
@@ -140,14 +115,27 @@ func (t *rows) release(name grant.Name, row *grantRow) {
 	}
 }
 
-// revokeAll revokes the grants that have a place's path.
-func (g *Gate) revokeAll(ctx context.Context, p place) error {
-	return each(ctx, g.store, grantsOf+string(p.Holder)+"/", func(name string, _ anyValue) error {
+// revokeAll revokes every live grant that covers a place.
+func (gs *grantSet) revokeAll(ctx context.Context, p place) error {
+	return each(ctx, gs.store, grantsOf+string(p.Holder)+"/", func(name string, _ anyValue) error {
 		var row grantRow
-		_, err := g.store.read(ctx, grants+name, &row)
+		_, err := gs.store.read(ctx, grants+name, &row)
 		if err == nil && row.counts() && slices.Contains(row.Content.Paths, p.Path) {
-			_, err = g.end(ctx, ending{Grant: grant.Name(name)})
+			_, err = gs.end(ctx, ending{Grant: grant.Name(name)})
 		}
 		return err
+	})
+}
+
+// expire marks a grant as expired, which frees its share of the holder's quota.
+func (gs *grantSet) expire(ctx context.Context, name grant.Name, holder registry.ID) error {
+	return gs.store.update(ctx, holder, func(t *rows) error {
+		var row grantRow
+		if t.get(grants+string(name), &row) && row.counts() {
+			t.release(name, &row)
+			row.Deposit.Stopped = grant.Expired
+			t.put(grants+string(name), row)
+		}
+		return nil
 	})
 }

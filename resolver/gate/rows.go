@@ -1,22 +1,22 @@
 package gate
 
 import (
-	"context"
-	"errors"
+	"crypto/rand"
 	"fmt"
-	"hash/maphash"
+	"strings"
 	"time"
-
-	"github.com/fxamacker/cbor/v2"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/registry/vault"
 )
 
+// format is the version of the rows, of backups and of the file of revocations.
+const format = 1
+
 // The keys of all rows. Values are CBOR maps with the names of the fields, so renaming a field needs a new
-// format. Times are seconds since 1970, and in keys they are as timeKey writes them.
+// format. Times are seconds since 1970. In keys, timeKey formats them.
 const (
 	keyGate     = "!gate"     // gateRow; sorts first
 	keyIdentity = "!identity" // identity
@@ -46,6 +46,16 @@ type gateRow struct {
 	Restoring bool
 }
 
+func (r gateRow) check(what string, provider registry.ID) error {
+	switch {
+	case r.Format > format:
+		return fmt.Errorf("%s has version %d, and this release reads up to %d: it is from a newer release", what, r.Format, format)
+	case provider != "" && r.Provider != provider:
+		return fmt.Errorf("%s belongs to the provider %s: expected %s", what, r.Provider, provider)
+	}
+	return nil
+}
+
 // account is what the gate keeps of a passport or a grantee.
 type account struct {
 	// The record as any gate last proved it.
@@ -56,8 +66,11 @@ type account struct {
 	Customer, Blocked bool  `cbor:",omitempty"`
 	Live, Held        usage // Held includes what was deleted and can be brought back
 	Grants            int64 // live or paused
-	Day, Deposits     int64 // since 1970; on that day
+	Day, Deposits     int64 // the day of the last deposit, counted from 1970, and the deposits on that day
 }
+
+var errBlocked = grant.Errorf(vault.Blocked,
+	"the provider has blocked this passport: it can still read and delete its data, and revoke its grants")
 
 type usage struct {
 	_                    struct{} `cbor:",toarray"`
@@ -80,6 +93,26 @@ type place struct {
 
 func (p place) belongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
+// inRecord returns the place's disclosure whose strand is in the record, or nil.
+func (p *place) inRecord(record *registry.Record) *disclosed {
+	for i := range p.Strands {
+		if p.Strands[i].In(record) {
+			return &p.Strands[i]
+		}
+	}
+	return nil
+}
+
+func (p *place) strands() []grant.Strand {
+	all := make([]grant.Strand, len(p.Strands))
+	for i, s := range p.Strands {
+		all[i] = s.Strand
+	}
+	return all
+}
+
+var errNotYours = grant.Errorf(grant.NotYours, "this passport has no place with that path here")
+
 type disclosed struct {
 	grant.Strand
 	Missing int64 `cbor:",omitempty"` // since when the record is known to lack it
@@ -99,7 +132,7 @@ type deleted struct {
 	Time              int64
 }
 
-// grantRow has no Content if only the file of revocations told of the grant.
+// grantRow is the state of a grant. Content is empty if a restore found the grant only in the file of revocations.
 type grantRow struct {
 	Content  grant.Content
 	Deposit  grant.Deposit
@@ -111,6 +144,10 @@ type grantRow struct {
 
 // counts reports whether the grant is among the live ones of its holder's account.
 func (r *grantRow) counts() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }
+
+func (r *grantRow) ended() bool {
+	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
+}
 
 // grantTexts has the signed texts that requests for data do not need.
 type grantTexts struct{ Grant, Granted, Ended string }
@@ -125,151 +162,8 @@ type identity struct {
 // timeKey returns a text that sorts as the time does.
 func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 
-// store gives typed access to the rows.
-type store struct {
-	storage.Rows
-	decoded *decodedRows
-}
-
-func newStore(r storage.Rows) store { return store{r, &decodedRows{seed: maphash.MakeSeed()}} }
-
-// rows is one view or update. After a failure of the storage its methods do nothing, and that failure becomes
-// the result of the whole.
-type rows struct {
-	reader  storage.Reader
-	tx      storage.Tx // nil in a view
-	decoded *decodedRows
-	signed  *grant.Receipt // signed before the update took its lock; used if it is still the next one
-	err     error
-}
-
-func (t *rows) run(fn func(*rows) error) error {
-	if err := fn(t); t.err == nil {
-		return err
-	}
-	return t.err
-}
-
-func (s store) view(ctx context.Context, fn func(*rows) error) error {
-	return s.View(ctx, func(r storage.Reader) error { return (&rows{reader: r, decoded: s.decoded}).run(fn) })
-}
-
-// update runs fn under a lock, which is usually named after a passport.
-func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) error) error {
-	return s.Update(ctx, func(tx storage.Tx) error {
-		t := &rows{reader: tx, tx: tx, decoded: s.decoded}
-		t.lock(lock)
-		return t.run(fn)
-	})
-}
-
-// read reads one row.
-func (s store) read(ctx context.Context, key string, v any) (found bool, err error) {
-	err = s.view(ctx, func(t *rows) error { found = t.get(key, v); return nil })
-	return found, err
-}
-
-func (t *rows) lock(name registry.ID) {
-	if t.err == nil {
-		t.err = t.tx.Lock(string(name))
-	}
-}
-
-// get decodes a row into v, and reports whether there is one.
-func (t *rows) get(key string, v any) bool {
-	value, ok := t.bytes(key)
-	return ok && t.decode(key, value, v)
-}
-
-func (t *rows) bytes(key string) ([]byte, bool) {
-	if t.err != nil || len(key) > storage.MaxKey {
-		return nil, false
-	}
-	value, err := t.reader.Get(key)
-	if err != nil && !errors.Is(err, storage.ErrNotFound) {
-		t.err = err
-	}
-	return value, err == nil
-}
-
-func (t *rows) decode(key string, value []byte, v any) bool {
-	if err := cbor.Unmarshal(value, v); err != nil && t.err == nil {
-		t.err = fmt.Errorf("a row below %.2s is damaged: %w", key, err)
-	}
-	return t.err == nil
-}
-
-func (t *rows) put(key string, v any) {
-	if t.err == nil {
-		var value []byte
-		if value, t.err = cbor.Marshal(v); t.err == nil {
-			t.err = t.tx.Put(key, value)
-		}
-	}
-}
-
-func (t *rows) delete(key string) {
-	if t.err == nil {
-		t.err = t.tx.Delete(key)
-	}
-}
-
-// entry is a row whose key has lost its prefix.
-type entry[V any] struct {
-	key   string
-	value V
-}
-
-// scan returns at most n rows with the prefix, from those after prefix + after on.
-func scan[V any](t *rows, prefix, after string, n int) []entry[V] {
-	return scanBelow[V](t, prefix, after, "", n)
-}
-
-// scanBelow is scan for the rows before prefix + end, unless end is empty.
-func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]) {
-	if t.err != nil {
-		return nil
-	}
-	if after != "" {
-		after = prefix + after
-	}
-	err := t.reader.Scan(prefix, after, func(key string, value []byte) bool {
-		if end != "" && key[len(prefix):] >= end {
-			return false
-		}
-		all = append(all, entry[V]{key: key[len(prefix):]})
-		return t.decode(key, value, &all[len(all)-1].value) && len(all) < n
-	})
-	if t.err = errors.Join(t.err, err); t.err != nil {
-		return nil
-	}
-	return all
-}
-
-// anyValue is the type for rows whose value does not matter.
-type anyValue = cbor.RawMessage
-
-// page is how many rows are read or changed at once.
-const page = 1000
-
-// each calls fn for all rows with the prefix, outside of any view, until it fails.
-func each[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
-	for after := ""; ; {
-		var some []entry[V]
-		if err := s.view(ctx, func(t *rows) error { some = scan[V](t, prefix, after, page); return nil }); err != nil {
-			return err
-		}
-		for _, e := range some {
-			if err := fn(e.key, e.value); err != nil {
-				return err
-			}
-			after = e.key
-		}
-		if len(some) < page {
-			return nil
-		}
-	}
-}
+// randomName returns 26 random characters of a-z and 2-7.
+func randomName() string { return strings.ToLower(rand.Text()) }
 
 func (t *rows) account(id registry.ID) (a account) {
 	t.get(accounts+string(id), &a)
@@ -289,6 +183,17 @@ func (t *rows) placesOf(holder registry.ID) (all []place) {
 	for _, e := range scan[anyValue](t, placesOf+string(holder)+"/", "", 1<<30) {
 		if p := (place{}); t.get(places+e.key, &p) {
 			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// allPlaces merges the disclosures of all the holder's places into one place without a path. A grant for links
+// alone is valid while her record has one of those strands.
+func (t *rows) allPlaces(holder registry.ID) (all place) {
+	for _, p := range t.placesOf(holder) {
+		if p.belongsTo(holder) {
+			all.Strands = append(all.Strands, p.Strands...)
 		}
 	}
 	return all

@@ -9,23 +9,27 @@ import (
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // stored are the contents of a gate that is a whole vault. A file is a row that names a blob. A blob never
 // changes and has a random name, so no name of a customer ever reaches a disk or a bucket.
-type stored struct{ *Gate }
-
-var errNoFile = grant.Errorf(vault.NotFound, "there is no such file")
+type stored struct {
+	store  store
+	blobs  storage.Blobs
+	trash  *trash
+	now    func() time.Time
+	limits Limits
+}
 
 func (f file) etag() string { return `"` + f.Blob + `"` }
 
-func (s stored) read(w http.ResponseWriter, c *call, at target) error {
+func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if at.folder() {
-		return s.list(w, c, at)
+		return s.list(w, r, at)
 	}
 	var f file
-	err := s.store.view(c.r.Context(), func(t *rows) error {
+	err := s.store.view(r.Context(), func(t *rows) error {
 		if !recall(t, files+at.route(), &f) {
 			return errNoFile
 		}
@@ -34,23 +38,23 @@ func (s stored) read(w http.ResponseWriter, c *call, at target) error {
 	if err != nil {
 		return err
 	}
-	content, err := s.config.Blobs.Open(c.r.Context(), f.Blob)
+	content, err := s.blobs.Open(r.Context(), f.Blob)
 	if err != nil {
 		return err
 	}
 	defer content.Close()
 	w.Header()["Content-Type"], w.Header()["Etag"] = []string{f.Type}, []string{f.etag()}
-	http.ServeContent(w, c.r, "", time.Unix(f.Modified, 0), content)
+	http.ServeContent(w, r, "", time.Unix(f.Modified, 0), content)
 	return nil
 }
 
-func (s stored) list(w http.ResponseWriter, c *call, at target) error {
-	after, err := c.after()
+func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
+	after, err := cursorOf(r)
 	if err != nil {
 		return err
 	}
 	var l vault.Listing
-	err = s.store.view(c.r.Context(), func(t *rows) error {
+	err = s.store.view(r.Context(), func(t *rows) error {
 		for len(l.Items) < page {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // beyond all that is in that folder
@@ -78,29 +82,19 @@ func (s stored) list(w http.ResponseWriter, c *call, at target) error {
 	return writeListing(w, l)
 }
 
-func writeListing(w http.ResponseWriter, l vault.Listing) error {
-	text, err := encode(l)
-	if err != nil {
-		return err
-	}
-	w.Header().Set("Content-Type", wire.TypeJSON)
-	_, err = w.Write(text)
-	return err
-}
-
-func (s stored) write(w http.ResponseWriter, c *call, at target, body *upload) (err error) {
+func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
 	status := http.StatusNoContent
 	check := func(old *file) error {
 		if status = http.StatusNoContent; old == nil {
 			status = http.StatusCreated
 		}
-		return preconditions(c.r.Header, old)
+		return preconditions(r.Header, old)
 	}
 	if body == nil {
-		err = s.delete(c.r.Context(), at, check)
+		err = s.delete(r.Context(), at, check)
 	} else {
 		var f file
-		if f, err = s.put(c.r.Context(), at, body, check, nil); err == nil {
+		if f, err = s.put(r.Context(), at, body, check, nil); err == nil {
 			w.Header().Set("Etag", f.etag())
 		}
 	}
@@ -110,7 +104,7 @@ func (s stored) write(w http.ResponseWriter, c *call, at target, body *upload) (
 	return err
 }
 
-// preconditions judges a write by RFC 9110, section 13. old is nil if there is no such file.
+// preconditions evaluates the conditions of a write by RFC 9110, section 13. old is nil if there is no such file.
 func preconditions(h http.Header, old *file) error {
 	lists := func(name string, weak bool) bool {
 		for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
@@ -131,14 +125,15 @@ func preconditions(h http.Header, old *file) error {
 	return nil
 }
 
-func (s stored) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
+func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
 	_, err := s.put(ctx, at, body, func(old *file) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }, commit)
 	return err
 }
 
-// put stores the blob, and then the row that names it. Until then the blob is due to be deleted, so a crash
-// leaves nothing behind. commit may be nil.
-func (s stored) put(ctx context.Context, at target, body *upload, check func(old *file) error, commit func(*rows) error) (file, error) {
+// put stores the blob, and then the row that names it. Until the row exists the blob is scheduled for deletion, so
+// a crash leaves nothing behind. commit may be nil.
+func (s *stored) put(ctx context.Context, at target, body *upload, check func(old *file) error,
+	commit func(*rows) error) (file, error) {
 	f, began := file{Blob: randomName(), Type: body.mediaType, Size: max(body.announced, 0)}, s.now()
 	var cleanup string
 	err := s.store.update(ctx, at.holder, func(t *rows) error {
@@ -152,32 +147,32 @@ func (s stored) put(ctx context.Context, at target, body *upload, check func(old
 	if err != nil {
 		return f, err
 	}
-	if err := s.config.Blobs.Put(ctx, f.Blob, body); err != nil {
+	if err := s.blobs.Put(ctx, f.Blob, body); err != nil {
 		return f, err
 	}
 	f.Size, f.Modified = body.size, s.now().Unix()
 	err = s.store.update(ctx, at.holder, func(t *rows) error {
-		if s.now().Sub(began) > day/2 { // Sweep must not come in between
+		if s.now().Sub(began) > day/2 { // well before Sweep deletes the blob
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours")
 		}
 		if _, err := s.admit(t, at, f, check); err != nil {
 			return err
 		}
 		t.delete(cleanup)
-		s.replace(t, at, &f, usage{Files: 1, Bytes: f.Size})
+		s.trash.replace(t, at, &f, usage{Files: 1, Bytes: f.Size})
 		if commit != nil {
 			return commit(t)
 		}
 		return nil
 	})
 	if _, refused := errors.AsType[*grant.Error](err); refused { // after any other error, the row may exist
-		_ = s.config.Blobs.Delete(ctx, f.Blob)
+		_ = s.blobs.Delete(ctx, f.Blob)
 	}
 	return f, err
 }
 
 // admit checks that f may become the file at a target. It returns the greatest size that the quota allows.
-func (s stored) admit(t *rows, at target, f file, check func(old *file) error) (room int64, _ error) {
+func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) (room int64, _ error) {
 	if _, ok := t.placeOf(at.holder, at.path); !ok {
 		return 0, errNotYours
 	}
@@ -188,34 +183,14 @@ func (s stored) admit(t *rows, at target, f file, check func(old *file) error) (
 	if err := t.checkFolders(at); err != nil {
 		return 0, err
 	}
-	a, l := t.account(at.holder), s.config.Limits
+	a, l := t.account(at.holder), s.limits
 	if old != nil {
 		a.Live.add(-1, usage{Files: 1, Bytes: old.Size})
 	}
 	return max(0, min(l.Bytes-a.Live.Bytes, 2*l.Bytes-a.Held.Bytes)), l.admit(a, added, added)
 }
 
-func (t *rows) file(at target) *file {
-	if f := new(file); t.get(files+at.route(), f) {
-		return f
-	}
-	return nil
-}
-
-// checkFolders refuses a name that is both a file and a folder. No disk could take a copy of the place then.
-func (t *rows) checkFolders(at target) error {
-	if len(scan[anyValue](t, files+at.route()+"/", "", 1)) > 0 {
-		return grant.Errorf(vault.Conflict, "there is a folder with this name")
-	}
-	for i, c := range at.name {
-		if c == '/' && t.file(target{at.holder, at.path, at.name[:i]}) != nil {
-			return grant.Errorf(vault.Conflict, "%.80q is a file, and cannot be a folder too", at.name[:i])
-		}
-	}
-	return nil
-}
-
-func (s stored) delete(ctx context.Context, at target, check func(old *file) error) error {
+func (s *stored) delete(ctx context.Context, at target, check func(old *file) error) error {
 	return s.store.update(ctx, at.holder, func(t *rows) error {
 		old := t.file(at)
 		if old == nil {
@@ -224,42 +199,32 @@ func (s stored) delete(ctx context.Context, at target, check func(old *file) err
 		if err := check(old); err != nil {
 			return err
 		}
-		s.replace(t, at, nil, usage{})
+		s.trash.replace(t, at, nil, usage{})
 		return nil
 	})
 }
 
-// replace makes f the file at a target, or deletes that if f is nil. What was there can be brought back. held
-// is what the account holds more afterwards.
-func (g *Gate) replace(t *rows, at target, f *file, held usage) {
-	var p place
-	var change usage
-	t.get(places+at.path, &p)
-	if old := t.file(at); old != nil {
-		g.keepDeleted(t, p, at.name, *old)
-		change.add(-1, usage{Files: 1, Bytes: old.Size})
-	}
-	if f == nil {
-		t.delete(files + at.route())
-	} else {
-		t.put(files+at.route(), f)
-		change.add(1, usage{Files: 1, Bytes: f.Size})
-	}
-	t.count(p, change, held)
-}
-
-// count adds to what a place has, and to what its holder's account holds in all.
-func (t *rows) count(p place, change, held usage) {
-	a := t.account(p.Holder)
-	p.Usage.add(1, change)
-	if a.Held.add(1, held); p.Deleted == "" {
-		a.Live.add(1, change)
-	}
-	t.put(places+p.Path, p)
-	t.putAccount(p.Holder, a)
+func (s *stored) remove(ctx context.Context, at target) error {
+	return s.store.update(ctx, at.holder, func(t *rows) error {
+		if t.file(at) != nil {
+			s.trash.replace(t, at, nil, usage{})
+		}
+		prefix, found := deletedOf+string(at.holder)+"/", false
+		for _, e := range scan[deleted](t, prefix, "", 1<<30) {
+			if e.value.Path == at.path && e.value.Name == at.name {
+				t.delete(prefix + e.key)
+				s.trash.dropFile(t, at.holder, e.value.File)
+				found = true
+			}
+		}
+		if !found {
+			return errNoFile
+		}
+		return nil
+	})
 }
 
 // clear leaves the files until the place can no longer be brought back.
-func (stored) clear(context.Context, string) error { return nil }
+func (*stored) clear(context.Context, string) error { return nil }
 
-func (s stored) isEmpty(_ context.Context, p place) (bool, error) { return p.Usage.Files == 0, nil }
+func (s *stored) isEmpty(_ context.Context, p place) (bool, error) { return p.Usage.Files == 0, nil }

@@ -3,61 +3,15 @@ package gate
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"syscall"
 	"time"
-
-	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/vault"
 )
 
-// A file passes in parts. Between two parts the gate looks whether the grant has ended, and gives the
-// connection more time.
-const (
-	partBytes = 256 << 10
-	partPause = 100 * time.Millisecond // after which a shorter part counts as whole
-	partTime  = time.Minute            // for one part
-)
-
-// smallFile is the size up to which one write of header and content is cheaper than the kernel's help.
+// smallFile is the size up to which one write of header and content is cheaper than sendfile.
 const smallFile = 16 << 10
-
-var errClientGone = errors.New("the client has gone")
-
-// watcher cuts a transfer that is no longer allowed.
-type watcher struct {
-	ended   func() error // for each part: has the grant ended? nil for a holder
-	allowed func() error // each second: the whole check again
-
-	checked, rechecked time.Time
-	passed             int64 // bytes since checked
-}
-
-func (w *watcher) watch(ended, allowed func() error) {
-	now := time.Now()
-	*w = watcher{ended: ended, allowed: allowed, checked: now, rechecked: now}
-}
-
-// pass is called before more bytes pass. It calls renew with a new deadline for each part.
-func (w *watcher) pass(renew func(time.Time) error) error {
-	now := time.Now()
-	if w.passed < partBytes && now.Sub(w.checked) < partPause {
-		return nil
-	}
-	w.passed, w.checked = 0, now
-	_ = renew(now.Add(partTime)) // not every server has deadlines
-	switch {
-	case now.Sub(w.rechecked) >= time.Second:
-		w.rechecked = now
-		return w.allowed()
-	case w.ended != nil:
-		return w.ended()
-	}
-	return nil
-}
 
 // transfer is the http.ResponseWriter for files and listings. It lets no byte and no header of a successful
 // answer out before begin has returned nil. It turns every failure into an error, for a problem document.
@@ -80,7 +34,7 @@ func (t *transfer) WriteHeader(status int) {
 	}
 	success := status/100 == 2 || status == http.StatusNotModified
 	if success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable {
-		if t.begin != nil { // these two tell a file's time and size, so they need a receipt too
+		if t.begin != nil { // 412 and 416 reveal a file's time and size, so they need a receipt too
 			if t.err = t.pass(t.renew); t.err == nil {
 				t.err = t.begin()
 			}
@@ -96,17 +50,6 @@ func (t *transfer) WriteHeader(status int) {
 }
 
 var revalidate = []string{"private, no-cache"}
-
-func failureOf(status int) error {
-	reason := vault.ReasonOf(status)
-	if status/100 == 4 {
-		reason = cmp.Or(reason, vault.Invalid)
-	}
-	if reason == "" || reason == vault.Unauthorised {
-		return fmt.Errorf("%w: it answered %d", vault.UpstreamFailed, status)
-	}
-	return grant.Errorf(reason, "the vault answers for this file: %s", http.StatusText(status))
-}
 
 // mayWrite is called before each write.
 func (t *transfer) mayWrite() bool {
@@ -143,12 +86,12 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	return sent, t.err
 }
 
-// result returns why the answer is not whole, or nil. err is that of whatever has written to t.
+// result returns why the answer is incomplete, or nil. err is the error of the code that wrote to t.
 func (t *transfer) result(err error) error {
 	if t.err != nil {
 		err = t.err
 	}
-	if err != nil && t.status == 0 { // the headers tell of the file
+	if err != nil && t.status == 0 { // the headers describe the file, and a refusal must not reveal them
 		clear(t.Header())
 		t.resetHeader()
 	}

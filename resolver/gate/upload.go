@@ -16,25 +16,29 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// uploads counts the uploads under way. Each takes room before it counts for a quota, so a client has few.
+// uploads starts uploads, and limits how many a client runs at once. An upload takes up space before it counts
+// against a quota.
 type uploads struct {
+	limits  Limits
+	hasRoom func() bool
+
 	mu sync.Mutex
 	of map[jws.Multikey]int
 }
 
 const uploadsAtOnce = 32 // with one key
 
-func (u *uploads) add(client jws.Multikey, n int) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.of == nil {
-		u.of = map[jws.Multikey]int{}
+func (us *uploads) add(client jws.Multikey, n int) bool {
+	us.mu.Lock()
+	defer us.mu.Unlock()
+	if us.of == nil {
+		us.of = map[jws.Multikey]int{}
 	}
-	if u.of[client]+n > uploadsAtOnce {
+	if us.of[client]+n > uploadsAtOnce {
 		return false
 	}
-	if u.of[client] += n; u.of[client] == 0 {
-		delete(u.of, client)
+	if us.of[client] += n; us.of[client] == 0 {
+		delete(us.of, client)
 	}
 	return true
 }
@@ -50,7 +54,7 @@ type upload struct {
 	renew   func(time.Time) error
 	hasRoom func() bool
 
-	mu       sync.Mutex // a transport may still read when the handler goes on
+	mu       sync.Mutex // a transport may still read after the handler has moved on
 	most     int64
 	tooLarge error
 	size     int64
@@ -58,9 +62,11 @@ type upload struct {
 	err      error
 }
 
-// upload makes the checks that need no content. The caller calls watch, and later end.
-func (g *Gate) upload(c *call, client jws.Multikey) (*upload, error) {
-	h := c.r.Header
+var errFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
+
+// begin makes the checks that need no content. The caller then calls watch, and later end.
+func (us *uploads) begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*upload, error) {
+	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
 	if mediaType = mime.FormatMediaType(mediaType, parameters); err != nil || len(mediaType) > 255 {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type: expected a media type of at most 255 bytes")
@@ -68,13 +74,13 @@ func (g *Gate) upload(c *call, client jws.Multikey) (*upload, error) {
 	if h.Get("Content-Range") != "" || cmp.Or(h.Get("Content-Encoding"), "identity") != "identity" {
 		return nil, grant.Errorf(vault.Invalid, "expected the whole file as it is, without Content-Range or Content-Encoding")
 	}
-	if !g.config.HasRoom() {
+	if !us.hasRoom() {
 		return nil, errFull
 	}
-	most := g.config.Limits.FileBytes
-	u := &upload{mediaType: mediaType, announced: c.r.ContentLength, body: c.r.Body, most: most + 1, hasRoom: g.config.HasRoom}
+	most := us.limits.FileBytes
+	u := &upload{mediaType: mediaType, announced: r.ContentLength, body: r.Body, most: most + 1, hasRoom: us.hasRoom}
 	u.end = func() {
-		g.uploads.add(client, -1)
+		us.add(client, -1)
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		u.err = cmp.Or(u.err, errClientGone)
@@ -82,10 +88,9 @@ func (g *Gate) upload(c *call, client jws.Multikey) (*upload, error) {
 	if err := u.limit(most, grant.Errorf(vault.TooLarge, "a file may have %d bytes here", most)); err != nil {
 		return nil, err
 	}
-	if c.r.Method == http.MethodPost {
+	if r.Method == http.MethodPost {
 		u.hash = sha256.New()
 	}
-	connection := http.NewResponseController(c.w)
 	u.renew = func(deadline time.Time) error {
 		u.mu.Lock()
 		defer u.mu.Unlock()
@@ -95,7 +100,7 @@ func (g *Gate) upload(c *call, client jws.Multikey) (*upload, error) {
 		_ = connection.SetWriteDeadline(deadline.Add(partTime)) // for the answer
 		return connection.SetReadDeadline(deadline)
 	}
-	if !g.uploads.add(client, 1) {
+	if !us.add(client, 1) {
 		return nil, &grant.Error{Reason: vault.RateLimited, Detail: "this client has too many uploads under way", RetryAfter: time.Second}
 	}
 	return u, nil
@@ -125,7 +130,7 @@ func (u *upload) Read(b []byte) (n int, err error) {
 	if err == nil {
 		if n, err = u.body.Read(b); err != nil && err != io.EOF {
 			err = errClientGone
-		} else if err == io.EOF { // a thief may have held the end back until after her recovery
+		} else if err == io.EOF { // check again: a thief may delay the last byte until after a recovery
 			if err = cmp.Or(u.allowed(), err); err != io.EOF {
 				n = 0
 			}
@@ -142,7 +147,7 @@ func (u *upload) Read(b []byte) (n int, err error) {
 	return n, u.err
 }
 
-// result returns why the content was not taken. Stores wrap the errors of their readers in many ways.
+// result returns the upload's own error in place of err, if it has one. Stores wrap a reader's error in many ways.
 func (u *upload) result(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -161,7 +166,7 @@ func (u *upload) whole() bool {
 
 func (u *upload) digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
-// extension returns the end of an appended file's name. It is never one that a computer would run.
+// extension returns the extension for an appended file's name. It is never that of an executable.
 func (u *upload) extension() string {
 	mediaType, _, _ := mime.ParseMediaType(u.mediaType)
 	return map[string]string{"application/json": ".json", "application/x-ndjson": ".ndjson", "application/pdf": ".pdf",

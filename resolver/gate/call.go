@@ -2,7 +2,6 @@ package gate
 
 import (
 	"cmp"
-	"errors"
 	"io"
 	"mime"
 	"net/http"
@@ -10,17 +9,42 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-
-	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// body returns a short body of this media type.
+// call is one request, while it is answered.
+type call struct {
+	w      http.ResponseWriter
+	r      *http.Request
+	from   limit.Source
+	self   *identity
+	route  string // for metrics
+	status int    // 0 until the answer has begun
+}
+
+// The headers of every answer. A gate has no cookies, so pages of any origin may call it. Stored files are a
+// stranger's content: a browser must not run them with the gate's origin.
+var everyAnswer = http.Header{
+	"Access-Control-Allow-Origin":   {"*"},
+	"Access-Control-Expose-Headers": {"*"},
+	"Content-Security-Policy":       {"sandbox"},
+	"X-Content-Type-Options":        {"nosniff"},
+	"Cache-Control":                 {"no-store"},
+}
+
+func (c *call) resetHeader() {
+	h := c.w.Header()
+	for name, value := range everyAnswer {
+		h[name] = value[:1:1]
+	}
+}
+
+func (c *call) caller() caller { return caller{c.r.Header.Get("Authorization"), c.from} }
+
+// body reads the request's body, which must have this media type and at most this many bytes.
 func (c *call) body(mediaType string, most int) ([]byte, error) {
 	if got, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); got != mediaType {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type is %.60q: expected %s", got, mediaType)
@@ -33,15 +57,6 @@ func (c *call) body(mediaType string, most int) ([]byte, error) {
 		return nil, grant.Errorf(vault.TooLarge, "the body is too large: expected at most %d bytes", most)
 	}
 	return text, nil
-}
-
-// after returns the cursor of a request for a page.
-func (c *call) after() (string, error) {
-	after := c.r.URL.Query().Get("after")
-	if len(after) > vault.MaxSegment+1 {
-		return "", grant.Errorf(vault.Invalid, "after: expected the value that came with the page before")
-	}
-	return after, nil
 }
 
 func (c *call) empty(status int) error {
@@ -58,11 +73,6 @@ func (c *call) json(status int, v any) error {
 	return c.send(status, wire.TypeJSON, text)
 }
 
-func encode(v any) ([]byte, error) {
-	text, err := json.Marshal(v, jsontext.AllowInvalidUTF8(true))
-	return append(text, '\n'), err
-}
-
 func (c *call) send(status int, mediaType string, text []byte) error {
 	c.w.Header().Set("Content-Type", mediaType)
 	c.w.Header().Set("Content-Length", strconv.Itoa(len(text)))
@@ -70,30 +80,6 @@ func (c *call) send(status int, mediaType string, text []byte) error {
 	_, _ = c.w.Write(text) // if the client has gone, nothing is left to do
 	return nil
 }
-
-// refusalOf returns what a client may know of an error. It logs the gate's own failures.
-func (g *Gate) refusalOf(c *call, err error) *grant.Error {
-	if e, ok := errors.AsType[*grant.Error](err); ok {
-		return e
-	}
-	switch kind := registry.KindOf(err); kind {
-	case registry.Invalid, registry.TooLarge, registry.BadSignature:
-		return &grant.Error{Reason: grant.Reason(kind), Detail: err.Error()}
-	}
-	if c.r.Context().Err() != nil || errors.Is(err, errClientGone) {
-		return grant.Errorf(vault.Invalid, "the request broke off")
-	}
-	g.config.Log.Error("a request failed", "route", c.route, "error", err)
-	switch {
-	case errors.Is(err, storage.ErrFull):
-		return errFull
-	case errors.Is(err, vault.UpstreamFailed):
-		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate failed; try again later")
-	}
-	return grant.Errorf(vault.Internal, "the vault failed; its provider's log says why")
-}
-
-var errFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
 // refuse answers with a problem document, or at the token endpoint as RFC 6749 says.
 func (c *call) refuse(e *grant.Error) {

@@ -1,0 +1,68 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// contents are the files of all places: the gate's own (stored.go), or those of a vault behind it (proxied.go).
+// The caller has authorised the request. read and write take a ResponseWriter because http.ServeContent and the
+// proxy stream to one.
+type contents interface {
+	// read answers a GET or HEAD, to w.
+	read(w http.ResponseWriter, r *http.Request, at target) error
+	// write answers a holder's PUT or DELETE of a file, to w. body is nil for a DELETE.
+	write(w http.ResponseWriter, r *http.Request, at target, body *upload) error
+	// add stores a new file, and keeps it only if commit succeeds. commit runs in an update under the holder's lock.
+	add(ctx context.Context, at target, body *upload, commit func(*rows) error) error
+	// remove removes a file for good, with its deleted versions.
+	remove(ctx context.Context, at target) error
+	// clear is called when a place was deleted.
+	clear(ctx context.Context, path string) error
+	isEmpty(ctx context.Context, p place) (bool, error)
+}
+
+// cursorOf returns the cursor of a request for a page.
+func cursorOf(r *http.Request) (string, error) {
+	after := r.URL.Query().Get("after")
+	if len(after) > vault.MaxSegment+1 {
+		return "", grant.Errorf(vault.Invalid, "after: expected the value that came with the page before")
+	}
+	return after, nil
+}
+
+func encode(v any) ([]byte, error) {
+	text, err := json.Marshal(v, jsontext.AllowInvalidUTF8(true))
+	return append(text, '\n'), err
+}
+
+func writeListing(w http.ResponseWriter, l vault.Listing) error {
+	text, err := encode(l)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", wire.TypeJSON)
+	_, err = w.Write(text)
+	return err
+}
+
+// failureOf returns the error for a status with which the contents have refused a request.
+func failureOf(status int) error {
+	reason := vault.ReasonOf(status)
+	if status/100 == 4 {
+		reason = cmp.Or(reason, vault.Invalid)
+	}
+	if reason == "" || reason == vault.Unauthorised {
+		return fmt.Errorf("%w: it answered %d", vault.UpstreamFailed, status)
+	}
+	return grant.Errorf(reason, "the vault answers for this file: %s", http.StatusText(status))
+}

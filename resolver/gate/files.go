@@ -1,0 +1,87 @@
+package gate
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// fileSet finds and changes the files of places, in whichever contents the gate has.
+type fileSet struct {
+	store    store
+	contents contents
+	access   *access
+	now      func() time.Time
+	limits   Limits
+}
+
+// locate returns the file or folder that a route names in one of the holder's own places.
+func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string) (at target, _ error) {
+	err := fs.store.view(ctx, func(t *rows) (err error) {
+		for path := range pathsIn(route) {
+			if _, ok := t.placeOf(holder, path); ok {
+				at, err = targetOf(holder, path, route)
+				return err
+			}
+		}
+		return errNotYours
+	})
+	return at, err
+}
+
+// append stores a grantee's upload under a new name. The second check and the receipt share one update under the
+// holder's lock.
+func (fs *fileSet) append(ctx context.Context, a *allowed, body *upload) (at target, receipt string, _ error) {
+	l := fs.limits
+	usedUp := grant.Errorf(vault.Quota, "a grant may add %d files with %d bytes in all", l.AppendFiles, l.AppendBytes)
+	if a.row.Appended.Files >= l.AppendFiles {
+		return at, "", usedUp
+	}
+	if err := body.limit(l.AppendBytes-a.row.Appended.Bytes, usedUp); err != nil {
+		return at, "", err
+	}
+	body.watch(fs.access.watches(ctx, a))
+	at = target{a.row.Content.Iss, a.facts.Path, fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()}
+	err := fs.contents.add(ctx, at, body, func(t *rows) (err error) {
+		if err := fs.access.recheck(t, a); err != nil {
+			return err
+		}
+		a.row.Appended.add(1, usage{Files: 1, Bytes: body.size})
+		if a.row.Appended.Files > l.AppendFiles || a.row.Appended.Bytes > l.AppendBytes {
+			return usedUp
+		}
+		receipt, err = fs.access.record(t, a, grant.ReceiptContent{Event: grant.EventAppended, File: at.name, S256: body.digest()})
+		return err
+	})
+	err = body.result(err)
+	if grant.ReasonOf(err) == vault.Quota && err != error(usedUp) { // the grantee must not learn how much the holder stores
+		err = grant.Errorf(vault.Quota, "the holder's vault is full")
+	}
+	return at, receipt, err
+}
+
+// remove removes the file at a route for good, in any holder's place.
+func (fs *fileSet) remove(ctx context.Context, route string) error {
+	var at target
+	route = strings.TrimPrefix(route, "/")
+	err := fs.store.view(ctx, func(t *rows) (err error) {
+		for path := range pathsIn(route) {
+			if p := (place{}); t.get(places+path, &p) {
+				at, err = targetOf(p.Holder, path, route)
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if at.folder() {
+		return grant.Errorf(vault.NotFound, "%.120q is not a file in a place: expected the place's path, a slash and a name", route)
+	}
+	return fs.contents.remove(ctx, at)
+}

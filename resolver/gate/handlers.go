@@ -1,0 +1,240 @@
+package gate
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// handlers answer the routes below dcann/. Each parses and authenticates its request, calls a part, and replies.
+type handlers struct {
+	provider *provider
+	tokens   *tokens
+	receipts *receiptLog
+	grants   *grantSet
+	trash    *trash
+	places   *placeSet
+	now      func() time.Time
+}
+
+func (h *handlers) metadata(c *call) error {
+	_, _ = h.provider.record(c.r.Context()) // follows the endpoint; an inactive provider's gate is still found
+	self := h.provider.identity()
+	if strings.TrimSuffix(c.r.URL.Path, "/")+"/" != vault.WellKnown+self.Base {
+		return grant.Errorf(vault.NotFound, "the issuer here is %s", self.Issuer)
+	}
+	return c.json(http.StatusOK, vault.Metadata{
+		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
+		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
+		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
+		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee},
+	})
+}
+
+// place answers PUT and DELETE of dcann/places/{id}.
+func (h *handlers) place(c *call, id string) error {
+	if err := checkPlaceID(id); err != nil {
+		return err
+	}
+	if c.r.Method == http.MethodDelete {
+		return h.deletePlace(c, id)
+	}
+	if _, err := h.tokens.open(c.caller().authorization); err != nil { // before the body is read
+		return err
+	}
+	body, err := c.body(wire.TypeJSON, grant.MaxText)
+	if err != nil {
+		return err
+	}
+	var asked vault.PlaceRequest
+	if err := jws.DecodeJSON(body, &asked); err != nil {
+		return err
+	}
+	if asked.Disclosure != "" {
+		return h.disclose(c, id, asked.Disclosure)
+	}
+	return h.newPlace(c, id, asked.Invitation)
+}
+
+func (h *handlers) newPlace(c *call, id, invitation string) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	p, created, err := h.places.create(c.r.Context(), who.party, id, invitation)
+	if err != nil {
+		return err
+	}
+	if created {
+		return c.json(http.StatusCreated, p)
+	}
+	return c.json(http.StatusOK, p)
+}
+
+func (h *handlers) disclose(c *call, id, text string) error {
+	d, err := registry.ParseDisclosure(text)
+	if err != nil {
+		return err
+	}
+	if d.Strand.Provider != h.provider.id {
+		return grant.Errorf(grant.NotYours, "the disclosure names the provider %s: expected %s", d.Strand.Provider, h.provider.id)
+	}
+	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	p, err := h.places.disclose(c.r.Context(), who.party, id, d, text)
+	if err != nil {
+		return err
+	}
+	return c.json(http.StatusOK, p)
+}
+
+func (h *handlers) deletePlace(c *call, id string) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	path := c.r.URL.Query().Get("path")
+	if !registry.ValidPath(path) {
+		return grant.Errorf(vault.Invalid, "path: expected the place's path, so that a repeated request cannot delete a newer one")
+	}
+	if err := h.places.delete(c.r.Context(), who.id, id, path); err != nil {
+		return err
+	}
+	return c.empty(http.StatusNoContent)
+}
+
+// listHolder answers GET dcann/holder.
+func (h *handlers) listHolder(c *call) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	after, err := cursorOf(c.r)
+	if err != nil {
+		return err
+	}
+	all, err := h.places.holdings(c.r.Context(), who.party, after)
+	if err != nil {
+		return err
+	}
+	return c.json(http.StatusOK, all)
+}
+
+// deposit answers POST dcann/grants.
+func (h *handlers) deposit(c *call) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	body, err := c.body("application/jwt", grant.MaxText+2)
+	if err != nil {
+		return err
+	}
+	given, err := grant.Parse(string(bytes.TrimSpace(body)))
+	if err != nil {
+		return err
+	}
+	receipt, known, err := h.grants.deposit(c.r.Context(), c.from, who.party, given)
+	if err != nil {
+		return err
+	}
+	answer := vault.Receipted{Name: string(given.Name), Receipt: receipt}
+	if known {
+		return c.json(http.StatusOK, answer)
+	}
+	return c.json(http.StatusCreated, answer)
+}
+
+// deleteGrant answers DELETE dcann/grants/{name}.
+func (h *handlers) deleteGrant(c *call, text string) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	if err != nil {
+		return err
+	}
+	name, err := grant.ParseName(text)
+	if err != nil {
+		return err
+	}
+	q := c.r.URL.Query()
+	how := ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
+	receipt, err := h.grants.revoke(c.r.Context(), who, how, q.Has("provider") || q.Has("successor"))
+	if err != nil {
+		return err
+	}
+	return c.json(http.StatusOK, vault.Receipted{Receipt: receipt})
+}
+
+// listReceipts answers GET dcann/receipts with a page. An empty page is the end.
+func (h *handlers) listReceipts(c *call) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	if err != nil {
+		return err
+	}
+	after, err := cursorOf(c.r)
+	if err != nil {
+		return err
+	}
+	query := c.r.URL.Query()
+	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
+	if err != nil || limit < 1 || limit > page {
+		return grant.Errorf(vault.Invalid, "limit: expected 1 to %d", page)
+	}
+	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
+	if err != nil || query.Has("before") && after != "" {
+		return grant.Errorf(vault.Invalid, "before: expected an empty value or a receipt's cursor, and no parameter after")
+	}
+	some, err := h.receipts.list(c.r.Context(), who.id,
+		receiptQuery{after: after, backwards: query.Has("before"), before: int64(before), limit: limit})
+	if err != nil {
+		return err
+	}
+	var lines []byte
+	for _, e := range some {
+		line, err := encode(vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
+		if err != nil {
+			return err
+		}
+		lines = append(lines, line...)
+	}
+	return c.send(http.StatusOK, wire.TypeNDJSON, lines)
+}
+
+// listDeleted answers GET dcann/deleted.
+func (h *handlers) listDeleted(c *call) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	after, err := cursorOf(c.r)
+	if err != nil {
+		return err
+	}
+	l, err := h.trash.list(c.r.Context(), who.id, after)
+	if err != nil {
+		return err
+	}
+	return c.json(http.StatusOK, l)
+}
+
+// undelete answers POST dcann/deleted/{id}.
+func (h *handlers) undelete(c *call, id string) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	if err := h.trash.undelete(c.r.Context(), who, id); err != nil {
+		return err
+	}
+	return c.empty(http.StatusNoContent)
+}

@@ -1,0 +1,72 @@
+package gate_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// layersInDoc returns the position of each file in the list of doc.go. The top line is 0.
+func layersInDoc(t *testing.T) map[string]int {
+	text, err := os.ReadFile("doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	layers := map[string]int{}
+	for i, line := range regexp.MustCompile(`(?m)^//\t((?:\w+\.go )+)`).FindAllStringSubmatch(string(text), -1) {
+		for name := range strings.FieldsSeq(line[1]) {
+			layers[name] = i
+		}
+	}
+	return layers
+}
+
+// TestCallsGoDownwards checks what doc.go says about the order of the files and about http.ResponseWriter.
+func TestCallsGoDownwards(t *testing.T) {
+	layers, positions := layersInDoc(t), token.NewFileSet()
+	names, _ := filepath.Glob("*.go")
+	for _, name := range names {
+		if _, listed := layers[name]; !listed && name != "doc.go" && !strings.HasSuffix(name, "_test.go") {
+			t.Fatalf("the list in doc.go lacks %s", name)
+		}
+	}
+	var files []*ast.File
+	for name, layer := range layers {
+		f, err := parser.ParseFile(positions, name, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, f)
+		ast.Inspect(f, func(n ast.Node) bool {
+			id, ok := n.(*ast.Ident)
+			if ok && id.Name == "ResponseWriter" && layer > layers["call.go"] && layer != layers["contents.go"] {
+				t.Errorf("%s: only handlers and contents may use an http.ResponseWriter", positions.Position(id.Pos()))
+			}
+			return true
+		})
+	}
+	// Imports stay unresolved, which keeps the test fast. The checker still resolves the package's own names.
+	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
+	pkg, _ := (&types.Config{Error: func(error) {}}).Check("gate", positions, files, info)
+	crossings := 0
+	for id, used := range info.Uses {
+		if used.Pkg() != pkg {
+			continue
+		}
+		from, to := positions.Position(id.Pos()), positions.Position(used.Pos()).Filename
+		if layers[to] < layers[from.Filename] {
+			t.Errorf("%s uses %s of %s, which is above it in doc.go", from, id.Name, to)
+		} else if layers[to] > layers[from.Filename] {
+			crossings++
+		}
+	}
+	if crossings == 0 {
+		t.Error("the type checker resolved no name across files")
+	}
+}

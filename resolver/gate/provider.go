@@ -1,0 +1,99 @@
+package gate
+
+import (
+	"context"
+	"log/slog"
+	"net/url"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// provider follows the record of the organisation that runs the gate, and signs for it.
+type provider struct {
+	store   store
+	parties *parties
+	now     func() time.Time
+	log     *slog.Logger
+
+	id    registry.ID
+	key   jws.Signer
+	keyID string // as configured; may be empty
+	self  atomic.Pointer[identity]
+}
+
+// identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
+func (pv *provider) identity() *identity { return pv.self.Load() }
+
+// requireIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
+func (pv *provider) requireIdentity(ctx context.Context) error {
+	if _, err := pv.record(ctx); pv.identity() == nil {
+		return err
+	}
+	return nil
+}
+
+// record returns the provider's record, and follows its endpoint. The error says why the gate may not act
+// for the provider; the record then has no standing.
+func (pv *provider) record(ctx context.Context) (*party, error) {
+	p := pv.parties.get(ctx, pv.id)
+	if p.Unproved != nil {
+		return p, p.Unproved
+	}
+	err := pv.follow(ctx, p)
+	if err == nil && !p.ActiveProvider() {
+		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is %s, and not active", p.id, p.Standing)
+	}
+	if err != nil {
+		return &party{id: p.id}, err
+	}
+	return p, nil
+}
+
+// requireActive returns an error unless the provider is proved to be active now.
+func (pv *provider) requireActive(ctx context.Context) error {
+	p, err := pv.record(ctx)
+	if err != nil {
+		return err
+	}
+	return refusalFor(p.aged(fresh, pv.now()))
+}
+
+// follow takes the issuer and the id of the gate's key from the provider's record.
+func (pv *provider) follow(ctx context.Context, p *party) error {
+	if p.Record == nil || len(p.Record.Endpoints) == 0 {
+		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.id)
+	}
+	key := pv.key.Public().Multikey()
+	at := slices.IndexFunc(p.Record.Keys, func(k registry.Key) bool {
+		return k.Key == key && k.Retired == nil && (pv.keyID == "" || pv.keyID == k.ID)
+	})
+	if at < 0 {
+		return grant.Errorf(grant.ProviderInactive, "the record of %s does not list the gate's key %s as a current sign key, "+
+			"or lists it under another key id",
+			p.id, key)
+	}
+	issuer, keyID := p.Record.Endpoints[0].URL, p.Record.Keys[at].ID
+	if old := pv.self.Load(); old != nil && old.Issuer == issuer && old.KeyID == keyID {
+		return nil
+	}
+	u, err := url.Parse(issuer)
+	if err != nil {
+		return err
+	}
+	self := &identity{Issuer: issuer, Base: u.Path, Key: key, KeyID: keyID}
+	pv.self.Store(self)
+	if err := pv.store.update(ctx, keyGate, func(t *rows) error { t.put(keyIdentity, self); return nil }); err != nil {
+		pv.log.Error("the gate's issuer could not be stored", "error", err)
+	}
+	return nil
+}
+
+// signer returns the key that signs for the provider. Call it only once the identity is known.
+func (pv *provider) signer() grant.Signer {
+	return grant.Signer{ID: pv.id, KeyID: pv.self.Load().KeyID, Key: pv.key}
+}

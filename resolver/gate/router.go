@@ -1,0 +1,138 @@
+package gate
+
+import (
+	"errors"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// router passes each request to its handler, and turns the handler's error into a refusal.
+type router struct {
+	provider *provider
+	handlers *handlers
+	data     *dataHandlers
+	clients  limit.Clients
+	requests *limit.Rates // of each address
+	now      func() time.Time
+	log      *slog.Logger
+	onAnswer func(route string, status int, reason grant.Reason, took time.Duration) // may be nil
+}
+
+func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
+	began := time.Now()
+	c := &call{w: w, r: r, from: rt.clients.Source(r), route: "other"}
+	c.resetHeader()
+	err := rt.route(c)
+	cut := err != nil && c.status != 0
+	var reason grant.Reason
+	if err != nil {
+		refusal := rt.refusalOf(c, err)
+		if reason = refusal.Reason; !cut {
+			c.refuse(refusal)
+		}
+	}
+	if rt.onAnswer != nil {
+		rt.onAnswer(c.route, c.status, reason, time.Since(began))
+	}
+	if cut {
+		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial answer for a whole one
+	}
+}
+
+func (rt *router) route(c *call) error {
+	rt.clients.WarnOfProxy(c.r, rt.log)
+	if c.r.Method == http.MethodOptions {
+		return c.preflight()
+	}
+	if c.self = rt.provider.identity(); c.self == nil {
+		_, err := rt.provider.record(c.r.Context())
+		if c.self = rt.provider.identity(); c.self == nil {
+			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(), RetryAfter: 5 * time.Second}
+		}
+	}
+	route, below := strings.CutPrefix(c.r.URL.Path, c.self.Base)
+	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
+	if below && isGrant && c.r.Method == http.MethodDelete { // no limit refuses a revocation
+		return c.take("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
+	}
+	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
+		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address", RetryAfter: wait}
+	}
+	switch {
+	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
+		return c.take("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
+	case !below:
+		return grant.Errorf(vault.NotFound, "this vault answers below %s", c.self.Issuer)
+	case !strings.HasPrefix(route, vault.PathReserved):
+		return c.take("data", func(c *call) error { return rt.data.serve(c, route) },
+			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)
+	case route == vault.PathToken:
+		return c.take("token", rt.handlers.token, http.MethodPost)
+	case route == vault.PathHolder:
+		return c.take("holder", rt.handlers.listHolder, http.MethodGet)
+	case route == vault.PathGrants:
+		return c.take("grants", rt.handlers.deposit, http.MethodPost)
+	case isGrant:
+		return c.take("grants", nil, http.MethodDelete)
+	case route == vault.PathReceipts:
+		return c.take("receipts", rt.handlers.listReceipts, http.MethodGet)
+	case route == vault.PathDeleted:
+		return c.take("deleted", rt.handlers.listDeleted, http.MethodGet)
+	}
+	if id, ok := strings.CutPrefix(route, vault.PathPlaces); ok {
+		return c.take("places", func(c *call) error { return rt.handlers.place(c, id) }, http.MethodPut, http.MethodDelete)
+	}
+	if id, ok := strings.CutPrefix(route, vault.PathDeleted+"/"); ok {
+		return c.take("deleted", func(c *call) error { return rt.handlers.undelete(c, id) }, http.MethodPost)
+	}
+	return grant.Errorf(vault.NotFound, "a gate has no such route")
+}
+
+// take passes the call to the handler of a route, if it has one of the methods.
+func (c *call) take(route string, handle func(*call) error, methods ...string) error {
+	if c.route = route; slices.Contains(methods, c.r.Method) {
+		return handle(c)
+	}
+	allowed := strings.Join(methods, ", ")
+	c.w.Header().Set("Allow", allowed)
+	return grant.Errorf(vault.WrongMethod, "this route takes %s", allowed)
+}
+
+func (c *call) preflight() error {
+	h := c.w.Header()
+	h.Set("Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE")
+	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the star does not cover Authorization
+	h.Set("Access-Control-Max-Age", "86400")
+	return c.empty(http.StatusNoContent)
+}
+
+// refusalOf returns what a client may know of an error. It logs the gate's own failures.
+func (rt *router) refusalOf(c *call, err error) *grant.Error {
+	if e, ok := errors.AsType[*grant.Error](err); ok {
+		return e
+	}
+	switch kind := registry.KindOf(err); kind {
+	case registry.Invalid, registry.TooLarge, registry.BadSignature:
+		return &grant.Error{Reason: grant.Reason(kind), Detail: err.Error()}
+	}
+	if c.r.Context().Err() != nil || errors.Is(err, errClientGone) {
+		return grant.Errorf(vault.Invalid, "the request broke off")
+	}
+	rt.log.Error("a request failed", "route", c.route, "error", err)
+	switch {
+	case errors.Is(err, storage.ErrFull):
+		return errFull
+	case errors.Is(err, vault.UpstreamFailed):
+		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate failed; try again later")
+	}
+	return grant.Errorf(vault.Internal, "the vault failed; its provider's log says why")
+}

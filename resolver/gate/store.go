@@ -1,0 +1,160 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// store gives typed access to the rows.
+type store struct {
+	storage.Rows
+	decoded *decodedRows
+}
+
+func newStore(r storage.Rows) store { return store{r, &decodedRows{seed: maphash.MakeSeed()}} }
+
+// rows is one view or update. After a storage failure its methods do nothing, and the view or update returns
+// that failure.
+type rows struct {
+	reader  storage.Reader
+	tx      storage.Tx // nil in a view
+	decoded *decodedRows
+	signed  *grant.Receipt // signed before the update took its lock; used if it is still the next one
+	err     error
+}
+
+func (t *rows) run(fn func(*rows) error) error {
+	if err := fn(t); t.err == nil {
+		return err
+	}
+	return t.err
+}
+
+func (s store) view(ctx context.Context, fn func(*rows) error) error {
+	return s.View(ctx, func(r storage.Reader) error { return (&rows{reader: r, decoded: s.decoded}).run(fn) })
+}
+
+// update runs fn under a lock, which is usually named after a passport.
+func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) error) error {
+	return s.Update(ctx, func(tx storage.Tx) error {
+		t := &rows{reader: tx, tx: tx, decoded: s.decoded}
+		t.lock(lock)
+		return t.run(fn)
+	})
+}
+
+// read reads one row.
+func (s store) read(ctx context.Context, key string, v any) (found bool, err error) {
+	err = s.view(ctx, func(t *rows) error { found = t.get(key, v); return nil })
+	return found, err
+}
+
+func (t *rows) lock(name registry.ID) {
+	if t.err == nil {
+		t.err = t.tx.Lock(string(name))
+	}
+}
+
+// get decodes a row into v, and reports whether there is one.
+func (t *rows) get(key string, v any) bool {
+	value, ok := t.bytes(key)
+	return ok && t.decode(key, value, v)
+}
+
+func (t *rows) bytes(key string) ([]byte, bool) {
+	if t.err != nil || len(key) > storage.MaxKey {
+		return nil, false
+	}
+	value, err := t.reader.Get(key)
+	if err != nil && !errors.Is(err, storage.ErrNotFound) {
+		t.err = err
+	}
+	return value, err == nil
+}
+
+func (t *rows) decode(key string, value []byte, v any) bool {
+	if err := cbor.Unmarshal(value, v); err != nil && t.err == nil {
+		t.err = fmt.Errorf("a row below %.2s is damaged: %w", key, err)
+	}
+	return t.err == nil
+}
+
+func (t *rows) put(key string, v any) {
+	if t.err == nil {
+		var value []byte
+		if value, t.err = cbor.Marshal(v); t.err == nil {
+			t.err = t.tx.Put(key, value)
+		}
+	}
+}
+
+func (t *rows) delete(key string) {
+	if t.err == nil {
+		t.err = t.tx.Delete(key)
+	}
+}
+
+// entry is a row, with its key relative to the scanned prefix.
+type entry[V any] struct {
+	key   string
+	value V
+}
+
+// scan returns at most n rows with the prefix, starting after the key prefix + after.
+func scan[V any](t *rows, prefix, after string, n int) []entry[V] {
+	return scanBelow[V](t, prefix, after, "", n)
+}
+
+// scanBelow is scan for the rows before prefix + end, unless end is empty.
+func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]) {
+	if t.err != nil {
+		return nil
+	}
+	if after != "" {
+		after = prefix + after
+	}
+	err := t.reader.Scan(prefix, after, func(key string, value []byte) bool {
+		if end != "" && key[len(prefix):] >= end {
+			return false
+		}
+		all = append(all, entry[V]{key: key[len(prefix):]})
+		return t.decode(key, value, &all[len(all)-1].value) && len(all) < n
+	})
+	if t.err = errors.Join(t.err, err); t.err != nil {
+		return nil
+	}
+	return all
+}
+
+// anyValue is the type for rows whose value does not matter.
+type anyValue = cbor.RawMessage
+
+// page is how many rows are read or changed at once.
+const page = 1000
+
+// each calls fn for every row with the prefix, and stops at the first error. fn runs outside any view.
+func each[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
+	for after := ""; ; {
+		var some []entry[V]
+		if err := s.view(ctx, func(t *rows) error { some = scan[V](t, prefix, after, page); return nil }); err != nil {
+			return err
+		}
+		for _, e := range some {
+			if err := fn(e.key, e.value); err != nil {
+				return err
+			}
+			after = e.key
+		}
+		if len(some) < page {
+			return nil
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package gate
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// target is a file or a folder of a place.
+type target struct {
+	holder registry.ID
+	path   string // of the place
+	name   string // empty for the place itself; that of a folder ends in "/"
+}
+
+func (t target) folder() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
+
+// route is the target's address below the issuer.
+func (t target) route() string { return t.path + "/" + t.name }
+
+// targetOf returns the file or folder that a route names in the place at path.
+func targetOf(holder registry.ID, path, route string) (target, error) {
+	t := target{holder, path, route[len(path)+1:]}
+	if t.name == "" {
+		return t, nil
+	}
+	return t, vault.CheckName(strings.TrimSuffix(t.name, "/"))
+}
+
+// pathsIn returns the prefixes of a route that can be the path of a place. No path contains another, so at
+// most one of them is.
+func pathsIn(route string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for end, segments := 0, 0; end < len(route) && segments < 4; end++ {
+			if route[end] == '/' {
+				if segments++; !yield(route[:end]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+var errNoFile = grant.Errorf(vault.NotFound, "there is no such file")
+
+func (t *rows) file(at target) *file {
+	if f := new(file); t.get(files+at.route(), f) {
+		return f
+	}
+	return nil
+}
+
+// checkFolders refuses a name that is both a file and a folder. Such a place could not be copied to a disk.
+func (t *rows) checkFolders(at target) error {
+	if len(scan[anyValue](t, files+at.route()+"/", "", 1)) > 0 {
+		return grant.Errorf(vault.Conflict, "there is a folder with this name")
+	}
+	for i, c := range at.name {
+		if c == '/' && t.file(target{at.holder, at.path, at.name[:i]}) != nil {
+			return grant.Errorf(vault.Conflict, "%.80q is a file, and cannot be a folder too", at.name[:i])
+		}
+	}
+	return nil
+}

@@ -1,0 +1,172 @@
+package gate
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// tokens issues access tokens, and authenticates the requests that carry them.
+type tokens struct {
+	store    store
+	parties  *parties
+	access   *access
+	now      func() time.Time
+	secret   []byte // seals tokens
+	restored int64  // assertions from before this time may have been used
+}
+
+// errNotGrantee is the only answer to a client that fails to prove that it is the grantee. It does not reveal
+// whether the grant exists.
+var errNotGrantee = grant.Errorf(vault.Unauthorised,
+	"this vault has no such grant for this client, or the assertion is not signed with a sign key that the client has in use")
+
+// tokenRequest is a request for a token. Its assertion is well formed, but its signature is not yet checked.
+type tokenRequest struct {
+	scope     vault.Scope
+	assertion *grant.Assertion
+	issuer    string
+	from      limit.Source
+}
+
+// issue authenticates the client, and returns its token.
+func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Token, err error) {
+	if req.assertion.Issued.Unix() < tk.restored {
+		return answer, grant.Errorf(vault.Unauthorised, "the assertion is from before the vault was restored; the time here is %s",
+			tk.now().UTC().Format(time.RFC3339))
+	}
+	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(TokenLife / time.Second)}
+	b := bearer{scope: req.scope, client: req.assertion.Client, expires: tk.now().Add(TokenLife).Unix()}
+	if name, ok := b.grant(); ok {
+		b.key, err = tk.forGrant(ctx, name, req, &answer)
+	} else {
+		b.key, err = tk.authenticate(ctx, req.from, req.assertion, req.scope)
+	}
+	if err != nil {
+		return vault.Token{}, err
+	}
+	answer.AccessToken = b.seal(tk.secret)
+	return answer, nil
+}
+
+// forGrant authenticates the grantee, and puts into the answer what the grant allows now.
+func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenRequest, answer *vault.Token) (jws.Multikey, error) {
+	var row grantRow
+	var signed grantTexts
+	err := tk.store.view(ctx, func(t *rows) error {
+		if !t.get(grants+string(name), &row) || row.Content.Grantee.ID != req.assertion.Client || !t.get(texts+string(name), &signed) {
+			return errNotGrantee
+		}
+		return nil
+	})
+	if err != nil {
+		return "", err
+	}
+	key, err := tk.authenticate(ctx, req.from, req.assertion, vault.ScopeOf(name))
+	if err != nil {
+		return "", err
+	}
+	if row.Content.LinksAlone() {
+		if _, err := tk.access.allow(ctx, name, key, "", func([]string) string { return "" }); err != nil {
+			return "", err
+		}
+		answer.Grant = signed.Grant
+		return key, nil
+	}
+	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
+	var refusal error
+	for _, path := range row.Content.Paths {
+		if _, err := tk.access.allow(ctx, name, key, "", func([]string) string { return path }); err == nil {
+			detail.Locations = append(detail.Locations, req.issuer+path+"/")
+		} else if refusal == nil {
+			refusal = err
+		}
+	}
+	if detail.Locations == nil {
+		return "", refusal
+	}
+	answer.Grant, answer.Details = signed.Grant, []vault.Detail{detail}
+	return key, nil
+}
+
+// authenticate checks the signature of an assertion, and uses the assertion up. It returns the key.
+func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
+	scope vault.Scope) (jws.Multikey, error) {
+	var known account
+	found, err := tk.store.read(ctx, accounts+string(a.Client), &known)
+	if err != nil {
+		return "", err
+	}
+	use := registry.UseSign
+	if scope == vault.ScopeHolder {
+		use = registry.UseAuth
+	}
+	verify := func(p *party) (jws.Multikey, error) {
+		keys, err := lastKeys(p, known, tk.now())
+		if err != nil {
+			return "", err
+		}
+		key, err := a.Verify(keys.Record, use)
+		if unknown := refusalFor(p.aged(KeepKeys, tk.now())); err != nil && unknown != nil {
+			return "", unknown // the same answer as for a client without an account
+		}
+		return key, err
+	}
+	// A holder's record is always fetched afresh, so that her sign-in after a theft locks the thief out. Another
+	// client's record is fetched only if the cached keys fail. A failure does not reveal whether the client is a customer.
+	key, err := jws.Multikey(""), error(grant.KeyGone)
+	if found && scope != vault.ScopeHolder {
+		key, err = verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
+	}
+	if err != nil {
+		if wait := tk.parties.takeLookup(from); wait == 0 {
+			key, err = verify(tk.parties.afresh(ctx, a.Client))
+		} else {
+			if found {
+				key, err = verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
+			}
+			if err != nil && !strings.HasPrefix(string(scope), vault.ScopePrefix) {
+				return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address", RetryAfter: wait}
+			}
+		}
+	}
+	if err != nil {
+		return "", notAuthenticated(err, scope)
+	}
+	return key, tk.spend(ctx, a)
+}
+
+// notAuthenticated returns the answer to a client whose assertion proves nothing.
+func notAuthenticated(err error, scope vault.Scope) error {
+	_, isGrant := bearer{scope: scope}.grant()
+	switch {
+	case isGrant && vault.Temporary(err):
+		return &grant.Error{Reason: vault.Unavailable, Detail: "the client's keys cannot be proved now", RetryAfter: 5 * time.Second}
+	case isGrant:
+		return errNotGrantee
+	case errors.Is(err, grant.KeyGone) || grant.ReasonOf(err) == "":
+		return grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
+	}
+	return err
+}
+
+// spend marks an assertion as used, so that no gate of the provider accepts it again.
+func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
+	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
+	key := assertions + jws.EncodeBase64(sum[:18])
+	return tk.store.update(ctx, registry.ID(key), func(t *rows) error {
+		if t.get(key, new(int64)) {
+			return grant.Errorf(vault.Unauthorised, "the assertion was used before: make one with a new jti for each token")
+		}
+		t.put(key, a.Until.Unix())
+		return nil
+	})
+}

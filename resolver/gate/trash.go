@@ -1,0 +1,168 @@
+package gate
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// trash keeps deleted places and deleted or overwritten files for KeepDeleted, and then removes them for good.
+type trash struct {
+	store store
+	now   func() time.Time
+}
+
+// keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for undelete.
+func (tr *trash) keep(t *rows, p place, name string, f file) (id string) {
+	now := tr.now()
+	id = timeKey(now) + randomName()[:8]
+	key := string(p.Holder) + "/" + id
+	t.put(deletedOf+key, deleted{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
+	t.schedule(now.Add(KeepDeleted), workPurge, key)
+	return id
+}
+
+// replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash. held
+// is the growth of the account's total usage.
+func (tr *trash) replace(t *rows, at target, f *file, held usage) {
+	var p place
+	var change usage
+	t.get(places+at.path, &p)
+	if old := t.file(at); old != nil {
+		tr.keep(t, p, at.name, *old)
+		change.add(-1, usage{Files: 1, Bytes: old.Size})
+	}
+	if f == nil {
+		t.delete(files + at.route())
+	} else {
+		t.put(files+at.route(), f)
+		change.add(1, usage{Files: 1, Bytes: f.Size})
+	}
+	t.count(p, change, held)
+}
+
+// list returns a page of what a holder can bring back.
+func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
+	var l vault.DeletedList
+	err := tr.store.view(ctx, func(t *rows) error {
+		for i, e := range scan[deleted](t, deletedOf+string(holder)+"/", after, page) {
+			d, when := e.value, time.Unix(e.value.Time, 0).UTC()
+			l.Items = append(l.Items, vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
+				Deleted: when, Until: when.Add(KeepDeleted)})
+			if i == page-1 {
+				l.Next = e.key
+			}
+		}
+		return nil
+	})
+	return l, err
+}
+
+// undelete brings back a file or a place. It ignores the quota, because a thief could have used that up.
+func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
+	if who.account.Blocked {
+		return errBlocked
+	}
+	return tr.store.update(ctx, who.id, func(t *rows) error {
+		var d deleted
+		var p place
+		key := deletedOf + string(who.id) + "/" + id
+		if !t.get(key, &d) || !t.get(places+d.Path, &p) || p.Holder != who.id {
+			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was brought back already, or is over four days old")
+		}
+		t.delete(key)
+		if d.Name == "" {
+			a := t.account(who.id)
+			a.Live.add(1, p.Usage)
+			p.Deleted = ""
+			t.putAccount(who.id, a)
+			t.put(places+p.Path, p)
+			return nil
+		}
+		at := target{who.id, d.Path, d.Name}
+		if err := t.checkFolders(at); err != nil {
+			return err
+		}
+		tr.replace(t, at, &d.File, usage{})
+		return nil
+	})
+}
+
+// purge removes an item from the trash for good. key is passport + "/" + id.
+func (tr *trash) purge(ctx context.Context, key string) error {
+	passport, _, _ := strings.Cut(key, "/")
+	holder := registry.ID(passport)
+	for done := false; !done; {
+		err := tr.store.update(ctx, holder, func(t *rows) error {
+			var d deleted
+			var p place
+			switch done = true; {
+			case !t.get(deletedOf+key, &d):
+				return nil
+			case d.Name != "":
+				tr.dropFile(t, holder, d.File)
+			case t.get(places+d.Path, &p):
+				done = tr.dropPlace(t, p)
+			}
+			if done {
+				t.delete(deletedOf + key)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
+func (tr *trash) dropFile(t *rows, holder registry.ID, f file) {
+	a := t.account(holder)
+	a.Held.add(-1, usage{Files: 1, Bytes: f.Size})
+	t.putAccount(holder, a)
+	t.schedule(tr.now(), workBlob, f.Blob)
+}
+
+// dropPlace removes a page of a place's files for good. After the last it removes the place, and returns true.
+func (tr *trash) dropPlace(t *rows, p place) (done bool) {
+	some := scan[file](t, files+p.Path+"/", "", page)
+	var dropped, change usage
+	for _, e := range some {
+		t.delete(files + p.Path + "/" + e.key)
+		t.schedule(tr.now(), workBlob, e.value.Blob)
+		dropped.add(1, usage{Files: 1, Bytes: e.value.Size})
+	}
+	if done = len(some) < page; done {
+		dropped.Places = 1
+	}
+	change.add(-1, dropped)
+	if t.count(p, change, change); !done {
+		return false
+	}
+	for _, s := range p.Strands {
+		t.delete(disclosures + p.Path + " " + string(s.Digest))
+	}
+	t.delete(placesOf + string(p.Holder) + "/" + p.Path)
+	t.delete(places + p.Path)
+	return true
+}
+
+// hasDeleted reports whether a file of the place can be brought back.
+func (t *rows) hasDeleted(p place) bool {
+	for after := ""; ; {
+		some := scan[deleted](t, deletedOf+string(p.Holder)+"/", after, page)
+		for _, e := range some {
+			if after = e.key; e.value.Path == p.Path {
+				return true
+			}
+		}
+		if len(some) < page {
+			return false
+		}
+	}
+}

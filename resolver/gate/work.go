@@ -1,0 +1,25 @@
+package gate
+
+import "time"
+
+// work is a kind of task that is due at a time. Every task is idempotent, so sibling gates need not agree on
+// which of them runs it.
+type work string
+
+// The kinds of work, each with its subject.
+const (
+	workBlob    work = "blob"    // delete a blob that no row names: its name
+	workPurge   work = "purge"   // remove what was deleted: passport + "/" + id
+	workUnused  work = "unused"  // remove a place that is empty and never became ready: its path
+	workAccept  work = "accept"  // accept a public strand that was disclosed before its update: the path
+	workExpire  work = "expire"  // free the quota of an expired grant: its name
+	workCopy    work = "copy"    // append an ended grant to the file of revocations: its name
+	workReceipt work = "receipt" // sign the last receipt of a grant that a restore has ended: its name
+)
+
+// schedule adds work, and returns the key of its row.
+func (t *rows) schedule(at time.Time, kind work, subject string) string {
+	key := due + timeKey(at) + "/" + string(kind) + "/" + subject
+	t.put(key, true)
+	return key
+}
