@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,6 +18,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // TestADirectoryInTrouble holds each program to the table in docs/network.md. An outcome is a pattern for the status and
@@ -131,12 +131,7 @@ type program struct {
 }
 
 func (w troubled) program(t *testing.T, command, data string) *program {
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.1:0", 1+rand.IntN(254), rand.IntN(256)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	p := &program{T: t, world: w, data: data, address: l.Addr().String()}
+	p := &program{T: t, world: w, data: data, address: testkit.Address(t)}
 	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", w.vault, "ALICE", w.alice, "REGISTRY", w.registry)
 	p.args = strings.Fields(values.Replace(command))
 	return p
@@ -176,20 +171,22 @@ func (p *program) stop() {
 func (p *program) expect(outcome string) *program {
 	p.Helper()
 	want, got := regexp.MustCompile(`(?s)^(`+strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data))+")"), ""
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+	err := testkit.Poll(p.Context(), patience, func() error {
 		select {
 		case <-p.ended:
 			if got = fmt.Sprintf("exit %d: %s", p.cmd.ProcessState.ExitCode(), &p.output); !want.MatchString(got) {
 				p.Errorf("%s: expected %s", got, outcome)
 			}
-			return p
-		case <-time.After(25 * time.Millisecond):
-			if got = ask(http.MethodGet, "http://"+p.address+"/readyz", ""); want.MatchString(got) {
-				return p
+		default:
+			if got = ask(http.MethodGet, "http://"+p.address+"/readyz", ""); !want.MatchString(got) {
+				return fmt.Errorf("/readyz says %s: expected %s", got, outcome)
 			}
 		}
+		return nil
+	})
+	if err != nil {
+		p.Error(err)
 	}
-	p.Errorf("/readyz says %s: expected %s", got, outcome)
 	return p
 }
 

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -121,7 +122,7 @@ func TestFullDisk(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	heals(t, func() error { return writes(node, 1) })
+	testkit.Until(t, func() error { return writes(node, 1) })
 	if err := writes(node, 20); err != nil {
 		t.Fatalf("after the disk had space again: %v\n%s", err, &node.stderr)
 	}
@@ -131,34 +132,17 @@ func TestFullDisk(t *testing.T) {
 }
 
 // refused repeats try until it fails, because a node checks its disk only from time to time.
-func refused(t *testing.T, try func() error) error {
+func refused(t *testing.T, try func() error) (err error) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
-		if err := try(); err != nil {
-			return err
-		}
-	}
-	t.Fatal("a full disk is not noticed")
-	return nil
-}
-
-// heals repeats try until it succeeds.
-func heals(t *testing.T, try func() error) {
-	t.Helper()
-	var err error
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		if err = try(); err == nil {
-			return
-		}
-	}
-	t.Fatalf("still refused though there is space: %v", err)
+	testkit.Eventually(t, "the node notices its full disk", func() bool { err = try(); return err != nil })
+	return err
 }
 
 // expectUnavailable expects 503 with Retry-After for a write. /readyz must still answer 200, because reads
 // work.
 func expectUnavailable(t *testing.T, node *process) {
 	t.Helper()
-	key := newKey(t)
+	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: "xz", Iat: time.Now().Unix(), Record: passportOf(key)}.Sign(key)
 	if err != nil {
 		t.Fatal(err)

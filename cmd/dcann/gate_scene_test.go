@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -89,13 +90,7 @@ func (s *gateScene) check(err error) {
 // until repeats a step until it succeeds.
 func (s *gateScene) until(step func() error) {
 	s.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
-		if err := step(); err == nil {
-			return
-		} else if time.Now().After(end) {
-			s.t.Fatal(err)
-		}
-	}
+	testkit.Until(s.t, step)
 }
 
 // start runs the gate, and waits until it is ready.

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holdercmd"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -162,8 +163,7 @@ func TestRequestsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	m := newMarket(t)
 	p, _ := m.alice(m.vault("Vault"))
-	stranger, err := jws.GenerateKey(jws.Ed25519)
-	m.check(err)
+	stranger := testkit.Key()
 	for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
 		"bad-signature":      func(_ *grant.Ask, by *grant.Signer) { by.Key = stranger },
 		"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },

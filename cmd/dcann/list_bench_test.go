@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -83,10 +84,7 @@ func (l *listBench) customers(n int) []string {
 	work.SetLimit(64)
 	for i := range rows {
 		work.Go(func() error {
-			key, err := jws.GenerateKey(jws.Ed25519)
-			if err != nil {
-				return err
-			}
+			key := testkit.Key()
 			d, err := registry.NewDisclosure(registry.Strand{ID: "shop", Provider: l.provider, Path: fmt.Sprint("s/", i),
 				Visibility: registry.Public, Class: []string{dpv.PersonalDataPrefix + purchases}})
 			if err != nil {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -86,10 +87,7 @@ type acknowledged struct {
 // write creates a passport and changes it some times. It calls each for every acknowledged operation, and
 // stops at the first error.
 func write(ctx context.Context, c *client.Client, changes int, each func(acknowledged)) error {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		return err
-	}
+	key := testkit.Key()
 	content := registry.Content{Act: registry.Create, Country: "xz"}
 	for range 1 + changes {
 		content.Iat = time.Now().Unix()

@@ -2,14 +2,13 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"io/fs"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -25,6 +24,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
 	"github.com/dcann/dcann/node/peer"
 )
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 }
 
 // patience is how long a script waits for a condition before it fails.
-const patience = 90 * time.Second
+const patience = testkit.Patience
 
 // TestScripts runs the whole binary through the scripts in testdata/script. The scripts can use these
 // commands beside testscript's own:
@@ -113,14 +113,15 @@ func scriptReady(ts *testscript.TestScript, neg bool, args []string) {
 
 // waitReady waits for the ready file of a node, and decodes it into r.
 func waitReady(path string, r *cli.Readiness) error {
-	var err error
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		var text []byte
-		if text, err = os.ReadFile(path); err == nil {
-			return json.Unmarshal(text, r)
-		}
+	var text []byte
+	err := testkit.Poll(context.Background(), patience, func() (err error) {
+		text, err = os.ReadFile(path)
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	return err
+	return json.Unmarshal(text, r)
 }
 
 func scriptCapture(ts *testscript.TestScript, neg bool, args []string) {
@@ -162,13 +163,7 @@ func scriptExit(ts *testscript.TestScript, neg bool, args []string) {
 
 func scriptEventually(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) >= 1, "eventually PROGRAM …")
-	var err error
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
-		if err = ts.Exec(args[0], args[1:]...); err == nil {
-			return
-		}
-	}
-	ts.Fatalf("still failing after %v: %v", patience, err)
+	ts.Check(testkit.Poll(context.Background(), patience, func() error { return ts.Exec(args[0], args[1:]...) }))
 }
 
 func scriptGet(ts *testscript.TestScript, neg bool, args []string) {
@@ -183,18 +178,17 @@ func scriptGet(ts *testscript.TestScript, neg bool, args []string) {
 
 func scriptShows(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) == 2, "shows PATH TEXT")
-	var body []byte
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	ts.Check(testkit.Poll(context.Background(), patience, func() error {
 		res, err := http.Get(ts.Getenv("DCANN_REGISTRY") + args[0])
 		ts.Check(err)
-		body, err = io.ReadAll(res.Body)
+		body, err := io.ReadAll(res.Body)
 		res.Body.Close()
 		ts.Check(err)
-		if bytes.Contains(body, []byte(args[1])) {
-			return
+		if !bytes.Contains(body, []byte(args[1])) {
+			return fmt.Errorf("%s does not show %s: %s", args[0], args[1], body)
 		}
-	}
-	ts.Fatalf("%s does not show %s: %s", args[0], args[1], body)
+		return nil
+	}))
 }
 
 func scriptAdmin(ts *testscript.TestScript, neg bool, args []string) {
@@ -255,33 +249,20 @@ func scriptCertificate(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// scriptAddresses takes each port on a random loopback address where the system has many of them. So it is
-// unlikely that another program takes the same port before the node does.
 func scriptAddresses(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) > 0, "addresses VAR …")
 	for _, name := range args {
-		host := "127.0.0.1"
-		if runtime.GOOS == "linux" {
-			host = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-		}
-		l, err := net.Listen("tcp", host+":0")
+		address, err := testkit.ReserveAddress(testkit.Loopback())
 		ts.Check(err)
-		defer l.Close()
-		ts.Setenv(name, l.Addr().String())
+		ts.Setenv(name, address)
 	}
 }
 
-// scriptPorts takes ports below those that the system gives to connections, so that none of these takes one first.
 func scriptPorts(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) > 0, "ports VAR …")
-	for tries := 0; len(args) > 0; tries++ {
-		port := strconv.Itoa(10000 + rand.IntN(20000))
-		if l, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil {
-			defer l.Close()
-			ts.Setenv(args[0], port)
-			args = args[1:]
-		} else if tries > 1000 {
-			ts.Fatalf("no free port: %v", err)
-		}
+	for _, name := range args {
+		address, err := testkit.ReserveAddress("127.0.0.1")
+		ts.Check(err)
+		ts.Setenv(name, strings.TrimPrefix(address, "127.0.0.1:"))
 	}
 }

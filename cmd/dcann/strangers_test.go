@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/peer"
 )
 
@@ -122,11 +123,12 @@ func TestAddressesOfStrangers(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		for deadline := time.Now().Add(patience); len(asked) == 0 && time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-			if strings.Contains(command, listen) {
+		_ = testkit.Poll(t.Context(), patience, testkit.Condition("a request", func() bool { // reported below, with the log
+			if len(asked) == 0 && strings.Contains(command, listen) {
 				ask(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")
 			}
-		}
+			return len(asked) > 0
+		}))
 		_ = cmd.Process.Kill()
 		if _ = cmd.Wait(); len(asked) == 0 {
 			t.Errorf("%s reaches nobody: %s", command, &out)

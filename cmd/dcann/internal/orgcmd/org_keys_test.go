@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 // keyHistory plays what dcann org update does to keys, without a registry and its quotas.
@@ -18,13 +18,7 @@ type keyHistory struct {
 	operations []registry.Accepted
 }
 
-func (h *keyHistory) newKey() string {
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	return string(key.Public().Multikey())
-}
+func (h *keyHistory) newKey() string { return string(testkit.Key().Public().Multikey()) }
 
 func (h *keyHistory) update(o orgKeyFlags, add ...string) error {
 	r, now := new(registry.Record), time.Unix(1795000000+60*int64(len(h.operations)), 0)

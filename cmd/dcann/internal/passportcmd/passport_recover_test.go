@@ -8,19 +8,11 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
-
-func newKey(t *testing.T) jws.PrivateKey {
-	t.Helper()
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return key
-}
 
 func passportOf(keys ...jws.PrivateKey) *registry.Record {
 	r := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands(nil)}
@@ -32,7 +24,7 @@ func passportOf(keys ...jws.PrivateKey) *registry.Record {
 
 func TestRecovery(t *testing.T) {
 	t.Parallel()
-	safe, middle, daily, thief := newKey(t), newKey(t), newKey(t), newKey(t)
+	safe, middle, daily, thief := testkit.Key(), testkit.Key(), testkit.Key(), testkit.Key()
 	const historyStart = registry.Millis(1_795_000_000_000)
 	build := func(signers ...jws.PrivateKey) (*registry.Replay, []registry.OpID) {
 		history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
@@ -72,7 +64,7 @@ func TestRecovery(t *testing.T) {
 		{"one of several, not chosen", []jws.PrivateKey{daily, daily}, safe, -1, soon, 0, "usage"},
 		{"only what comes after one's own", []jws.PrivateKey{middle, daily}, middle, -1, soon, 1, ""},
 		{"too weak", []jws.PrivateKey{middle}, daily, -1, soon, 0, registry.Forbidden},
-		{"a stranger", []jws.PrivateKey{daily}, newKey(t), -1, soon, 0, registry.Forbidden},
+		{"a stranger", []jws.PrivateKey{daily}, testkit.Key(), -1, soon, 0, registry.Forbidden},
 		{"too late", []jws.PrivateKey{daily}, safe, -1, historyStart.Add(73 * time.Hour), 0, registry.Forbidden},
 		{"nothing happened", nil, safe, -1, soon, 0, registry.Forbidden},
 	} {

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -148,10 +149,7 @@ func TestANodeDoesNotWaitForTheReaderOfItsLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := testkit.Key()
 	for range 4 {
 		passport := wallet.Create("xz", &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}})
 		if err := passport.Pad(key); err != nil {
