@@ -11,7 +11,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/keycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/passportcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/verifycmd"
 )
 
@@ -47,7 +46,7 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 	walletGroup.AddCommand(walletHostCommands(s)...)
 	offerGroup.AddCommand(holdercmd.NewOfferFindCommand(s), holdercmd.NewOfferShowCommand(s), holdercmd.NewOfferAcceptCommand(s))
 	strandGroup.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
-	strandGroup.AddCommand(signing.Writing(orgcmd.NewStrandAcceptCommand(s), orgcmd.NewStrandWithdrawCommand(s))...)
+	strandGroup.AddCommand(cli.Writing(orgcmd.NewStrandAcceptCommand(s), orgcmd.NewStrandWithdrawCommand(s))...)
 	root.AddCommand(
 		walletGroup,
 		holdercmd.NewVaultCommand(s),

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -92,4 +94,19 @@ func Outcome(l wallet.Letter, path string) string {
 What was signed is kept in %s: delete that file to give it up, which undoes nothing.
 To finish, type it again; nothing is done twice:
   %s`, look, path, l.Command)
+}
+
+// Writing extends the help of commands that submit something to a registry. It adds what to do when the
+// answer is lost.
+func Writing(commands ...*cobra.Command) []*cobra.Command {
+	for _, c := range commands {
+		if c.Long == "" {
+			c.Long = c.Short + "."
+		}
+		c.Long += `
+
+If no answer comes, or it was interrupted, type the same command again: what was signed is
+kept in a file beside the key until it is answered, and nothing is done twice.`
+	}
+	return commands
 }

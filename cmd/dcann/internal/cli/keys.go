@@ -13,9 +13,6 @@ import (
 
 // Keyring finds and reads the keys of one run. It asks for each passphrase once.
 type Keyring struct {
-	// Own is the file of the wallet's rotation key, if that stands in for --key. It counts as kept in the wallet directory.
-	Own string
-
 	session    *Session
 	passphrase string               // the one that was given, or typed last
 	unsealed   map[string]unsealing // by the content of the file
@@ -39,7 +36,7 @@ func (ring *Keyring) Key(name string) (Signer, error) {
 	} else if err != nil {
 		return Signer{}, Usage(err)
 	}
-	return Signer{key, file, kept || name == ring.Own}, nil
+	return Signer{key, file, kept}, nil
 }
 
 // KeyPath returns the file of the key that a flag names.

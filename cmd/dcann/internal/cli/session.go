@@ -46,9 +46,7 @@ type Session struct {
 	Zone           ZoneFlags     // flags of some commands; the others have only the environment
 
 	Outbox       *wallet.Outbox // set once a writing command has opened it
-	Same         string         // identifies the command in Outbox
 	Yes          bool           // --yes
-	Unsigned     string         // --unsigned
 	Approved     holder.Effects // the effects that were shown last
 	AllowPrivate bool           // --allow-private
 

@@ -1,6 +1,7 @@
 package orgcmd
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,11 +22,11 @@ func NewOrgCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("org", "register an organisation: a vault provider, a company, an authority",
 		`An organisation registers itself and is pending until the registry's operator says that
 it is who it claims to be (dcann org accredit).`,
-		append(signing.Writing(newOrgCreateCommand(s), signing.WithUnsigned(s, newOrgUpdateCommand(s)), newOrgAccreditCommand(s), newOrgStatusCommand(s),
-			signing.WithUnsigned(s, recordcmd.NewEndCommand(s, &cobra.Command{
+		append(cli.Writing(newOrgCreateCommand(s), newOrgUpdateCommand(s), newOrgAccreditCommand(s), newOrgStatusCommand(s),
+			recordcmd.NewEndCommand(s, &cobra.Command{
 				Use: "deactivate --key FILE DID", Short: "end an organisation's record",
 				Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
-			}, wallet.Deactivate))),
+			}, false, wallet.Deactivate)),
 			newOrgShowCommand(s), newOrgListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"))...)
 }
 
@@ -148,7 +149,7 @@ https://DOMAIN` + WellKnownOrganisation + ` that has the identifier on a line.`,
 }
 
 func newOrgUpdateCommand(s *cli.Session) *cobra.Command {
-	var keyFile string
+	change := signing.NewChange(s)
 	var rotate []string
 	var ends orgKeyFlags
 	var org orgFlags
@@ -167,14 +168,12 @@ After --stolen, or --remove of a key that is not retired, its strands must be ac
 		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…
   dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
   dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
 	}
 	f := c.Flags()
-	f.StringVar(&keyFile, "key", "", signing.KeyHelp)
 	f.StringSliceVar(&rotate, "rotation", nil, "new "+signing.RotationHelp)
 	ends.add(f)
 	org.add(f)
-	c.RunE = func(c *cobra.Command, args []string) error {
+	return recordcmd.BindChange(c, &change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
 		changes := []string{"rotation", "replace", "retire", "stolen", "remove",
 			"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
 		if !slices.ContainsFunc(changes, f.Changed) {
@@ -198,11 +197,9 @@ After --stolen, or --remove of a key that is not retired, its strands must be ac
 			}
 			return signKeys{s, r, history.Keyring(), at.IssuedAt}.change(ends, org.signKeys)
 		}
-		if err = signing.ChangeAt(c.Context(), s, args[0], keyFile, registry.Organisation, edit); err == nil {
+		if err = change.Update(ctx, registry.Organisation, edit); err == nil && change.Unsigned == "" {
 			sayHowToConfirm(s, id, domain)
 		}
 		return err
-	}
-	cli.Required(c, "key")
-	return c
+	})
 }

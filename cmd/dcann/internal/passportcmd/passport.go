@@ -5,97 +5,41 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
-	"github.com/dcann/dcann/cmd/dcann/internal/signing"
-	"github.com/dcann/dcann/cmd/dcann/internal/strands"
-	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
-	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/registry/wallet"
 )
 
+// NewPassportCommand returns dcann passport.
 func NewPassportCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("passport", "own a data passport: make it, change it, get it back",
+	c := cli.Group("passport", "own a data passport: make it, change it, get it back",
 		`A passport is an identifier that you own by its rotation keys, strongest first. Any of
-them can change it; what a weaker one did, a stronger one can undo for 72 hours.
+them can change it. For 72 hours, a stronger key can undo what a weaker one did.
 
-Each change is shown in words before it is signed. If it takes anything away, a terminal is
-asked, and a script gets a warning.`,
-		append(signing.Writing(newPassportCreateCommand(s), signing.WithUnsigned(s, own(s, ownDID|ownKey, newPassportUpdateCommand(s))),
-			signing.WithUnsigned(s, own(s, ownDID|ownKey, newPassportRotateCommand(s))), signing.WithUnsigned(s, own(s, ownDID, newPassportRecoverCommand(s))),
-			// These two need the identifier, so that nobody ends a passport while trying out a command.
-			signing.WithUnsigned(s, own(s, ownKey, newPassportDeactivateCommand(s))), signing.WithUnsigned(s, own(s, ownKey, newPassportEraseCommand(s)))),
-			newPassportListCommand(s), own(s, ownDID, newPassportShowCommand(s)), own(s, ownDID, recordcmd.NewHistoryCommand(s, "passport")),
-			signing.WithYes(s, own(s, ownDID|ownKey, newPassportMoveCommand(s))), own(s, ownDID, recordcmd.NewCheckCommand(s, "passport")))...)
-}
-
-func newPassportCreateCommand(s *cli.Session) *cobra.Command {
-	var rotate, grant, auth []string
-	var keyFile, country string
-	var strand strands.Flags
-	c := &cobra.Command{
-		Use:   "create --rotation KEY[,KEY…]",
-		Short: "make a passport; prints its identifier",
-		Long: `Makes a passport and prints its identifier, alone, on standard output.
-
-The first rotation key is the strongest. Keep it apart, in a safe: it takes the passport
-back from whoever steals the key you use every day. Listed keys (--grant-key, --auth-key)
-sign permissions and log-ins; they cannot change the passport. A first strand can be
-given with it (--id, --provider, …: see dcann strand add).`,
-		Example: `  dcann passport create --rotation safe.pem,daily.pem --grant-key phone.pem
-  dcann passport create --rotation z6Mk…,daily.pem --key daily.pem
-  id=$(dcann passport create --rotation alice.pem)`,
-		Args: cli.Exactly(),
-	}
-	f := c.Flags()
-	f.StringSliceVar(&rotate, "rotation", nil, signing.RotationHelp)
-	f.StringSliceVar(&grant, "grant-key", nil, "keys that sign permissions: [ID=]FILE or [ID=]MULTIKEY")
-	f.StringSliceVar(&auth, "auth-key", nil, "keys that prove who asks: [ID=]FILE or [ID=]MULTIKEY")
-	f.StringVar(&keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
-	f.StringVar(&country, "country", "", "country of birth (default: that of the registry)")
-	strand.Add(c)
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		record := &registry.Record{Kind: registry.Passport}
-		if err := signing.AddKeys(s, record, registry.UseGrant, grant); err != nil {
-			return err
-		}
-		if err := signing.AddKeys(s, record, registry.UseAuth, auth); err != nil {
-			return err
-		}
-		var disclosures []registry.Disclosure
-		if strand.Given() {
-			d, err := strand.Disclosure()
-			if err != nil {
-				return err
-			}
-			disclosures = append(disclosures, d)
-		}
-		result, err := signing.Create(c.Context(), s, record, rotate, keyFile, country, disclosures)
-		if err != nil {
-			return err
-		}
-		s.Say("the passport exists; whoever holds its keys owns it")
-		return signing.ShowResult(s, result, string(result.ID))
-	}
-	cli.Required(c, "rotation")
+Each change is shown in words before it is signed. If it removes anything, the command prompts
+at a terminal, and prints a warning elsewhere.`,
+		newListCommand(s), newShowCommand(s), newMoveCommand(s),
+		recordcmd.OptionalDID(recordcmd.NewHistoryCommand(s, "passport")),
+		recordcmd.OptionalDID(recordcmd.NewCheckCommand(s, "passport")))
+	c.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newRotateCommand(s), newRecoverCommand(s),
+		newDeactivateCommand(s), newEraseCommand(s))...)
 	return c
 }
 
-func newPassportShowCommand(s *cli.Session) *cobra.Command {
-	var keyFile string
-	c := &cobra.Command{
-		Use:   "show [--key FILE] DID",
-		Short: "show a passport as the registry has it",
-		Long: `Shows a record: its keys, the strands that anyone may see and where they lead. Its holder
-also sees her granted strands; dcann resolve shows only what others see.
-A deactivated or erased one is shown as what is left of it.`,
-		Example: `  dcann passport show did:dcann:xz:b…
-  dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
-		RunE: func(c *cobra.Command, args []string) error {
-			return withRecord(c.Context(), s, args[0], "", func(reg *client.Client, r wire.Record) error {
-				return showPassport(c.Context(), s, reg, r, keyFile)
-			})
-		},
-	}
-	c.Flags().StringVar(&keyFile, "key", "", signing.SeeingKeyHelp)
-	return c
+func newDeactivateCommand(s *cli.Session) *cobra.Command {
+	return recordcmd.NewEndCommand(s, &cobra.Command{
+		Use:   "deactivate --key FILE DID",
+		Short: "end a passport; for 72 hours a stronger key can bring it back",
+		Long: `Ends a passport: it leads nowhere any more and is answered as deactivated. A stronger
+rotation key can undo it for 72 hours; after them it is final and can be erased.`,
+		Example: `  dcann passport deactivate --key alice.pem did:dcann:xz:b…`,
+	}, true, wallet.Deactivate)
+}
+
+func newEraseCommand(s *cli.Session) *cobra.Command {
+	return recordcmd.NewEndCommand(s, &cobra.Command{
+		Use:   "erase --key FILE DID",
+		Short: "remove what a registry holds of a deactivated passport, for ever",
+		Long: `Removes the operations and strands of a passport that was deactivated more than 72 hours
+ago. That there was one, and its last operation's name, stay. Nothing brings it back.`,
+		Example: `  dcann passport erase --key alice.pem did:dcann:xz:b…`,
+	}, true, wallet.Erase)
 }

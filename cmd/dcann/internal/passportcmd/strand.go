@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holdercmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/internal/holder"
@@ -20,15 +21,14 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
+// NewStrandCommand returns dcann strand with add, remove and list. The root command adds the others.
 func NewStrandCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("strand", "say where your data lives, and confirm it as a vault",
 		`A strand is one stream of a person's data in one vault: "my purchases are with this
 provider, under this path". The holder adds and removes it; the provider accepts or
-withdraws. Anyone is led to the vault once both have spoken. If the provider runs a gate,
+withdraws. It leads to the vault once both have signed. If the provider runs a gate,
 dcann vault add does all that in one command.`,
-		append(signing.Writing(signing.WithYes(s, own(s, ownDID|ownKey, newStrandAddCommand(s))),
-			signing.WithYes(s, own(s, ownDID|ownKey, newStrandRemoveCommand(s)))),
-			own(s, ownDID, newStrandListCommand(s)))...)
+		append(cli.Writing(newStrandAddCommand(s), newStrandRemoveCommand(s)), newStrandListCommand(s))...)
 }
 
 // strandResult is the result of strand add and strand remove.
@@ -38,9 +38,13 @@ type strandResult struct {
 	Disclosure string          `json:"disclosure,omitzero"`
 }
 
+type strandAddOptions struct {
+	change signing.Change
+	strand strands.Flags
+}
+
 func newStrandAddCommand(s *cli.Session) *cobra.Command {
-	var keyFile string
-	var strand strands.Flags
+	opts := &strandAddOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "add --key FILE --id NAME --provider DID --path PATH DID",
 		Short: "add a strand to a passport; prints its digest",
@@ -51,58 +55,61 @@ since nothing proves that a registry gives all of them back. A public one needs 
 of data.`,
 		Example: `  dcann strand add --key alice.pem --id purchases --provider did:dcann:xz:b… \
       --path s/8f3c --visibility public --class PurchasesAndSpendingHabit did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
 	}
-	c.Flags().StringVar(&keyFile, "key", "", signing.KeyHelp)
-	strand.Add(c)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		disclosure, err := strand.Disclosure()
-		if err != nil {
-			return err
-		}
-		add := func(ctx context.Context, at signing.Context, _ *registry.Replay, d *wallet.Draft) error {
-			if err := signing.CheckProvider(ctx, s, at, disclosure.Strand.Provider); err != nil {
-				return err
-			}
-			placer := holder.Placer{Inventory: at.Inventory, Client: at.Client, Key: at.Key, Say: s.Say}
-			if s.Yes || s.Interactive() {
-				placer.Ask = func(lines []string, question string) (bool, error) { return signing.Confirm(ctx, s, lines, question) }
-			}
-			return placer.Add(ctx, d, disclosure)
-		}
-		sent, result, err := placeStrands(c.Context(), s, args[0], keyFile, add)
-		if err != nil {
-			return err
-		}
-		op, err := registry.ParseOperation([]byte(sent.Object)) // may be an earlier one, with another salt
-		if err != nil {
-			return err
-		}
-		disclosure = op.Disclosures[0]
-		s.Say("added; now the provider accepts it: dcann strand accept --key FILE --provider %s --strand=%s %s",
-			strand.Provider, disclosure.Digest, args[0])
-		v := strandResult{result, disclosure.Digest, disclosure.Text}
-		return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Digest) })
-	}
-	cli.Required(c, "key")
-	return c
+	opts.strand.Add(c)
+	form := recordcmd.Form{OwnDID: true, OwnKey: true}
+	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runStrandAdd(ctx, opts) })
 }
 
-// placeStrands submits an update of a passport in which edit has added or removed a strand.
-func placeStrands(ctx context.Context, s *cli.Session, arg, keyFile string,
-	edit func(context.Context, signing.Context, *registry.Replay, *wallet.Draft) error) (wallet.Letter, client.Result, error) {
-	return signing.Operate(ctx, s, arg, keyFile, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
+	s := opts.change.Session
+	disclosure, err := opts.strand.Disclosure()
+	if err != nil {
+		return err
+	}
+	sent, result, err := editStrands(ctx, &opts.change, func(ctx context.Context, at signing.Context, d *wallet.Draft) error {
+		if err := signing.CheckProvider(ctx, s, at, disclosure.Strand.Provider); err != nil {
+			return err
+		}
+		placer := holder.Placer{Inventory: at.Inventory, Client: at.Client, Key: at.Key, Say: s.Say}
+		if opts.change.Attended() {
+			placer.Ask = func(lines []string, question string) (bool, error) { return opts.change.Confirm(ctx, lines, question) }
+		}
+		return placer.Add(ctx, d, disclosure)
+	})
+	if err != nil {
+		return err
+	}
+	op, err := registry.ParseOperation([]byte(sent.Object)) // may come from the outbox, with another salt
+	if err != nil {
+		return err
+	}
+	added := op.Disclosures[0]
+	s.Say("added; now the provider accepts it: dcann strand accept --key FILE --provider %s --strand=%s %s",
+		opts.strand.Provider, added.Digest, opts.change.Record)
+	v := strandResult{result, added.Digest, added.Text}
+	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Digest) })
+}
+
+// editStrands submits an update of a passport in which edit has added or removed a strand.
+func editStrands(ctx context.Context, change *signing.Change,
+	edit func(context.Context, signing.Context, *wallet.Draft) error) (wallet.Letter, client.Result, error) {
+	return change.Submit(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
 		if err := signing.Expect(history, registry.Passport); err != nil {
 			return nil, err
 		}
 		d := wallet.Update(history)
-		return d, cli.ConfigError(edit(ctx, at, history, d))
+		return d, cli.ConfigError(edit(ctx, at, d))
 	})
 }
 
+type strandRemoveOptions struct {
+	change signing.Change
+	which  strands.Which
+}
+
 func newStrandRemoveCommand(s *cli.Session) *cobra.Command {
-	var keyFile string
-	var which strands.Which
+	opts := &strandRemoveOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "remove --key FILE (--id NAME | --strand DIGEST) DID",
 		Short: "remove a strand from a passport",
@@ -111,42 +118,42 @@ your other devices too: see dcann strand list. For the passport of dcann wallet 
 revokes the strand's grants, if the vault answers. The files stay in the vault: dcann vault rm
 deletes them too.`,
 		Example: `  dcann strand remove --key alice.pem --id purchases did:dcann:xz:b…`,
-		Args:    cli.Exactly("DID"),
 	}
-	c.Flags().StringVar(&keyFile, "key", "", signing.KeyHelp)
-	which.Add(c.Flags())
+	opts.which.Add(c.Flags())
 	holdercmd.HolderFlags(s, c, false)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := which.Check(); err != nil {
-			return err
-		}
-		if !signing.Asks(s) {
-			holdercmd.RevokeStrand(c.Context(), s, args[0], which)
-		}
-		remove := func(ctx context.Context, at signing.Context, _ *registry.Replay, d *wallet.Draft) error {
-			digest, err := digestOf(ctx, at, which)
-			if err == nil {
-				err = d.RemoveStrand(at.Key, digest)
-			}
-			if err != nil || !signing.Asks(s) {
-				return err
-			}
-			// A revocation is final, so the question comes first. A key that the registry will refuse is not asked.
-			if err = signing.Preview(ctx, s, at, d); err == nil && s.Approved != nil {
-				holdercmd.RevokeStrand(ctx, s, args[0], which)
-			}
-			return err
-		}
-		sent, result, err := placeStrands(c.Context(), s, args[0], keyFile, remove)
-		if err != nil {
-			return err
-		}
-		s.Say("removed: the registry forgets it once the change can no longer be undone")
-		v := strandResult{result, sent.Strand, ""}
-		return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Op) })
+	form := recordcmd.Form{OwnDID: true, OwnKey: true}
+	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runStrandRemove(ctx, opts) })
+}
+
+func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
+	s, change := opts.change.Session, &opts.change
+	if err := opts.which.Check(); err != nil {
+		return err
 	}
-	cli.Required(c, "key")
-	return c
+	revokeGrants := func() { holdercmd.RevokeStrand(ctx, s, change.Record, opts.which) }
+	if !change.Asks() {
+		revokeGrants()
+	}
+	sent, result, err := editStrands(ctx, change, func(ctx context.Context, at signing.Context, d *wallet.Draft) error {
+		digest, err := digestOf(ctx, at, opts.which)
+		if err == nil {
+			err = d.RemoveStrand(at.Key, digest)
+		}
+		if err != nil || !change.Asks() {
+			return err
+		}
+		// A revocation is final, so the prompt comes first. Preview approves nothing for a key that is not entitled.
+		if err = change.Preview(ctx, at, d); err == nil && change.Approved() {
+			revokeGrants()
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	s.Say("removed: the registry forgets it once the change can no longer be undone")
+	v := strandResult{result, sent.Strand, ""}
+	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Op) })
 }
 
 // digestOf returns the digest of a strand in force. It asks the registry for a granted one that this device does not know.

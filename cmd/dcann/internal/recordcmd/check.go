@@ -68,7 +68,11 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 	f.DurationVar(&k.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
 	s.Zone.Add(f)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if k.id, err = cli.ParseID(args[0]); err != nil {
+		record, err := Record(s, args)
+		if err != nil {
+			return err
+		}
+		if k.id, err = cli.ParseID(record); err != nil {
 			return err
 		}
 		if s.Wallet == "" {

@@ -35,7 +35,11 @@ are verified on this machine.`,
 		Example: fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
 		Args:    cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := cli.ParseID(args[0])
+			record, err := Record(s, args)
+			if err != nil {
+				return err
+			}
+			id, err := cli.ParseID(record)
 			if err != nil {
 				return err
 			}

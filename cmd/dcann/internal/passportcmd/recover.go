@@ -10,16 +10,22 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func newPassportRecoverCommand(s *cli.Session) *cobra.Command {
-	var keyFile, undo string
-	var rotate, remove, grant, auth []string
+type recoverOptions struct {
+	change   signing.Change
+	undo     string
+	rotation []string
+	keys     listedKeys
+}
+
+func newRecoverCommand(s *cli.Session) *cobra.Command {
+	opts := &recoverOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
 		Short: "undo what weaker keys did in the last 72 hours",
@@ -37,35 +43,28 @@ signed stop. The command says which listed keys stay.`,
 		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem did:dcann:xz:b…
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem --remove grant-1 did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
-		RunE: func(c *cobra.Command, args []string) error {
-			listed := signing.KeyEdit{Remove: remove, Add: []signing.Addition{{Use: registry.UseGrant, Args: grant}, {Use: registry.UseAuth, Args: auth}}}
-			return takeBack(c.Context(), s, args[0], keyFile, registry.OpID(undo), rotate, listed)
-		},
 	}
 	f := c.Flags()
-	f.StringVar(&keyFile, "key", "", signing.KeyHelp+", stronger than the signers of what is undone")
-	f.StringVar(&undo, "undo", "", "the first operation to take off (see dcann passport history)")
-	f.StringSliceVar(&rotate, "rotation", nil, "new "+signing.RotationHelp+" (default: as before)")
-	f.StringSliceVar(&remove, "remove", nil, "ids of listed keys to take off the record that comes back")
-	f.StringSliceVar(&grant, "grant-key", nil, "keys to list for signing permissions: [ID=]FILE or [ID=]MULTIKEY")
-	f.StringSliceVar(&auth, "auth-key", nil, "keys to list for proving who asks: [ID=]FILE or [ID=]MULTIKEY")
-	cli.Required(c, "key")
-	return c
+	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")
+	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp+" (default: as before)")
+	opts.keys.addEditFlags(f)
+	form := recordcmd.Form{OwnDID: true, Unsigned: true, KeyHelp: ", stronger than the signers of what is undone"}
+	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
 }
 
-func takeBack(ctx context.Context, session *cli.Session, arg, keyFile string, undo registry.OpID, rotate []string, listed signing.KeyEdit) error {
-	keys, _, err := session.Keyring().Rotation(rotate)
+func runRecover(ctx context.Context, opts *recoverOptions) error {
+	s, undo := opts.change.Session, registry.OpID(opts.undo)
+	rotation, _, err := s.Keyring().Rotation(opts.rotation)
 	if err != nil {
 		return err
 	}
-	next := func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
-		able, err := undoable(session, at)
+	return opts.change.Apply(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+		able, err := undoable(&opts.change, at)
 		if err != nil {
 			return nil, err
 		}
-		unnamed := func(s registry.Standing) bool { return at.Inventory.Did(s.Seq).Unnamed() }
-		if slices.ContainsFunc(able, unnamed) && session.Unsigned == "" {
+		unnamed := func(op registry.Standing) bool { return at.Inventory.Did(op.Seq).Unnamed() }
+		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
 			_ = at.Inventory.Fetch(ctx, at.Client, at.Key) // only for names; it fails if a thief has removed the key
 		}
 		if undo == "" {
@@ -77,31 +76,26 @@ func takeBack(ctx context.Context, session *cli.Session, arg, keyFile string, un
 		if err != nil {
 			return nil, cli.Usage(err)
 		}
-		if keys != nil {
-			d.Record.Rotation = keys
+		if rotation != nil {
+			d.Record.Rotation = rotation
 		}
 		before := slices.Clone(d.Record.Keys)
-		if err := signing.EditKeys(session, d.Record, listed); err != nil {
+		if err := signing.EditKeys(s, d.Record, opts.keys.edit()); err != nil {
 			return nil, cli.ConfigError(err)
 		}
-		explainRecovery(session, at.Inventory, d)
-		sayWhichStay(session, before, d.Record)
+		explainRecovery(s, at.Inventory, d)
+		sayWhichStay(s, before, d.Record)
 		return d, nil
-	}
-	_, result, err := signing.Operate(ctx, session, arg, keyFile, next)
-	if err != nil {
-		return err
-	}
-	return signing.ShowChanged(session, result)
+	})
 }
 
-// undoable returns the operations that the signer can undo now. With --unsigned, that may be any key.
-func undoable(s *cli.Session, at signing.Context) ([]registry.Standing, error) {
-	history := at.Inventory.History
-	if s.Unsigned != "" {
-		return history.Lineage().Undoable(registry.MillisOf(s.Now()), history.Window()), nil
+// undoable returns the operations that the signer can undo now. With --unsigned, the signer may be any key.
+func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, error) {
+	history, now := at.Inventory.History, change.Session.Now()
+	if change.Unsigned != "" {
+		return history.Lineage().Undoable(registry.MillisOf(now), history.Window()), nil
 	}
-	return wallet.Undoable(history, at.Key, s.Now())
+	return wallet.Undoable(history, at.Key, now)
 }
 
 // onlyUndoable returns the only one of the operations that can be undone. If there are several, the user must choose.
@@ -121,25 +115,6 @@ func onlyUndoable(inv *holder.Inventory, able []registry.Standing) (registry.OpI
 	}
 	return "", cli.Usagef("several operations can be undone; choose the first that is wrong with --undo, it takes off those "+
 		"after it too. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
-}
-
-// sayWhichStay names the keys of before that r still lists, and that may still sign.
-func sayWhichStay(s *cli.Session, before []registry.Key, r *registry.Record) {
-	var ids []string
-	for _, k := range r.Keys {
-		if k.Retired == nil && slices.ContainsFunc(before, func(b registry.Key) bool { return b.Key == k.Key }) {
-			ids = append(ids, k.ID+" ("+render.Uses(k.Use)+")")
-		}
-	}
-	if ids == nil {
-		return
-	}
-	command := "dcann passport update"
-	if r.Kind == registry.Organisation {
-		command = "dcann org update"
-	}
-	s.Say("these keys stay listed: %s. If a lost device or a thief has one, take it off: %s --remove ID",
-		strings.Join(ids, ", "), command)
 }
 
 // explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the

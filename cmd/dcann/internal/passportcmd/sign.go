@@ -14,12 +14,17 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
-	"github.com/dcann/dcann/registry/jws"
 )
 
+type signOptions struct {
+	prompt             signing.Prompt
+	file, keyFile, out string
+	sendIn             time.Duration
+}
+
+// NewSignCommand returns dcann sign.
 func NewSignCommand(s *cli.Session) *cobra.Command {
-	var keyFile, out string
-	var later time.Duration
+	opts := &signOptions{prompt: signing.Prompt{Session: s}}
 	c := &cobra.Command{
 		Use:   "sign --key FILE [--out FILE] UNSIGNED",
 		Short: "sign a prepared change with a key in a safe, without a network",
@@ -33,54 +38,63 @@ If you need longer for the way, say how long with --send-in. This machine's cloc
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
 		Args: cli.Exactly("UNSIGNED"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.file = args[0]
+			return runSign(c.Context(), opts)
+		},
 	}
-	c.Flags().StringVar(&keyFile, "key", "", signing.KeyHelp)
-	c.Flags().StringVar(&out, "out", "", "new `file` for the signed operation (default: standard output)")
-	c.Flags().DurationVar(&later, "send-in", 0, "how long it takes until you can send it")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if later < 0 {
-			return cli.Usagef("--send-in is %v: expected 0 or more", later)
-		}
-		if err := cli.CheckNewFile(out); err != nil {
-			return cli.Usagef("--out: %w", err)
-		}
-		text, err := cli.ReadText(args[0], holder.MaxUnsigned)
-		if err != nil {
-			return err
-		}
-		u, err := holder.ParseUnsigned(args[0], text)
-		if err != nil {
-			return cli.ConfigError(err)
-		}
-		key, err := s.Keyring().Key(keyFile)
-		if err != nil {
-			return err
-		}
-		return signOffline(c.Context(), s, u, key.PrivateKey, later, out)
-	}
+	f := c.Flags()
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp)
+	f.StringVar(&opts.out, "out", "", "new `file` for the signed operation (default: standard output)")
+	f.DurationVar(&opts.sendIn, "send-in", 0, "how long it takes until you can send it")
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask at a terminal; without one, nothing is asked")
 	cli.Required(c, "key")
-	return signing.WithYes(s, c)
+	return c
 }
 
-func signOffline(ctx context.Context, s *cli.Session, u holder.Unsigned, key jws.PrivateKey, later time.Duration, out string) error {
-	if _, err := u.Sign(key, s.Now().Add(later)); err != nil { // before she is asked
+func runSign(ctx context.Context, opts *signOptions) error {
+	s := opts.prompt.Session
+	if opts.sendIn < 0 {
+		return cli.Usagef("--send-in is %v: expected 0 or more", opts.sendIn)
+	}
+	if err := cli.CheckNewFile(opts.out); err != nil {
+		return cli.Usagef("--out: %w", err)
+	}
+	text, err := cli.ReadText(opts.file, holder.MaxUnsigned)
+	if err != nil {
+		return err
+	}
+	u, err := holder.ParseUnsigned(opts.file, text)
+	if err != nil {
+		return cli.ConfigError(err)
+	}
+	key, err := s.Keyring().Key(opts.keyFile)
+	if err != nil {
+		return err
+	}
+	if _, err := u.Sign(key.PrivateKey, s.Now().Add(opts.sendIn)); err != nil { // a wrong key fails without a prompt
 		return err
 	}
 	s.Say("%s, operation %d (%s)", u.Draft.ID, u.Draft.Seq, u.Draft.Act)
 	effects := u.Inventory.Would(u.Draft.Content)
-	if err := signing.Approve(ctx, s, effects); err != nil {
+	if err := opts.prompt.Approve(ctx, effects); err != nil {
 		return err
 	}
-	if !effects.Loses() { // the file comes from a machine that is trusted less, so even a new key needs her yes
-		if err := signing.Agree(ctx, s, "Do you want that?"); err != nil {
+	if !effects.Loses() { // the file comes from a less trusted machine, so an added key needs confirmation too
+		if err := opts.prompt.Agree(ctx); err != nil {
 			return err
 		}
 	}
-	op, err := u.Sign(key, s.Now().Add(later))
+	op, err := u.Sign(key.PrivateKey, s.Now().Add(opts.sendIn)) // again, with the time after the prompt
 	if err != nil {
 		return err
 	}
-	from, until := sendingTime(op, u.Policy)
+	return writeSigned(s, op, u.Policy, opts.out)
+}
+
+// writeSigned writes an operation to the file out, or to standard output, and says when to send it.
+func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy, out string) error {
+	from, until := sendingTime(op, policy)
 	v := struct {
 		ID        registry.ID   `json:"id"`
 		Op        registry.OpID `json:"op"`

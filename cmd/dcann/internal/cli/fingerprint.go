@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// Fingerprint returns a hash of the running command, its arguments and its own flags. A key file counts by its
+// public key, so the hash changes if the file holds another key. Outboxes store the hash: it must not change between
+// releases.
+func Fingerprint(s *Session) string {
+	c, h := s.Command, sha256.New()
+	fmt.Fprintf(h, "%s %q\n", c.CommandPath(), c.Flags().Args())
+	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if !f.Changed || f.Name == "yes" {
+			return
+		}
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = slices.Clone(list.GetSlice())
+		}
+		for i, value := range values {
+			if f.Name == "rotation" || strings.HasSuffix(f.Name, "key") {
+				values[i] = keyNamed(s, value)
+			}
+		}
+		fmt.Fprintf(h, "%s %q\n", f.Name, values)
+	})
+	return fmt.Sprintf("%x", h.Sum(nil)[:16])
+}
+
+// keyNamed returns value, [ID=]FILE, with the public key in place of the file's name. If FILE is a pipe or
+// holds no key, it returns value unchanged.
+func keyNamed(s *Session, value string) string {
+	id, file, named := strings.Cut(value, "=")
+	if !named {
+		id, file = "", value
+	}
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return value // a pipe cannot be read twice
+	}
+	public, _, err := s.Keyring().PublicKey(file)
+	if err != nil {
+		return value
+	}
+	return id + "=" + string(public)
+}

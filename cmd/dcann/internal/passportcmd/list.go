@@ -1,0 +1,64 @@
+package passportcmd
+
+import (
+	"cmp"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+)
+
+func newListCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "list the passports that your wallet directory knows",
+		Long: `Lists the passports that this wallet directory has made, changed or checked, as it last saw
+them. It asks no registry, which would learn that they belong together. KEYS names the rotation
+keys that are in the wallet directory. A star marks the passport of dcann wallet init.`,
+		Example: `  dcann passport list`,
+		Args:    cli.Exactly(),
+		RunE:    func(*cobra.Command, []string) error { return runList(s) },
+	}
+}
+
+func runList(s *cli.Session) error {
+	if s.Wallet == "" {
+		return cli.ErrNoWallet
+	}
+	list, damage := holder.Passports(s.Wallet)
+	for _, p := range list {
+		p.Registry = outbound.Redact(p.Registry)
+	}
+	if len(list) == 0 && damage == nil {
+		s.Say("the wallet directory %s knows no passport: see dcann wallet init, or dcann wallet recover", s.Wallet)
+	}
+	return cmp.Or(s.Show(list, func(w io.Writer) { writePassports(w, list) }), damage)
+}
+
+func writePassports(w io.Writer, list []*holder.Passport) {
+	rows := [][]string{{"PASSPORT", "STATUS", "CHANGED", "KEYS", "STRANDS", "REGISTRY"}}
+	for _, p := range list {
+		id, changed := string(p.ID), ""
+		if p.Own {
+			id += " *"
+		}
+		if p.Changed != 0 {
+			changed = p.Changed.Millis().Time().UTC().Format(time.DateOnly)
+		}
+		row := []string{id, string(p.Status) + render.After(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
+			strings.Join(p.Strands, ","), outbound.Redact(p.Registry)}
+		for i := range row {
+			row[i] = cmp.Or(row[i], "-")
+		}
+		rows = append(rows, row)
+	}
+	if len(list) > 0 {
+		cli.PrintTable(w, rows)
+	}
+}

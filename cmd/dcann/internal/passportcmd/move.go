@@ -1,0 +1,168 @@
+package passportcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
+	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+type moveOptions struct {
+	change         signing.Change
+	to, toRegistry string
+	wait           time.Duration
+	discreet       bool
+}
+
+func newMoveCommand(s *cli.Session) *cobra.Command {
+	opts := &moveOptions{change: signing.NewChange(s)}
+	c := &cobra.Command{
+		Use:   "move --key FILE --to COUNTRY DID",
+		Short: "move a passport to the registry of another country",
+		Long: `Moves a passport, which keeps its identifier, its history and its strands. --registry is the
+registry that it leaves. There are four steps:
+
+  1. You sign a transfer. For 72 hours the passport resolves as before, and cannot be changed.
+     A key that is stronger than --key can undo it (dcann passport recover).
+  2. The old registry closes the passport. It does not resolve until step 3, so do not be late.
+  3. This command brings the proof of that to the new registry, with all granted strands, also
+     those of your other devices. What their providers have accepted stays accepted, unless they
+     declare a theft. The new log shows how many strands that are: see --discreet.
+  4. It shows the old registry that the passport has arrived. That one purges it 30 days later.
+
+Type the same command again at any time: it goes on with the next step. While step 1 lasts, the
+exit code is 3. A passport can move four times.`,
+		Example: `  dcann passport move --key alice.pem --to de did:dcann:fr:b…
+  dcann passport move --key alice.pem --to de --wait 73h did:dcann:fr:b…`,
+	}
+	f := c.Flags()
+	f.StringVar(&opts.to, "to", "", "the country to move to: two letters")
+	f.StringVar(&opts.toRegistry, "to-registry", "",
+		"base URL of its registry (default: as the old registry has it from the root zone)")
+	f.DurationVar(&opts.wait, "wait", time.Minute, "wait for step 2 if it is at most so far away")
+	f.BoolVar(&opts.discreet, "discreet", false,
+		"granted strands leave no trace in the new log; their providers must accept them again")
+	s.Zone.Add(f)
+	recordcmd.BindChange(c, &opts.change, recordcmd.Form{OwnDID: true, OwnKey: true}, func(ctx context.Context) error {
+		err := runMove(ctx, opts)
+		if err != nil && ctx.Err() != nil {
+			err = registry.Errorf(registry.Unavailable, "interrupted")
+		}
+		if errors.Is(err, registry.Unavailable) {
+			err = fmt.Errorf("%w: type the same command again to go on", err)
+		}
+		return err
+	})
+	cli.Required(c, "to")
+	return c
+}
+
+func runMove(ctx context.Context, opts *moveOptions) (err error) {
+	s := opts.change.Session
+	m := wallet.Move{Wait: opts.wait, Overdue: s.Timeout, Discreet: opts.discreet}
+	if m.To, err = input.Country(opts.to); err != nil {
+		return cli.Usagef("--to: %w", err)
+	}
+	if m.ID, err = cli.ParseID(opts.change.Record); err != nil {
+		return err
+	}
+	key, err := opts.change.Key()
+	if err != nil {
+		return err
+	}
+	m.Key = key.PrivateKey
+	m.Transfer = func(ctx context.Context) error { return transfer(ctx, &opts.change, m.To) }
+	if m.Donor, err = s.Network().ClientThatReads(wire.Linearizable); err != nil {
+		return err
+	}
+	defer m.Donor.Close()
+	from, err := m.Donor.Registry(ctx)
+	if err != nil {
+		return err
+	}
+	if from.Country == m.To {
+		return cli.Usagef("--registry is that of country %s, and so is --to: expected the registry that the passport leaves", m.To)
+	}
+	if m.Recipient, err = findRecipient(ctx, s, m.Donor, m.To, opts.toRegistry); err != nil {
+		return err
+	}
+	defer m.Recipient.Close()
+	if err := checkRecipient(ctx, m.Recipient, m.To); err != nil {
+		return err
+	}
+	result, err := signing.Wallet(s).Move(ctx, m)
+	if err != nil {
+		return err
+	}
+	home := m.Recipient.Base()
+	if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == m.ID {
+		o.Registry = home
+		if err := o.Write(s.Wallet); err != nil {
+			return err
+		}
+	}
+	s.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country, home)
+	v := map[string]any{"id": m.ID, "country": m.To, "registry": home, "arrival": result.Op}
+	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", home) })
+}
+
+// findRecipient returns a client of the new country: at url if that is given, or else where the donor refers to.
+func findRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to registry.Country,
+	url string) (*client.Client, error) {
+	// The root zone may have suspended the country before the nodes know it.
+	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, cli.ErrNoZone) {
+		return nil, err
+	}
+	if url != "" {
+		return s.Network().ClientAt(url, "--to-registry",
+			client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
+	}
+	// The donor answers any identifier of that country with a referral.
+	_, err := donor.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
+	if next := donor.Follow(err); next != nil {
+		return next, nil
+	}
+	if err == nil || errors.Is(err, registry.Misdirected) {
+		err = registry.Errorf(registry.Forbidden,
+			"%s knows no active country %s: it follows no root zone, or the zone has none", donor.Base(), to)
+	}
+	return nil, err
+}
+
+// checkRecipient makes sure that the new registry takes passports. After step 2 there is no way back.
+func checkRecipient(ctx context.Context, recipient *client.Client, to registry.Country) error {
+	who, err := recipient.Registry(ctx)
+	switch {
+	case err != nil:
+		return err
+	case who.Country != to:
+		return cli.Usagef("%s is the registry of country %s: expected that of %s", recipient.Base(), who.Country, to)
+	case !who.Federated:
+		return registry.Errorf(registry.Forbidden, "the registry of country %s takes no passports now: "+
+			"it is not an active member of a root zone, or has to be upgraded", to)
+	}
+	return nil
+}
+
+// transfer submits step 1. It closes the outbox, because the later steps may take days.
+func transfer(ctx context.Context, change *signing.Change, to registry.Country) error {
+	_, _, err := change.Submit(ctx, func(_ context.Context, _ signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+		return wallet.Transfer(history, to), signing.Expect(history, registry.Passport)
+	})
+	signing.CloseOutbox(change.Session, err == nil)
+	return err
+}

@@ -1,0 +1,158 @@
+package signing
+
+import (
+	"context"
+	"reflect"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Change holds the options of a command that adds an operation to an existing record.
+type Change struct {
+	Prompt
+	Record   string // the identifier, as typed
+	KeyFile  string // --key
+	OwnKey   bool   // KeyFile is the wallet's rotation key, so its outbox is in the wallet directory
+	Unsigned string // --unsigned: the file that gets the operation, instead of the registry
+}
+
+// NewChange returns a Change for flags to fill.
+func NewChange(s *cli.Session) Change { return Change{Prompt: Prompt{Session: s}} }
+
+// Next drafts the operation that follows a verified history. It is called again if the record changes meanwhile.
+type Next func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)
+
+// Key reads the key that signs the change.
+func (c *Change) Key() (cli.Signer, error) {
+	key, err := c.Session.Keyring().Key(c.KeyFile)
+	key.Kept = key.Kept || c.OwnKey
+	return key, err
+}
+
+// Apply submits the operation that next drafts, and prints its name. With Unsigned, it writes that file instead.
+func (c *Change) Apply(ctx context.Context, next Next) error {
+	if c.Unsigned != "" {
+		return c.writeUnsigned(ctx, next)
+	}
+	_, result, err := c.Submit(ctx, next)
+	if err != nil {
+		return err
+	}
+	return ShowChanged(c.Session, result)
+}
+
+// Update is Apply for an update. edit changes a copy of the record in force, which must be of this kind.
+func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
+	edit func(Context, *registry.Replay, *registry.Record) error) error {
+	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
+		if err := Expect(history, kind); err != nil {
+			return nil, err
+		}
+		d := wallet.Update(history)
+		if err := edit(at, history, d.Record); err != nil {
+			return nil, cli.ConfigError(err)
+		}
+		if history.Lineage().Status == registry.Active && reflect.DeepEqual(d.Record, history.InForce()) {
+			c.Session.Say("WARNING: this update changes nothing in %s. It still counts towards the quotas", d.ID)
+		}
+		return d, nil
+	})
+}
+
+// Submit previews, signs and sends the operation that next drafts. The caller prints the result.
+func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.Result, error) {
+	id, err := cli.ParseID(c.Record)
+	if err != nil {
+		return wallet.Letter{}, client.Result{}, err
+	}
+	key, err := c.Key()
+	if err != nil {
+		return wallet.Letter{}, client.Result{}, err
+	}
+	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
+		history, err := Wallet(c.Session).History(ctx, at.Client, id)
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		at.Inventory = Inventory(ctx, c.Session, at.Client, history)
+		d, err := next(ctx, at, history)
+		if err != nil {
+			return wallet.Letter{}, err
+		}
+		l, err := at.Sign(d) // before the preview, so that a malformed draft fails without a prompt
+		if err != nil {
+			return l, err
+		}
+		return l, c.Preview(ctx, at, d)
+	}
+	return Write(ctx, c.Session, Submission{Key: key, About: id, Sign: sign})
+}
+
+// Preview passes the effects of a draft to Approve. It skips a draft that the key is not entitled to sign, because
+// the registry will refuse it.
+func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error {
+	record := at.Inventory.History.InForce()
+	if d.Act != registry.Recover && !record.Entitled(at.Key.Public().Multikey()) {
+		return nil
+	}
+	e := at.Inventory.Would(d.Content, d.Disclosures...)
+	if record.Kind == registry.Passport && (e.Unnamed() || d.Record == nil) && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
+		e = at.Inventory.Would(d.Content)
+	}
+	return c.Approve(ctx, e)
+}
+
+// writeUnsigned writes the operation that next drafts to a file for dcann sign, and sends nothing.
+func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
+	s := c.Session
+	id, err := cli.ParseID(c.Record)
+	if err != nil {
+		return err
+	}
+	node, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer node.Close()
+	history, err := Wallet(s).History(ctx, node, id)
+	if err != nil {
+		return err
+	}
+	at := Context{Client: node, IssuedAt: s.Clock(), Inventory: Inventory(ctx, s, node, history)}
+	if at.Key, err = jws.GenerateKey(jws.Ed25519); err != nil { // a placeholder: dcann sign replaces its signature
+		return err
+	}
+	if err := FetchGranted(ctx, s, node, at.Inventory, ""); err != nil {
+		return err
+	}
+	d, err := next(ctx, at, history)
+	if err != nil {
+		return err
+	}
+	draft, err := at.Sign(d)
+	if err != nil {
+		return err
+	}
+	for _, text := range at.Inventory.Would(d.Content).Texts() {
+		s.Say("to be signed: %s", text)
+	}
+	if err := holder.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
+		return err
+	}
+	return s.Did(map[string]string{"file": c.Unsigned},
+		"nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.txt %s", c.Unsigned)
+}
+
+// Expect returns a usage error if the record is of another kind.
+func Expect(history *registry.Replay, kind registry.RecordKind) error {
+	if l := history.Lineage(); l.Kind != kind {
+		return cli.Usagef("%s is of kind %s: expected %s", l.ID, l.Kind, kind)
+	}
+	return nil
+}
