@@ -91,7 +91,7 @@ func procedurePolicy(t *testing.T) {
 	if out := g.run("dcann policy show"); !strings.Contains(out, made) {
 		t.Errorf("the next policy does not name the key %s:\n%s", made, out)
 	}
-	g.run("dcann cluster policy")
+	g.run("dcann policy submit")
 	says := g.next("curl")
 	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.do(says), made) })
 	g.end()
@@ -111,7 +111,7 @@ func procedurePolicy(t *testing.T) {
 func procedureCheckpointKey(t *testing.T) {
 	d := found(t)
 	g := d.open("Changing the checkpoint key")
-	for _, step := range []string{"dcann key new", "dcann trust", "dcann trust", "dcann policy next", "dcann cluster policy", "install", "install", "install"} {
+	for _, step := range []string{"dcann key new", "dcann trust", "dcann trust", "dcann policy next", "dcann policy submit", "install", "install", "install"} {
 		g.run(step)
 	}
 	g.end()

@@ -30,7 +30,7 @@ type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
 
 // NewCommand returns dcann demo.
 func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
-	var once, full bool
+	var once, full, noStory bool
 	var data, http string
 	c := &cobra.Command{
 		Use:   "demo",
@@ -43,7 +43,8 @@ made-up people. Every step verifies what it says.
 
 Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
 to the shop, the wallet and the explorer for your browser. The file env in its directory has the
-settings for your shell.
+settings for your shell. --no-story gets there in a few seconds: it skips Alice's story, and
+starts no attestor and no coalition.
 
 --full tells the story of the registry instead, on three nodes, with the curl command for each
 step: a vault provider is accredited, a person makes a passport, the node that leads is killed,
@@ -52,15 +53,20 @@ board admits a second country, which is cut off and suspended, and a passport mo
 
 Nothing leaves this machine; without --data nothing stays.`,
 		Example: `  dcann demo
+  dcann demo --no-story --data demo    then, in another terminal: . demo/env
   dcann demo --full
   dcann demo --once && echo it works`,
 		Args: cli.Exactly(),
 	}
 	c.Flags().BoolVar(&once, "once", false, "end after the story; the exit code says whether it went well")
 	c.Flags().BoolVar(&full, "full", false, "tell the long story of the registry: failures, theft, proofs, federation")
+	c.Flags().BoolVar(&noStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
 	c.Flags().StringVar(&data, "data", "", "directory to keep the registry and the keys in (default: a temporary one)")
 	c.Flags().StringVar(&http, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
+		if noStory && (once || full) {
+			return cli.Usagef("--once and --full are about a story: leave them out, or leave out --no-story")
+		}
 		temporary := data == ""
 		if temporary {
 			if data, err = os.MkdirTemp("", "dcann-demo-"); err != nil {
@@ -75,7 +81,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 		// pipe has ended, such as head.
 		ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP, syscall.SIGPIPE)
 		defer stop()
-		d := demo{Session: s, dcann: dcann, data: data, once: once, full: full, temporary: temporary}
+		d := demo{Session: s, dcann: dcann, data: data, once: once, full: full, noStory: noStory, temporary: temporary}
 		return d.run(ctx, http)
 	}
 	c.AddCommand(newLoginCommand(s))
@@ -89,6 +95,7 @@ type demo struct {
 	data      string // directory of the nodes and the story
 	once      bool   // end after the story
 	full      bool   // tell the long story
+	noStory   bool   // only start the parties
 	temporary bool   // data is removed at the end
 }
 

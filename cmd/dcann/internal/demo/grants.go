@@ -47,8 +47,12 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprint(s.out, "Two countries start on this machine. Alice and Corner Shop are in xz, two vaults are in xy.\n"+
-		"Registries and vaults are processes of their own. Each step below is done now, and verified.\n\n")
+	if d.noStory {
+		fmt.Fprint(s.out, "Two countries start on this machine. You and Corner Shop are in xz, two vaults are in xy.\n")
+	} else {
+		fmt.Fprint(s.out, "Two countries start on this machine. Alice and Corner Shop are in xz, two vaults are in xy.\n"+
+			"Registries and vaults are processes of their own. Each step below is done now, and verified.\n\n")
+	}
 	defer s.fleet.stop()
 	if err := s.startCountries(ctx, listen); err != nil {
 		return err
@@ -61,27 +65,21 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 		return err
 	}
 	defer stopShop()
-	stopJoining, err := s.startCoalition(ctx)
-	if err != nil {
-		return err
-	}
-	defer stopJoining()
-	if err := s.play(ctx); err != nil {
-		return err
+	if !d.noStory {
+		stopJoining, err := s.startCoalition(ctx)
+		if err != nil {
+			return err
+		}
+		defer stopJoining()
+		if err := s.play(ctx); err != nil {
+			return err
+		}
 	}
 	if d.once {
 		fmt.Fprint(s.out, "\nAll has ended. Without --once it keeps running for you. --full tells the registry's story.\n")
 		return nil
 	}
-	if err := s.startSites(ctx, "wallet", "explorer"); err != nil {
-		return err
-	}
-	env := filepath.Join(d.data, envFile)
-	if err := s.invite(env); err != nil {
-		return err
-	}
-	defer os.Remove(env)
-	return s.fleet.watch(ctx)
+	return s.handOver(ctx, filepath.Join(d.data, envFile))
 }
 
 // newGrantStory begins in a new directory under the data, where earlier stories may have theirs.
@@ -106,7 +104,8 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 	jar, err := cookiejar.New(nil)
 	zone := filepath.Join(dir, "zone")
 	return &grantStory{out: d.Stdout, fleet: &fleet{Session: d.Session, dcann: d.dcann}, env: d.childEnv(),
-		vars:    map[string]string{"dir": dir, "zone": zone, "root": filepath.Join(zone, "1.root.json")},
+		vars: map[string]string{"dir": dir, "zone": zone, "root": filepath.Join(zone, "1.root.json"),
+			"operator": filepath.Join(dir, home, node.AccreditationFile)},
 		browser: http.Client{Jar: jar, Timeout: patience, CheckRedirect: stay}}, err
 }
 
@@ -256,8 +255,7 @@ func (s *grantStory) shopIsSold(ctx context.Context) error {
 	if _, err := s.await(ctx, s.vars["back"], http.StatusOK); err != nil {
 		return err
 	}
-	s.vars["operator"] = s.path(home, node.AccreditationFile)
-	const sale = "org status --accreditation-key $operator --status active --epoch 2 $shop"
+	const sale = "org accredit --accreditation-key $operator --epoch 2 --yes $shop"
 	s.print("$ dcann " + sale)
 	if _, err := s.run(ctx, sale+" --registry $xz"+patiently); err != nil {
 		return err

@@ -1,7 +1,11 @@
 package demo
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"net/http"
+	"os"
 	"strings"
 
 	"github.com/dcann/dcann/registry/durable"
@@ -13,6 +17,36 @@ const (
 	envHead = "# Settings for a shell beside dcann demo.\n"
 )
 
+// handOver starts the servers that the reader needs, writes the file env, and keeps everything running until ctx ends.
+func (s *grantStory) handOver(ctx context.Context, env string) error {
+	if err := s.startSites(ctx, "wallet", "explorer"); err != nil {
+		return err
+	}
+	stop, err := s.startWebsite()
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if err := s.invite(env); err != nil {
+		return err
+	}
+	defer os.Remove(env)
+	return s.fleet.watch(ctx)
+}
+
+// startWebsite serves the directory $www at $domain. An organisation that the reader registers proves its domain there.
+func (s *grantStory) startWebsite() (stop func(), _ error) {
+	if err := os.MkdirAll(s.path("www", ".well-known"), 0o700); err != nil {
+		return nil, err
+	}
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	s.vars["www"], s.vars["domain"] = s.path("www"), localhost(listener.Addr().String())
+	return serveOn(listener, http.FileServer(http.Dir(s.vars["www"]))), nil
+}
+
 // invite writes the settings of a new holder to a file, and prints her links. Her wallet is one of the
 // demonstration, so that a real one stays as it is.
 func (s *grantStory) invite(file string) error {
@@ -21,7 +55,8 @@ func (s *grantStory) invite(file string) error {
 	for _, v := range [][2]string{
 		{"export DCANN_REGISTRY", "$xz"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
 		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
-		{"jar", "$dir/cookies"}, {"telecom", "$telecom"},
+		{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
+		{"www", "$www"}, {"domain", "$domain"},
 	} {
 		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(s.expand(v[1])))
 	}

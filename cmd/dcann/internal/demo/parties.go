@@ -148,7 +148,20 @@ func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
 		return nil, err
 	}
 	s.vars["site"] = site.URL
-	server := &http.Server{Handler: http.TimeoutHandler(site.Handler(), patience, ""), ReadHeaderTimeout: patience}
+	id := s.vars["shop"]
+	mux := http.NewServeMux()
+	mux.Handle("/", site.Handler())
+	mux.HandleFunc("GET /.well-known/dcann-organisation", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, id) })
+	stopServer := serveOn(listener, mux)
+	return func() {
+		stopServer()
+		closeShop()
+	}, nil
+}
+
+// serveOn answers on listener in this process, until stop is called.
+func serveOn(listener net.Listener, h http.Handler) (stop func()) {
+	server := &http.Server{Handler: http.TimeoutHandler(h, patience, ""), ReadHeaderTimeout: patience}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -157,8 +170,7 @@ func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
 	return func() {
 		_ = server.Close()
 		<-ended
-		closeShop()
-	}, nil
+	}
 }
 
 func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop.Shop, closeShop func(), _ error) {
