@@ -26,7 +26,7 @@ var (
 // defaultAddress is where a node listens and a client asks, if nothing else is said.
 const defaultAddress = "127.0.0.1:7400"
 
-// installing needs a release and root. scripts/release/check.sh types its commands.
+// installing needs a release and root. scripts/release/check.sh types its commands, and scripts/deploy those for containers.
 const installing = "docs/installing.md"
 
 const endOfBlock = "--- end of a block"

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestADirectoryInTrouble holds each program to the table in docs/network.md. An outcome is a pattern for the status and
+// TestADirectoryInTrouble holds each program to the table in docs/runbook.md. An outcome is a pattern for the status and
 // the text of /readyz, or for "exit", the exit code and the output.
 func TestADirectoryInTrouble(t *testing.T) {
 	t.Parallel()

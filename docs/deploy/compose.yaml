@@ -1,4 +1,4 @@
-# A country, a resolver, a gate and a wallet's host, each under a profile of its name. See containers.md in the manual.
+# A country, a resolver, a gate and a wallet's host, each under a profile of its name. See "Containers" in installing.md.
 # All ports are on this machine's loopback: put a proxy with HTTPS in front of them.
 name: dcann
 

@@ -33,11 +33,15 @@ type container struct {
 	local *strings.Replacer
 }
 
-// prepare types the commands of docs/containers.md, and returns the directory that they have made.
+// prepare types the commands under "Containers" in docs/installing.md, and returns the directory that they have made.
 func prepare(t *testing.T) string {
 	check(t, build())
-	block := regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindStringSubmatch(read(t, top+"/docs/containers.md"))
-	out := run(t, top, "env", "HOME="+openDir(t), "bash", "-euc", block[1]+"cp gate/sign.pem provider-sign.pem && pwd")
+	_, section, _ := strings.Cut(read(t, top+"/docs/installing.md"), "\n## Containers\n")
+	blocks := regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllStringSubmatch(section, -1)
+	if len(blocks) != 1 {
+		t.Fatalf("docs/installing.md has %d blocks of commands from \"Containers\" on: this test types exactly one", len(blocks))
+	}
+	out := run(t, top, "env", "HOME="+openDir(t), "bash", "-euc", blocks[0][1]+"cp gate/sign.pem provider-sign.pem && pwd")
 	return out[strings.LastIndex(out, "\n")+1:]
 }
 

@@ -206,5 +206,6 @@ check_rpm
 check_archive
 check_image
 check_go_install
-[ "$(sort -u /run/typed | wc -l)" = "$(grep -c '^```sh$' "$page")" ] # each block of the page was typed
+# Each block of the page was typed, up to Containers. The tests of scripts/deploy type that section.
+[ "$(sort -u /run/typed | wc -l)" = "$(sed '/^## Containers$/,$d' "$page" | grep -c '^```sh$')" ]
 echo 'all ways to install work'

@@ -1,4 +1,4 @@
-# A country's registry of three nodes. See containers.md in the manual.
+# A country's registry of three nodes. See "Containers" in installing.md.
 apiVersion: v1
 kind: Namespace
 metadata:

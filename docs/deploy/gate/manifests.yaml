@@ -1,5 +1,5 @@
 # A gate that keeps its data on its own volume. More replicas need the settings store and bucket.
-# See containers.md in the manual.
+# See "Containers" in installing.md.
 apiVersion: v1
 kind: Namespace
 metadata:

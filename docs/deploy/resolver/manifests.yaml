@@ -1,4 +1,4 @@
-# A resolver for the programs in this cluster. It has no Ingress, because they believe its answers. See containers.md in the manual.
+# A resolver for the programs in this cluster. It has no Ingress, because they believe its answers. See "Containers" in installing.md.
 apiVersion: v1
 kind: Namespace
 metadata:

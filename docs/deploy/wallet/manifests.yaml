@@ -1,4 +1,4 @@
-# The host of the wallet for browsers. See containers.md in the manual.
+# The host of the wallet for browsers. See "Containers" in installing.md.
 apiVersion: v1
 kind: Namespace
 metadata:
