@@ -1,12 +1,11 @@
 package main
 
 import (
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/companycmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/help"
 	"github.com/dcann/dcann/cmd/dcann/internal/holdercmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/keycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
@@ -14,9 +13,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/verifycmd"
 )
 
-// newRootCommand builds the command tree for one run. To add a family of commands, write a file with
-// newXCommand(*cli.Session) *cobra.Command and add it to the list below, or to serverCommands. A command returns its errors.
-// It writes its result to a.Stdout with a.Show, and everything else to a.Stderr with a.Say.
+// newRootCommand builds the command tree for one run. A new command goes into the list below or into serverCommands,
+// and into its audience's group in internal/help. A command returns its errors. It writes its result with s.Show,
+// and everything else with s.Say.
 func newRootCommand(s *cli.Session) *cobra.Command {
 	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
 		`dcann runs a registry of data passports, and is also the tool of its users.
@@ -24,12 +23,13 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 A data passport is an identifier that a person owns. It says in which vaults the
 person's data lives and which keys sign the person's permissions.
 
-Start with "dcann demo": it runs all parties on this machine, and shows what a permission does.`)
-	root.Example = `  dcann demo                                   see a shop ask, read, and be refused
-  dcann serve --dev --country xz --data ./d    run a registry to try things on
-  dcann wallet init                            own a passport
-  dcann grant approve LINK                     answer a company's request
-  dcann resolve did:dcann:xz:b…                look one up`
+"dcann demo" runs all parties on this machine, and shows what a grant does.`)
+	root.Example = `  dcann demo                 see a shop ask, read, and be refused
+  dcann help holders         get a passport, store your data, and answer a company
+  dcann help companies       register, ask a person for her data, and read it
+  dcann help providers       run a vault for your customers
+  dcann help operators       run the registry of a country
+  dcann help verification    check a registry's answers`
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetOut(s.Stdout)
 	root.SetErr(s.Stderr)
@@ -79,7 +79,7 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 	root.AddCommand(serverCommands(s)...)
 	addVersionFlag(root, s)
 	cli.Choices(root, "output", "text", "json", "csv")
-	root.SetHelpCommand(newHelpCommand(root))
+	help.Install(root)
 	root.InitDefaultCompletionCmd()
 	for _, c := range root.Commands() {
 		if c.Name() == "completion" {
@@ -87,21 +87,4 @@ Start with "dcann demo": it runs all parties on this machine, and shows what a p
 		}
 	}
 	return root
-}
-
-// newHelpCommand replaces cobra's help command, which reports no error for an unknown command.
-func newHelpCommand(root *cobra.Command) *cobra.Command {
-	return &cobra.Command{
-		Use: "help [command]", Short: "explain a command",
-		Args: cobra.ArbitraryArgs,
-		RunE: func(_ *cobra.Command, args []string) error {
-			c, rest, err := root.Find(args)
-			if err != nil || len(rest) > 0 {
-				return cli.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "),
-					cli.NearCommand(c, strings.Join(rest[:min(len(rest), 1)], "")))
-			}
-			c.InitDefaultHelpFlag()
-			return c.Help()
-		},
-	}
 }

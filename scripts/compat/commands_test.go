@@ -28,8 +28,9 @@ func TestCommands(t *testing.T) {
 				t.Fatalf("found only the commands %q", slices.Sorted(maps.Keys(helps)))
 			}
 			var broken []string
+			root, _ := help(t, now, "dcann")
 			for command, before := range helps {
-				broken = append(broken, lostFromHelp(t, now, command, before)...)
+				broken = append(broken, lostFromHelp(t, now, root, command, before)...)
 			}
 			judge(t, release, "commands", broken)
 		})
@@ -54,7 +55,7 @@ func readHelps(t *testing.T, program, command string, helps map[string]string) {
 	helps[command] = text
 	_, list, _ := strings.Cut(text, "\n\nUsage:\n")
 	for section := range strings.SplitSeq(list, "\n\n") {
-		if title, _, _ := strings.Cut(section, "\n"); strings.HasSuffix(title, "Commands:") {
+		if title, _, _ := strings.Cut(section, "\n"); strings.Contains(title, "Commands") {
 			for _, m := range commandLine.FindAllStringSubmatch(section, -1) {
 				readHelps(t, program, command+" "+m[1], helps)
 			}
@@ -62,12 +63,13 @@ func readHelps(t *testing.T, program, command string, helps map[string]string) {
 	}
 }
 
-// lostFromHelp returns what program lacks of a command whose help was before.
-func lostFromHelp(t *testing.T, program, command, before string) (broken []string) {
+// lostFromHelp returns what program lacks of a command whose help was before. root is the help of program itself.
+func lostFromHelp(t *testing.T, program, root, command, before string) (broken []string) {
 	text, ok := help(t, program, command)
 	if !ok {
 		return []string{command + ": command removed"}
 	}
+	text += unshownGlobalFlags(t, program, root, command, text)
 	takesValue := map[string]bool{}
 	for _, m := range flagLine.FindAllStringSubmatch(text, -1) {
 		takesValue[m[1]], takesValue[m[2]] = m[3] != "", m[3] != ""
@@ -91,4 +93,26 @@ func lostFromHelp(t *testing.T, program, command, before string) (broken []strin
 		}
 	}
 	return broken
+}
+
+// unshownGlobalFlags returns the lines of root's help for the global flags that the help of a command leaves out,
+// because the command does not read them. It returns nothing unless the command accepts them all.
+func unshownGlobalFlags(t *testing.T, program, root, command, text string) (lines string) {
+	shown := map[string]bool{"--version": true} // only the root has it
+	for _, m := range flagLine.FindAllStringSubmatch(text, -1) {
+		shown[m[2]] = true
+	}
+	var flags []string
+	for line := range strings.Lines(root) {
+		if m := flagLine.FindStringSubmatch(line); m != nil && !shown[m[2]] {
+			lines, flags = lines+line, append(flags, m[2])
+			if m[3] != "" {
+				flags = append(flags, "1s") // a duration, and also a text
+			}
+		}
+	}
+	if _, ok := help(t, program, command, flags...); !ok {
+		return ""
+	}
+	return lines
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -37,7 +38,7 @@ type command struct {
 }
 
 var (
-	heading = regexp.MustCompile(`(?m)^(Usage|Aliases|Examples|Available Commands|Flags|Global Flags):\n|^Use ".*--help".*\n`)
+	heading = regexp.MustCompile(`(?m)^(Usage|Aliases|Examples|(?:Available|Other) Commands|Commands for .*|Flags|Global Flags):\n|^Use ".*--help".*\n`)
 	flagRow = regexp.MustCompile(`^ {2,6}((?:-\w, )?--\S+(?: \S+)?) {2,}(.*)`)
 )
 
@@ -52,12 +53,15 @@ func readCommands(program, path, short string) ([]command, error) {
 	for i, body := range heading.Split(help, -1) {
 		if i == 0 {
 			c.sections["Description"] = strings.Trim(body, "\n")
+		} else if strings.Contains(headings[i-1][1], "Commands") { // the root has several groups
+			c.sections["Commands"] += strings.Trim(body, "\n") + "\n"
 		} else {
 			c.sections[headings[i-1][1]] = strings.Trim(body, "\n")
 		}
 	}
 	var all []command
-	for line := range strings.Lines(c.sections["Available Commands"]) {
+	listed := slices.Sorted(strings.Lines(c.sections["Commands"]))
+	for _, line := range slices.Compact(listed) { // a command can stand in several groups
 		name, short, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if path == "dcann" && (name == "help" || name == "completion") {
 			continue
@@ -92,7 +96,7 @@ func (r *release) manualPage(c command) []byte {
 		page = fmt.Appendf(page, ".TP\n.BR %s (1)\n%s\n", roff(pageName(below[0])), roff(below[1]))
 	}
 	page = append(page, ".SH OPTIONS\n"...)
-	for line := range strings.SplitSeq(c.sections["Flags"], "\n") {
+	for line := range strings.SplitSeq(strings.TrimRight(c.sections["Flags"]+"\n"+c.sections["Global Flags"], "\n"), "\n") {
 		if m := flagRow.FindStringSubmatch(line); m != nil {
 			page = fmt.Appendf(page, ".TP\n\\fB%s\\fP\n%s\n", roff(m[1]), roff(m[2]))
 		} else {
@@ -104,7 +108,7 @@ func (r *release) manualPage(c command) []byte {
 	}
 	page = append(page, ".SH SEE ALSO\nThe manual is in /usr/share/doc/dcann/docs.\n"...)
 	if c.path != "dcann" {
-		page = append(page, ".BR dcann (1)\nhas the options that all commands take.\n"...)
+		page = append(page, ".BR dcann (1)\nlists all commands, and the options that all of them accept.\n"...)
 	}
 	return page
 }

@@ -19,7 +19,7 @@ func noCommand(c *cobra.Command, word string) error {
 
 // otherWords are what other programs call a command.
 var otherWords = map[string][]string{
-	"ls": {"list"}, "list": {"ls"}, "rm": {"remove"}, "remove": {"rm"}, "delete": {"remove", "rm"}, "get": {"show"},
+	"delete": {"remove", "rm"}, "get": {"show"},
 	"info": {"show", "status"}, "create": {"new", "init", "add"}, "new": {"create", "init", "add"}, "generate": {"new"},
 	"init": {"create", "new"}, "lookup": {"resolve"}, "upload": {"put"}, "download": {"get"},
 }

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/help"
+)
+
+func helpOf(t *testing.T, args ...string) string {
+	t.Helper()
+	var stdout, stderr strings.Builder
+	if code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, nil); code != cli.ExitOK {
+		t.Fatalf("%q: exit code %d: %s", args, code, &stderr)
+	}
+	return stdout.String()
+}
+
+func TestEveryCommandHasAnAudience(t *testing.T) {
+	t.Parallel()
+	groups := help.Groups(documented()[0])
+	for _, c := range groups[len(groups)-1].Commands {
+		if !slices.Contains([]string{"completion", "demo", "help", "version"}, c.Name()) {
+			t.Errorf("%s is in no group: add it to internal/help/audiences.go", c.CommandPath())
+		}
+	}
+}
+
+// TestFirstSteps checks that dcann --help leads each audience to a page that has the commands of its first job in
+// order, and only commands and flags that exist.
+func TestFirstSteps(t *testing.T) {
+	t.Parallel()
+	root, top := documented()[0], helpOf(t, "--help")
+	indented := regexp.MustCompile(`(?m)^  \S.*(\n {6}.*)*`)
+	for audience, job := range map[string]string{
+		"holders":      "wallet init.*vault add.*vault put.*grant approve.*grant revoke.*wallet recover",
+		"companies":    "key new.*org create.*trust.*request.*fetch grant.*fetch get",
+		"providers":    "key new.*org create.*trust.*gate --provider.*gate invite",
+		"operators":    "cluster init.*serve.*org accredit.*backup.*policy submit",
+		"verification": "trust.*resolve.*prove.*verify.*audit",
+	} {
+		if !strings.Contains(top, "dcann help "+audience) {
+			t.Errorf("dcann --help does not name dcann help %s", audience)
+		}
+		typed := strings.Join(indented.FindAllString(helpOf(t, "help", audience), -1), "\n")
+		if !regexp.MustCompile("(?s)" + job).MatchString(typed) {
+			t.Errorf("dcann help %s: expected %s in\n%s", audience, job, typed)
+		}
+		checkCalls(t, root, "dcann help "+audience, typed)
+	}
+}
+
+func TestListAndRemoveHaveBothNames(t *testing.T) {
+	t.Parallel()
+	for _, c := range documented() {
+		for _, names := range [][]string{{"list", "ls"}, {"remove", "rm"}} {
+			if !slices.Contains(names, c.Name()) {
+				continue
+			}
+			for _, name := range names {
+				if found, _, _ := c.Parent().Find([]string{name}); found != c {
+					t.Errorf("%s %s is not %s", c.Parent().CommandPath(), name, c.CommandPath())
+				}
+			}
+		}
+	}
+}
+
+func TestAHelpShowsOnlyTheGlobalFlagsThatItReads(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ command, shown, hidden string }{
+		{"version", "output", "registry"},
+		{"key new", "wallet", "registry"},
+		{"verify", "trust", "outbox"},
+		{"health", "retry", "wallet"},
+		{"org list", "registry", "passphrase-file"},
+		{"org create", "outbox", "version"},
+		{"witness", "trust", "outbox"},
+	} {
+		_, global, _ := strings.Cut(helpOf(t, append(strings.Fields(c.command), "--help")...), "Global Flags:")
+		if !strings.Contains(global, " --"+c.shown+" ") || strings.Contains(global, " --"+c.hidden+" ") {
+			t.Errorf("dcann %s: expected --%s and no --%s in%s", c.command, c.shown, c.hidden, global)
+		}
+	}
+	helpOf(t, "version", "--registry", "https://registry.example", "--outbox", "unused") // it still accepts them
+}

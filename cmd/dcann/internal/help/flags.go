@@ -1,0 +1,29 @@
+package help
+
+import (
+	_ "embed"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// flagsRead has a line "COMMAND: FLAG…" for each command that does something. TestGlobalFlags in cmd/dcann derives
+// it from the call graph.
+//
+//go:embed flags.txt
+var flagsRead string
+
+// GlobalFlags returns the global flags that c reads. Every command accepts all of them.
+func GlobalFlags(c *cobra.Command) *pflag.FlagSet {
+	_, line, _ := strings.Cut(flagsRead, "\n"+c.CommandPath()+":")
+	line, _, _ = strings.Cut(line, "\n")
+	read := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
+	c.InheritedFlags().VisitAll(func(f *pflag.Flag) {
+		if slices.Contains(strings.Fields(line), f.Name) {
+			read.AddFlag(f)
+		}
+	})
+	return read
+}
