@@ -78,7 +78,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	line := func(name, format string, args ...any) {
 		_ = cli.PrintLine(w, "  %-10s %s", name, fmt.Sprintf(format, args...))
 	}
-	line("kind", "%s, %s", r.Kind, r.Status)
+	line("kind", "%s, %s", r.Kind, Status(r))
 	if r.To != "" {
 		line("moving", "to country %s", r.To)
 	}
@@ -95,7 +95,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	}
 	s := Shown(r)
 	if o := r.Organisation; o != nil {
-		line("status", "%s, epoch %d%s", o.Status, o.Epoch, After(", ", o.Reason))
+		line("status", "%s, epoch %d%s", Status(r), o.Epoch, After(", ", o.Reason))
 		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, After(", ", s.Domain), After(", LEI ", s.LEI))
 		line("roles", "%s", strings.Join(s.Roles, ", "))
 	}
@@ -138,11 +138,8 @@ func LeadsTo(s wire.Strand) string {
 }
 
 func OrganisationLine(r wire.Record) string {
-	s, status := Shown(r), registry.OrgStatus(r.Status)
-	if r.Organisation != nil {
-		status = r.Organisation.Status
-	}
-	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, status, s.Name, strings.Join(s.Roles, ","))
+	s := Shown(r)
+	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, Status(r), s.Name, strings.Join(s.Roles, ","))
 }
 
 func Uses(list []registry.Use) string {
@@ -151,4 +148,13 @@ func Uses(list []registry.Use) string {
 		texts[i] = string(u)
 	}
 	return strings.Join(texts, ", ")
+}
+
+// Status returns the status of a record as people read it. An organisation whose record has not ended has the status
+// of its accreditation, so it is active only while it is accredited.
+func Status(r wire.Record) string {
+	if r.Organisation != nil && r.Status == registry.Active {
+		return string(r.Organisation.Status)
+	}
+	return string(r.Status)
 }

@@ -49,16 +49,16 @@ func recordLines(id string, r *wire.Record, verified bool) []string {
 			proved += ", zoneStale"
 		}
 	}
-	lines := []string{fmt.Sprintf("%s  %s %s%s", id, r.Status, r.Kind, proved)}
+	lines := []string{fmt.Sprintf("%s  %s %s%s", id, render.Status(*r), r.Kind, proved)}
 	for _, s := range r.Strands {
 		lines = append(lines, fmt.Sprintf("  %-12s %s", s.ID, render.LeadsTo(s)))
 	}
 	return lines
 }
 
-// recordCells returns the cells that -o csv adds for a record. An organisation is active only if it is accredited.
+// recordCells returns the cells that -o csv adds for a record.
 func recordCells(r *wire.Record, verified bool) []string {
-	status, content, asOf := string(r.Status), render.Shown(*r), ""
+	status, content, asOf := render.Status(*r), render.Shown(*r), ""
 	var endpoints, withheld, keys, details []string
 	for _, s := range r.Strands {
 		for _, url := range s.Endpoint {
@@ -76,8 +76,8 @@ func recordCells(r *wire.Record, verified bool) []string {
 			keys = append(keys, k.ID+"="+string(k.Key))
 		}
 	}
-	if o := r.Organisation; o != nil && r.Status == registry.Active {
-		status, details = string(o.Status), append(details, "organisation "+content.Name)
+	if r.Organisation != nil && r.Status == registry.Active {
+		details = append(details, "organisation "+content.Name)
 	}
 	if r.To != "" {
 		details = append(details, "moves to country "+string(r.To))

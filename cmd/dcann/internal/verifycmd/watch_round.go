@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -39,7 +40,11 @@ func (w *watching) round(ctx context.Context) error {
 		}
 		err := w.store.Update(seen, func(i int, isFirst bool, changed []changes.Change) error {
 			if isFirst {
-				first[seen[i].Facts.Status()]++
+				status := seen[i].Facts.Status()
+				if r := answers[i].Shown; r != nil {
+					status = render.Status(*r)
+				}
+				first[status]++
 				return nil
 			}
 			return w.print(answers[i], changed)
