@@ -38,16 +38,25 @@ type answer struct {
 	counts  uint64 // see sumCounts; since no count falls, it changes if any does
 }
 
-// answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses.
+// answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses and no keyring.
 const answerFormat = 1
 
-// complete reports whether a stored answer says all that this release would have stored.
-func (a *answer) complete() bool {
-	if a.Format == 0 && a.Organisation != nil && a.Organisation.Status == registry.OrgActive {
-		record := a.Content()
-		return record == nil || len(record.Uses) == 0
+// outdated reports whether a stored answer lacks members that this release stores. Such an answer is fetched again, and
+// stands in until that succeeds.
+func (a *answer) outdated() bool { return a.Organisation != nil && a.Format < answerFormat }
+
+// deriveUses fills in the accredited uses of an outdated answer, or notes that they are unknown. An active status of an
+// organisation that has only one operation names that operation, so all uses are accredited. After an update, only the
+// history would tell.
+func (a *answer) deriveUses() {
+	record := a.Content()
+	switch {
+	case a.Organisation.Status != registry.OrgActive || record == nil || len(record.Uses) == 0:
+	case a.Seq == 0:
+		a.AccreditedUses = record.Uses
+	default:
+		a.usesUnknown = true
 	}
-	return a.Format <= answerFormat
 }
 
 // sumCounts adds up the counts of the subjects that other answers may prove more of. own has the record and its
@@ -136,7 +145,7 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 	return encoder.EncodeAll(text, raw)
 }
 
-// parseAnswer reads the stored form. It returns nil if that is damaged or incomplete.
+// parseAnswer reads the stored form. It returns nil if that is damaged, or of a later release.
 func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	r := bytes.NewBuffer(raw)
 	a := &answer{Result: Result{ID: id}, country: country, mark: r.Next(markSize)}
@@ -148,8 +157,11 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	}
 	_, decoder := coders()
 	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
-	if err != nil || json.Unmarshal(text, a) != nil || !a.complete() {
+	if err != nil || json.Unmarshal(text, a) != nil || a.Format > answerFormat {
 		return nil
+	}
+	if a.outdated() {
+		a.deriveUses()
 	}
 	return a
 }

@@ -2,37 +2,72 @@ package resolver
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
-	"time"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 )
 
-// An earlier release stored no accredited uses. Its answer about a recipient must not be read as one that has none.
-func TestAStoredAnswerWithoutAccreditedUsesIsNotUsed(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, Dir(t.TempDir()))
-	w.resolves(w.Vault)
-	home, err := w.resolver.trust.Registry(t.Context(), w.Vault.Country())
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := w.resolver.store.shelves(w.Vault.Country(), new(Stamp))
+// rewriteAnswer replaces texts in the JSON of a stored answer. pairs has each old text before its new one.
+func (w *world) rewriteAnswer(id registry.ID, pairs ...string) {
+	w.Helper()
+	s := w.resolver.store.shelves(id.Country(), nil)
 	encoder, decoder := coders()
-	raw, _ := s.Get(Answers, s.answerKey(w.Vault))
-	at := bytes.Index(raw[8:], []byte("\x28\xb5\x2f\xfd")) + 8 // where a frame of zstd begins
-	text, err := decoder.DecodeAll(raw[at:], nil)
-	if err != nil || !bytes.Contains(text, []byte(`,"v":1`)) {
-		t.Fatalf("stored is %s, %v", text, err)
-	}
-	const use = `"uses":[{"purpose":["https://w3id.org/dpv#Marketing"],"class":["https://w3id.org/dpv/pd#Age"]}],`
-	for _, c := range []struct {
-		version, uses string
-		used          bool
-	}{{``, ``, true}, {``, use, false}, {`,"v":1`, use, true}, {`,"v":2`, ``, false}} {
-		changed := bytes.Replace(text, []byte(`,"v":1`), []byte(c.version), 1)
-		changed = bytes.Replace(changed, []byte(`"roles"`), []byte(c.uses+`"roles"`), 1)
-		err := s.Update(Answers, s.answerKey(w.Vault), func([]byte) []byte { return encoder.EncodeAll(changed, raw[:at:at]) })
-		if used := w.resolver.answers.recent(s, w.Vault, home, time.Hour) != nil; err != nil || used != c.used {
-			t.Errorf("%s: used %v, %v: expected %v", changed, used, err, c.used)
+	raw := s.rawAnswer(id)
+	at := bytes.Index(raw[markSize:], []byte("\x28\xb5\x2f\xfd")) + markSize // where a frame of zstd begins
+	text := rogue.Must(decoder.DecodeAll(raw[at:], nil))
+	for i := 0; i < len(pairs); i += 2 {
+		if !bytes.Contains(text, []byte(pairs[i])) {
+			w.Fatalf("the stored answer lacks %s: %s", pairs[i], text)
 		}
+		text = bytes.Replace(text, []byte(pairs[i]), []byte(pairs[i+1]), 1)
 	}
+	rogue.Must(0, s.Update(Answers, s.answerKey(id), func([]byte) []byte { return encoder.EncodeAll(text, raw[:at:at]) }))
+}
+
+// Release 2f6334b stored a company's uses, but not which of them are accredited.
+func TestAnAnswerWithoutAccreditedUsesStandsInOnlyDuringAnOutage(t *testing.T) {
+	t.Parallel()
+	const use = `"uses":[{"purpose":["https://w3id.org/dpv#Marketing"],"class":["https://w3id.org/dpv/pd#Age"]}],`
+	for name, c := range map[string]struct {
+		uses       string
+		seq        int
+		accredited int
+		unproved   bool
+	}{
+		"no uses":                       {"", 1, 0, false},
+		"its first record":              {use, 0, 1, false},
+		"a use that may have come late": {use, 1, 0, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, NewMemory(100))
+			seq := w.resolves(w.Vault).Seq
+			w.rewriteAnswer(w.Vault, `,"v":1`, ``, `"roles"`, c.uses+`"roles"`, fmt.Sprint(`"seq":`, seq), fmt.Sprint(`"seq":`, c.seq))
+			w.node.Fail(registry.Unavailable)
+			r := w.resolves(w.Vault)
+			if !r.Proof.Stale || len(r.AccreditedUses) != c.accredited {
+				t.Errorf("stale: %v, with the accredited uses %v: expected a stale answer with %d", r.Proof.Stale, r.AccreditedUses, c.accredited)
+			}
+			// Without this, a gate would tell an accredited company that its use is not accredited.
+			if e := Party(r, nil).Unproved; (e != nil && e.Reason == grant.CountryUnreachable) != c.unproved {
+				t.Errorf("the party is unproved: %v, expected %v", e, c.unproved)
+			}
+			w.publish()
+			if r := w.resolves(w.Vault); r.Proof.Stale || r.Seq != seq || len(r.Content().Uses) > 0 {
+				t.Errorf("after the outage: %+v: expected a new answer", r)
+			}
+		})
+	}
+}
+
+func TestAnAnswerOfALaterFormatIsNotUsed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, NewMemory(100))
+	w.resolves(w.Vault)
+	w.rewriteAnswer(w.Vault, `,"v":1`, `,"v":2`)
+	w.node.Fail(registry.Unavailable)
+	w.fails(w.Vault, Unreachable, "")
 }

@@ -83,7 +83,7 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 // recent returns the stored answer, unless it is too old, or anything that was learned since speaks against it.
 func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within time.Duration) *answer {
 	a, log := s.answer(id, home.Signers)
-	if a == nil || !bytes.Equal(a.mark, markOf(id, home.Signers)) || log.Origin != a.Proof.Origin ||
+	if a == nil || a.outdated() || !bytes.Equal(a.mark, markOf(id, home.Signers)) || log.Origin != a.Proof.Origin ||
 		c.fetcher.compareZones(s.country, home.Zone) != nil {
 		return nil
 	}

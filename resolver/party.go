@@ -7,8 +7,12 @@ import (
 )
 
 // Party turns what Resolve or Find has returned into what the checks of package grant need. It takes a stale
-// result like any other.
+// result like any other, unless that does not say which uses are accredited.
 func Party(r *Result, err error) grant.Party {
+	if err == nil && r.usesUnknown {
+		err = errorf(Unreachable, "country %s cannot be reached, and the cached answer about %s does not say which uses are accredited",
+			r.ID.Country(), r.ID)
+	}
 	if err == nil {
 		p := grant.Party{Record: r.Content(), Uses: r.AccreditedUses, Keyring: r.keyring()}
 		if r.Organisation != nil {

@@ -31,7 +31,7 @@ type Result struct {
 	Organisation *wire.Standing `json:"organisation,omitzero"` // look at its Status: it may be suspended
 
 	// AccreditedUses are the uses of an organisation that its accreditation covers now, also if Version is set.
-	// Only an active organisation has any.
+	// Only an active organisation has any. A stale result that release 2f6334b has cached may lack them.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
 	// Keyring has all keys that an organisation has and had, also if Version is set. Its method At returns those
@@ -46,6 +46,8 @@ type Result struct {
 
 	// Refused has the errors of nodes that gave a wrong answer in this call, before another gave a good one.
 	Refused []error `json:"-"`
+
+	usesUnknown bool // see answer.deriveUses
 }
 
 // Proof says what a Result rests on. Look at Stale.

@@ -62,7 +62,7 @@ func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
 			t.Skip("this release had no federation")
 		}
 		n := s.startNetwork()
-		vault := s.newVault()
+		vault, shop := s.newVault(), s.newShop()
 		s.newKeys("bob", "next")
 		bob := s.run("passport create --registry %s --rotation bob.pem", n.xb)
 		s.run("strand add --registry %s --key bob.pem --provider %s %s %s", n.xb, vault, publicStrand, bob)
@@ -71,6 +71,10 @@ func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
 		record := "/v1/records/" + bob
 		s.awaitText(n.resolver+record, `"origin":"xa.example/xa"`)
 		s.awaitText(n.resolver+record, "https://vault.example/s/1/")
+		cached := []string{record, "/v1/records/" + vault, "/v1/records/" + shop}
+		for _, path := range cached[1:] {
+			s.awaitText(n.resolver+path, `"organisation":{"status":"active"`)
+		}
 		atHome := s.jsonValues(s.awaitText(n.xa+record, ""))
 		s.run("zone propose --dir zone --status xb=leaving --reason drill --decision 2 --out second.json")
 		s.run("zone sign --dir zone --zone-root zone/1.root.json --key anna.pem second.json")
@@ -83,12 +87,18 @@ func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
 			cosigned[name] = s.awaitText(url, "cosigned up to size")
 			lines[name] = s.end(name, syscall.SIGKILL)
 		}
-		resolved := s.jsonValues(s.awaitText(n.resolver+record, `"stale":true`))
+		resolved := map[string]any{}
+		for _, path := range cached {
+			resolved[path] = s.jsonValues(s.awaitText(n.resolver+path, `"stale":true`))
+		}
 		lines["resolver"] = s.end("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
 
 		s.dcann = s.today
 		s.start("resolver", "%s", lines["resolver"])
-		s.keeps("the resolver:", resolved, s.jsonValues(s.awaitText(n.resolver+record, "")))
+		for path, before := range resolved {
+			s.keeps("the resolver: "+path, before, s.jsonValues(s.awaitText(n.resolver+path, "")))
+		}
+		s.awaitText(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
 		for name, url := range n.cosigners {
 			s.start(name, "%s", lines[name])
 			before, after := sizes(cosigned[name]), sizes(s.awaitText(url, "cosigned up to size"))

@@ -27,16 +27,13 @@ func (s *site) startGate() (g grants) {
 	s.oneNode()
 	s.save("trust.txt", s.run("trust"))
 	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
-	s.newKeys("vault", "vault-sign", "shop", "shop-sign")
+	s.newKeys("vault", "vault-sign")
 	address := s.addressOn("127.0.0.1")
 	g.vault = s.run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint http://%s/",
 		localhost(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
-	g.shop = s.run("org create --rotation shop.pem --sign-key shop-sign.pem --name Shop --role recipient --domain shop.example " +
-		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
-	for _, id := range []string{g.vault, g.shop} {
-		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
-	}
+	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", g.vault)
+	g.shop = s.newShop()
 	s.run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
 	g.gate = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
 		g.vault, address)

@@ -66,10 +66,20 @@ func (s *site) newVault() (id string) {
 	return id
 }
 
+// newShop registers a company with a use in xa, and has it accredited.
+func (s *site) newShop() (id string) {
+	s.t.Helper()
+	s.newKeys("shop", "shop-sign")
+	id = s.run("org create --rotation shop.pem --sign-key shop-sign.pem --name Shop --role recipient --domain shop.example " +
+		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
+	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	return id
+}
+
 const publicStrand = "--id purchases --path s/1 --visibility public --class PurchasesAndSpendingHabit"
 
 // records are the identifiers of one record in each state.
-type records struct{ vault, alice, deactivated, erased string }
+type records struct{ vault, shop, alice, deactivated, erased string }
 
 // fill writes every sort of entry that all releases know into xa. It calls halfway in between.
 func (s *site) fill(halfway func()) (r records) {
@@ -78,7 +88,7 @@ func (s *site) fill(halfway func()) (r records) {
 	s.run("key new --alg ES256 --out phone.pem")
 	r.erased = s.run("passport create --rotation carol.pem")
 	s.run("passport deactivate --key carol.pem %s", r.erased)
-	r.vault = s.newVault()
+	r.vault, r.shop = s.newVault(), s.newShop()
 	s.await(func() error { _, err := s.try("passport erase --key carol.pem %s", r.erased); return err })
 	s.run("policy next --key xa/accreditation.pem --recovery-window 72h --out policy-2.jwt")
 	s.run("cluster policy --admin unix:xa/n1/data/admin.sock policy-2.jwt")
@@ -104,7 +114,7 @@ func (s *site) answers(url string, r records) map[string]any {
 	s.t.Helper()
 	s.awaitText(url+"/v1/records/"+r.vault+"?consistency=linearizable", "")
 	paths := []string{"/v1/organisations"}
-	for _, id := range []string{r.vault, r.alice, r.deactivated, r.erased} {
+	for _, id := range []string{r.vault, r.shop, r.alice, r.deactivated, r.erased} {
 		paths = append(paths, "/v1/records/"+id, "/v1/records/"+id+"/operations", "/1.0/identifiers/"+id)
 	}
 	all := map[string]any{}
@@ -163,6 +173,7 @@ func (s *site) keeps(path string, before, after any) {
 func (s *site) goesOn(r records) {
 	s.t.Helper()
 	s.run("cluster check --full --admin unix:xa/n1/data/admin.sock")
+	s.prints(`"accreditedUses"`, "resolve -o json %s", r.shop)
 	s.prints("(undone)", "passport history %s", r.alice)
 	s.run("strand remove --key phone.pem --id purchases %s", r.alice)
 	s.run("org status --accreditation-key xa/accreditation.pem --status suspended %s", r.vault)
