@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"hash/maphash"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 
@@ -78,20 +78,18 @@ func SubjectKey(country registry.Country, subject merkle.Key) Key {
 	return sha256.Sum256(append(subject[:], country...))
 }
 
-var errDamaged = errors.New("it is damaged: delete it, and the resolver forgets what it said")
-
 func cacheError(s Shelf, k Key, err error) error {
 	if err == nil {
 		return nil
 	}
-	return errorf(CacheFailed, "the resolver's cache, %s %x: %v", s, k, err)
+	return errorf(CacheFailed, "the resolver's cache, %s: %v", filepath.ToSlash(Dir("").Path(s, k)), err)
 }
 
 // read decodes a value of JSON into v, if there is one, and also returns its bytes.
 func (s shelves) read(shelf Shelf, k Key, v any) ([]byte, error) {
 	raw, err := s.Get(shelf, k)
-	if err == nil && raw != nil && wire.Decode(raw, v) != nil {
-		err = errDamaged
+	if err == nil && raw != nil {
+		err = decodeStored(raw, v)
 	}
 	return raw, cacheError(shelf, k, err)
 }
@@ -116,6 +114,7 @@ func (s shelves) swap(ctx context.Context, shelf Shelf, k Key, before []byte, v 
 	}
 	raw, err := wire.Encode(v)
 	if err == nil {
+		raw = withChecksum(raw)
 		err = s.Update(shelf, k, func(old []byte) []byte {
 			if done = bytes.Equal(old, before); done {
 				return raw

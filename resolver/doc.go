@@ -49,4 +49,6 @@
 //     says, continuity.go compares checkpoints, and counts.go compares subjects. settle.go hands each answer to the
 //     cache before it writes its counts. For a [Batch], ahead.go fetches bundles in groups, and common.go checks once
 //     what they have in common.
+//
+// damage.go finds stored values that are damaged.
 package resolver

@@ -121,7 +121,14 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) {
 	key := keyOf(string(id))
 	known, err := r.store.shelves("", stamp).Get(Homes, key)
-	return cmp.Or(registry.Country(known), id.Country()), cacheError(Homes, key, err)
+	if err != nil || known == nil {
+		return id.Country(), cacheError(Homes, key, err)
+	}
+	country, err := registry.ParseCountry(string(known))
+	if err != nil {
+		return "", cacheError(Homes, key, errDamaged)
+	}
+	return country, nil
 }
 
 func (r *Resolver) keepHome(id registry.ID, country registry.Country) error {

@@ -2,11 +2,11 @@ package resolver
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/merkle"
@@ -24,6 +24,8 @@ type removals struct {
 }
 
 const removalsFormat = 1
+
+func (r removals) checkFormat() error { return newer.Check("it", r.V, removalsFormat) }
 
 // removedKeys has the time of each key's removal.
 type removedKeys map[jws.Multikey]registry.Millis
@@ -77,8 +79,8 @@ func (s shelves) keepRemovals(ctx context.Context, h *proof.History, before []jw
 	for {
 		var known removals
 		raw, err := s.read(Logs, key, &known)
-		if err == nil && known.V > removalsFormat {
-			err = cacheError(Logs, key, errors.New("a newer release has written it: upgrade"))
+		if err == nil {
+			err = cacheError(Logs, key, known.checkFormat())
 		}
 		if err != nil {
 			return nil, err

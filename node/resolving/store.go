@@ -2,6 +2,7 @@ package resolving
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -32,7 +33,7 @@ type store struct {
 	reserve    uint64
 	locks      [1 << 14]sync.RWMutex // see lock
 	syncing    atomic.Int64          // writes that wait for the disk
-	damage     atomic.Pointer[error]
+	faults     faults
 	background *background
 }
 
@@ -41,14 +42,14 @@ func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logge
 }
 
 func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
-	o := &pebble.Options{FS: disk, CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log}}
+	o := &pebble.Options{FS: disk, CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log},
+		// With an earlier format, Pebble takes damage in its write-ahead log for the end, and drops the counts after it.
+		FormatMajorVersion: pebble.FormatWALSyncChunks}
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	path := filepath.Join(dir, "records")
 	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &background{log: log, first: make(chan error, 1)}}
 	o.WALMinSyncInterval = s.syncInterval
-	o.EventListener = &pebble.EventListener{DataCorruption: func(i pebble.DataCorruptionInfo) {
-		s.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver, and move records/ away", filepath.Base(i.Path))))
-	}, BackgroundError: s.background.fail}
+	o.EventListener = &pebble.EventListener{DataCorruption: s.faults.noteDamage, BackgroundError: s.background.fail}
 	if err := checkRoomToOpen(dir, path); err != nil {
 		return nil, err
 	}
@@ -58,8 +59,11 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 		return nil, fmt.Errorf("the cache %s cannot be written: %w", path, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, move it away; "+
-			"the resolver then forgets what it has proved", path, err)
+		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, %s", path, err, remedy)
+	}
+	// Open has begun its write-ahead log before it raised the format. A flush begins another.
+	if _, err := db.AsyncFlush(); err != nil {
+		return nil, errors.Join(err, db.Close())
 	}
 	s.db = db
 	return s, nil
@@ -103,6 +107,7 @@ func (s *store) read(key []byte) ([]byte, error) {
 		return nil, nil
 	}
 	if err != nil {
+		s.faults.unread.Store(new(bytes.Clone(key)))
 		return nil, err
 	}
 	defer closer.Close()
@@ -141,12 +146,7 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 }
 
 // check returns why the store does not work, or nil.
-func (s *store) check() error {
-	if damage := s.damage.Load(); damage != nil {
-		return *damage
-	}
-	return s.checkWritable()
-}
+func (s *store) check() error { return cmp.Or(s.checkReadable(), s.checkWritable()) }
 
 // checkWritable keeps writes from waiting for a flush that fails.
 func (s *store) checkWritable() error {
@@ -178,17 +178,18 @@ func (s *store) sync() error {
 const sweepRoom = 64 << 20
 
 // sweep deletes the answers that are older than age. If one is renewed meanwhile, it is only fetched again.
+// It also reads all other rows, so that damage is found before a look-up meets it.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := files.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil
 	}
 	space, limit := resolver.Answers[0], s.now().Add(-age).Unix()
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: []byte{space}, UpperBound: []byte{space + 1}})
+	it, err := s.db.NewIter(nil)
 	if err != nil {
 		return err
 	}
 	for it.First(); it.Valid() && err == nil && ctx.Err() == nil; it.Next() {
-		if int64(binary.BigEndian.Uint64(it.Value())) < limit {
+		if it.Key()[0] == space && int64(binary.BigEndian.Uint64(it.Value())) < limit {
 			err = s.db.Delete(it.Key(), pebble.NoSync)
 		}
 	}

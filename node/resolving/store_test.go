@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/resolver"
@@ -53,9 +55,7 @@ func TestDamageIsAnErrorAndIsRemembered(t *testing.T) {
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
 	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, func([]byte) []byte { return []byte{1} }), s.db.Flush()))
-	f := rogue.Must(os.OpenFile(rogue.Must(filepath.Glob(filepath.Join(dir, "records", "*.sst")))[0], os.O_WRONLY, 0))
-	defer f.Close()
-	rogue.Must(f.WriteString("damage"))
+	overwrite(dir, "*.sst", 0)
 	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.check() == nil {
 		t.Errorf("%v; %v", err, s.check())
 	}
@@ -130,5 +130,77 @@ func TestACountThatWasReadSurvivesACrash(t *testing.T) {
 			t.Errorf("count %d was read, and then lost", i)
 		}
 		rogue.Must(0, after.db.Close())
+	}
+}
+
+func TestADamagedCheckpointIsFoundBeforeAnyLookUp(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	s := rogue.Must(openStore(t.TempDir(), 1, func() time.Time { return now }, slog.New(slog.DiscardHandler)))
+	defer s.db.Close()
+	rogue.Must(0, s.Update(resolver.Logs, resolver.Key{}, func([]byte) []byte { return []byte(`{"sealed":`) }))
+	path := s.Path(resolver.Logs, resolver.Key{})
+	if err := s.check(); err == nil || !strings.Contains(err.Error(), filepath.Base(path)) {
+		t.Errorf("%v: expected the name of the file", err)
+	}
+	rogue.Must(0, os.Remove(path))
+	now = now.Add(filesCheckedFor)
+	if err := s.check(); err != nil {
+		t.Errorf("after the file was moved away: %v", err)
+	}
+}
+
+func TestASweepFindsDamagedCounts(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
+	defer s.db.Close()
+	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, func([]byte) []byte { return []byte{1} }), s.db.Flush()))
+	overwrite(dir, "*.sst", 0)
+	if err := s.sweep(t.Context(), time.Hour); err == nil || s.check() == nil {
+		t.Errorf("%v; %v", err, s.check())
+	}
+}
+
+// overwrite damages the newest file of the store that matches a pattern.
+func overwrite(dir, pattern string, at int64) {
+	f := rogue.Must(os.OpenFile(slices.Max(rogue.Must(filepath.Glob(filepath.Join(dir, "records", pattern)))), os.O_WRONLY, 0))
+	defer f.Close()
+	rogue.Must(f.WriteAt([]byte("damage"), at))
+}
+
+// Pebble would take the damage for the end of the log, and drop all counts after it.
+func TestADamagedWriteAheadLogStopsTheStart(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	open := func() (*store, error) { return openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
+	s := rogue.Must(open())
+	for i := range byte(8) {
+		rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, func([]byte) []byte { return make([]byte, 16<<10) }))
+	}
+	rogue.Must(0, s.db.Close())
+	overwrite(dir, "*.log", 100)
+	s, err := open()
+	if err == nil {
+		defer s.db.Close()
+	}
+	if err == nil || !strings.Contains(err.Error(), "damaged") {
+		t.Errorf("%v: expected a refusal", err)
+	}
+}
+
+func TestADiskThatCannotBeReadIsToldWhileThatLasts(t *testing.T) {
+	t.Parallel()
+	fault := &errorfs.Toggle{Injector: errorfs.ErrInjected.If(errorfs.Reads)}
+	s := rogue.Must(openStoreOn(errorfs.Wrap(vfs.NewMem(), fault), t.TempDir(), 1, time.Now, slog.New(slog.DiscardHandler)))
+	defer s.db.Close()
+	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, func([]byte) []byte { return []byte{1} }), s.db.Flush()))
+	fault.On()
+	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.checkReadable() == nil || s.check() == nil {
+		t.Errorf("%v; %v", err, s.check())
+	}
+	fault.Off()
+	if err := s.checkReadable(); err != nil { // no look-up comes to a resolver that is not ready
+		t.Errorf("after the fault: %v", err)
 	}
 }

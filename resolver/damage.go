@@ -1,0 +1,96 @@
+package resolver
+
+import (
+	"bytes"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file finds damaged values in a Cache. The resolver never drops or replaces one, unless it is an answer: the value
+// may be all that would show a rollback, so the operator decides.
+
+var errDamaged = errors.New("it is damaged: move the file away to go on; the resolver then forgets what that has proved, " +
+	"and cannot notice a rollback of it")
+
+// checksumMember is the last member of a value on the shelf Logs. Earlier releases do not write it, and skip it.
+// Without it, a changed digit in a stored checkpoint would be taken for a fault of the registry.
+const checksumMember = `,"crc32":"`
+
+// withChecksum adds the checksum to a JSON object that has members.
+func withChecksum(object []byte) []byte { return closeWithChecksum(object[:len(object)-1]) }
+
+func closeWithChecksum(open []byte) []byte {
+	return fmt.Appendf(bytes.Clone(open), `%s%08x"}`, checksumMember, crc32.ChecksumIEEE(open))
+}
+
+// decodeStored decodes a stored JSON object into v, and checks its checksum if it has one.
+func decodeStored(raw []byte, v any) error {
+	at := max(0, len(raw)-len(checksumMember)-len(`01234567"}`))
+	if bytes.HasPrefix(raw[at:], []byte(checksumMember)) && !bytes.Equal(raw, closeWithChecksum(raw[:at])) ||
+		wire.Decode(raw, v) != nil {
+		return errDamaged
+	}
+	return nil
+}
+
+// Check reads the values that all look-ups in a country need: checkpoints, evidence, and the counts of policy and zone.
+// It returns an *Error of kind CacheFailed that names the first one that is damaged or cannot be read. It reads about five
+// small files for each country, and changes nothing. A server calls it to tell whether it is ready.
+func (d Dir) Check() error {
+	s := shelves{of: &store{cache: d}}
+	err := d.each(Evidence, func(k Key) error {
+		_, err := s.read(Evidence, k, new(audit.Evidence))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return d.each(Logs, s.checkLog)
+}
+
+// checkLog reads any value of the shelf Logs. For a country's present log, it also reads the countrywide counts.
+func (s shelves) checkLog(k Key) error {
+	var value struct {
+		largest
+		present
+		removals
+	}
+	if _, err := s.read(Logs, k, &value); err != nil {
+		return err
+	}
+	if value.Origin == "" {
+		return cacheError(Logs, k, value.removals.checkFormat())
+	}
+	s.country, _ = proof.SplitOrigin(value.Origin)
+	if _, err := s.count(merkle.ZoneKey()); err != nil {
+		return err
+	}
+	_, err := s.count(merkle.PolicyKey(string(s.country)))
+	return err
+}
+
+// each calls do with the key of each value on a shelf that has no subdirectories, until it returns an error.
+func (d Dir) each(s Shelf, do func(Key) error) error {
+	files, err := os.ReadDir(filepath.Join(string(d), string(s)))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return errorf(CacheFailed, "the resolver's cache: %v", err)
+	}
+	for _, f := range files {
+		if k, err := hex.DecodeString(f.Name()); err == nil && len(k) == len(Key{}) {
+			if err := do(Key(k)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
