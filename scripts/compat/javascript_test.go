@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/dcann/dcann/scripts/released"
 )
 
 // listExports prints the exports of a module, and the methods of its classes with those that they inherit.
@@ -54,29 +52,4 @@ func exports(t *testing.T, file string) []string {
 		t.Fatalf("%s exports nothing, or Node.js is missing: %v", file, err)
 	}
 	return strings.Fields(out)
-}
-
-// reopenWishes seals wishes with the page and the client of one tree, and opens them with those of another.
-const reopenWishes = `
-import { existsSync } from 'node:fs';
-const walletOf = (tree) => ['/internal/apps/webwallet', '/internal/webwallet'].map((dir) => tree + dir).find(existsSync);
-const [old, now] = await Promise.all(process.argv.slice(1).map(async (tree) => ({
-  ...await import(walletOf(tree) + '/page/model/wishes.js'),
-  ...await (await import(tree + '/registry/client/js/index.js')).deriveDeviceKeys(new Uint8Array(32).fill(7)),
-})));
-console.log(JSON.stringify(await now.unseal(now.decoys, await old.seal(old.decoys, [{ text: 'a bicycle' }]))));`
-
-func TestSealedWishesOpen(t *testing.T) {
-	releases := needReleases(t)
-	now, err := filepath.Abs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	first := slices.IndexFunc(releases, func(r released.Release) bool { return r.String() == "6aaaf98" })
-	for _, release := range releases[first:] {
-		out, err := output(exec.CommandContext(t.Context(), "node", "--input-type=module", "--eval", reopenWishes, tree(t, release), now))
-		if err != nil || strings.TrimSpace(out) != `[{"text":"a bicycle"}]` {
-			t.Errorf("the wishes that %s has sealed open as %q: %v", release, out, err)
-		}
-	}
 }

@@ -27,6 +27,7 @@ const patience = 2 * time.Minute
 // must show every JSON member and metric that the release showed. A script has one step a line:
 //
 //	dcann ARGUMENTS             run a command with -o json
+//	login ACCOUNT ARGUMENTS     the same, and log in at the address that it prints
 //	sh COMMAND                  run a line of shell, whose output counts for nothing
 //	start ARGUMENTS             start dcann, and let it run to the end of the script
 //	files ADDRESS               serve the directory as a web site, to the end of the script
@@ -154,6 +155,9 @@ func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
 			return nil, err
 		}
 		return u.seen.addJSON("dcann "+strings.TrimSpace(commandName.FindString(rest)), text), nil
+	case "login":
+		text, err := u.withLogin(ctx, args[0], args[1:])
+		return u.seen.addJSON("dcann "+strings.Join(args[1:3], " "), text), err
 	case "sh":
 		_, err := output(u.command(ctx, "sh", "-ec", os.Expand(rest, u.variable)))
 		return nil, err
