@@ -102,3 +102,10 @@ func TestWalletOffers(t *testing.T) {
 	needNode(t)
 	script(t, "../internal/apps/webwallet/test", nil, "node", "offers.mjs")
 }
+
+// TestWalletLifecycle holds the browser's status and succession of grants to the vectors that the Go code runs.
+func TestWalletLifecycle(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	script(t, "../internal/apps/webwallet/test", nil, "node", "lifecycle.mjs", "../../../holder/lifecycle/testdata/vectors.json")
+}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/holdercmd"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/sheet"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -90,7 +90,7 @@ func TestAnInterruptedInitLosesNoPassport(t *testing.T) {
 		nil) == 0 {
 		t.Fatal("the sheet was lost, and the exit code is 0")
 	}
-	sheet, err := holder.ParseSheet([]byte(p.must("wallet", "init")))
+	sheet, err := sheet.Parse([]byte(p.must("wallet", "init")))
 	if err != nil || !strings.Contains(stderr.String(), string(sheet.Passport)) {
 		t.Fatalf("%v: the sheet is that of %s, and the first commands made: %s", err, sheet.Passport, &stderr)
 	}

@@ -40,6 +40,9 @@ func newDialer() *net.Dialer {
 	return d
 }
 
+// ErrNotHTTPS is how a transport of this package refuses another scheme.
+var ErrNotHTTPS = errors.New("expected an https address")
+
 type httpsOnly struct{ *http.Transport }
 
 func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -49,5 +52,5 @@ func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		r.Body.Close()
 	}
-	return nil, errors.New("expected an https address")
+	return nil, ErrNotHTTPS
 }

@@ -1,20 +1,30 @@
-// Package holder is what the owner of a passport does with her vaults and her grants. The commands dcann wallet,
-// vault, grant, receipts, strand edit and strand move only parse and print.
+// Package holder is what the owner of a passport does with her vaults and her grants. It knows no command and no flag. Its
+// errors and warnings state facts, and the program adds the way out (package fact).
 //
-// Inventory, Placer, Monitor and the export of a wallet also serve commands that are given a passport and a key.
+// A Device opens a Passport, whose parts do the work. Calls go only downwards:
+//
+//	Moves, Coalitions, Recovery     work of several steps
+//	Successors, Consent             sign grants
+//	Links, Trash, Vaults            her strands and what is in them
+//	Revocations, Grants, Receipts   end, list and verify grants
+//	grantStore, gates               the kept grants; her sessions at gates
+//	parties, record                 what is proved of organisations, and of her passport
+//	Device                          the wallet directory, its keys, and the program around it
 //
 // Work that has several steps asks the registry and the gates which step is next, so it can be interrupted and
 // begun again. Nothing that a gate says is signed or shown before it is verified against a proved record.
 //
-// Beside what wallet.Dir describes, the wallet directory has these files. Each has a version.
+// The subpackages need no opened passport. lifecycle has the rules for a grant's status and its successors.
+//
+// Beside what wallet.Dir describes, the wallet directory has these files. Each has a version (package walletfile).
 //
 //	owner.json         the passport, its registry, and the names of this device's keys
 //	grants/NAME.json   a grant with its receipts and its company's name
-//	wishes.json        what she looks for among offers
 //	moves/ID.json      the old place of a strand and what was copied from it, while the strand moves
-//	passports/ID.json  the last operation that was sent for a passport, and where to
-//	decoys/ID.json     digests of other keys that she has said are no strands
-//	checks/ID.json     what the hook of dcann passport check was told, and since when checks fail
+//	wishes.json        what she looks for among offers (package wishes)
+//	passports/ID.json  the last operation that was sent for a passport, and where to (package passports)
+//	decoys/ID.json     digests of other keys that she has said are no strands (package inventory)
+//	checks/ID.json     what she was told after checks, and since when they fail (package monitor)
 //
-// Start reading at holder.go.
+// Start reading at device.go.
 package holder

@@ -1,173 +1,203 @@
 package holder
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
-	"strings"
-	"time"
 
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The statuses of a grant beside vault.Live and the reasons of package grant.
-const (
-	Unknown = "unknown" // its vault was not reached
-	Missing = "missing" // its vault has lost it
-	Dropped = "dropped" // she has revoked it, but its vault had lost it and did not take it again
-
-	Unconfirmed = "unconfirmed" // its vault says that it has ended, and shows no receipt of that
-)
-
-// Grant is a grant that a key of her passport has signed.
-type Grant struct {
-	Name     grant.Name  `json:"name"`
-	Status   string      `json:"status"`
-	Grantee  registry.ID `json:"grantee"`
-	Company  string      `json:"company"` // the grantee's name in the registry, when the wallet first saw it
-	Provider registry.ID `json:"provider"`
-	Vault    string      `json:"vault"`   // the provider's name in the registry
-	Strands  []string    `json:"strands"` // their names; the path of one that the wallet does not know
-	Issued   time.Time   `json:"issued"`
-	Expires  time.Time   `json:"expires"`
-	Replaces grant.Name  `json:"replaces,omitzero"`
-	grant.Words
-	Shows []string `json:"shows,omitempty"` // its links, in words
-	Text  string   `json:"grant"`
-
-	grant    *grant.Grant
-	key      jws.Multikey // that has signed it
-	held     string       // its status as the vault states it; Unknown, Missing or Unconfirmed
-	dropped  bool
-	receipts []*grant.Receipt // verified, in the order of seq
+// Grants lists and finds her grants, and tells how each stands.
+type Grants struct {
+	device   *Device
+	record   *record
+	parties  *parties
+	gates    *gates
+	store    *grantStore
+	receipts *Receipts
 }
 
-// grantFile is the content of grants/NAME.json.
-type grantFile struct {
-	V        int      `json:"v"`
-	Grant    string   `json:"grant"`
-	Company  string   `json:"company,omitzero"`
-	Dropped  bool     `json:"dropped,omitzero"`
-	Receipts []string `json:"receipts"`
+// List returns her grants, oldest first: those that her vaults list, and those that the wallet keeps. The error
+// tells of vaults that were not reached, whose grants are Unknown.
+func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
+	return gr.listOf(ctx, gr.record.providers())
 }
 
-// Ended reports whether the grant has ended for good.
-func (g *Grant) Ended() bool {
-	return g.end() != nil || g.Status == string(grant.Expired) || g.Status == Dropped
-}
-
-// atGate reports whether the vault may still allow something under the grant, now or later.
-func (g *Grant) atGate() bool {
-	return g.held == vault.Live || g.held == string(grant.Paused) || g.held == Unconfirmed
-}
-
-// toRevoke reports whether revoking the grant would change anything.
-func (g *Grant) toRevoke() bool { return !g.Ended() || g.atGate() }
-
-func (g *Grant) names(s registry.Strand) bool {
-	return g.Provider == s.Provider && (slices.Contains(g.grant.Paths, s.Path) || g.grant.LinksAlone() && s.ID == LinksStrand)
-}
-
-// end returns the receipt that has ended the grant, or nil.
-func (g *Grant) end() *grant.Receipt {
-	if at := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return r.Event.Ends() }); at >= 0 {
-		return g.receipts[at]
-	}
-	return nil
-}
-
-// Lines returns the grant in words.
-func (g *Grant) Lines() []string {
-	head := fmt.Sprintf("Grant %s of %s, to %s", g.Name, g.Issued.Format("2 January 2006, 15:04 MST"), g.Company)
-	return append(inWords(head, g.Strands, g.Vault, g.Words, g.grant.LinksAlone()), g.Shows...)
-}
-
-func inWords(head string, strands []string, vault string, w grant.Words, linksAlone bool) []string {
-	lines := []string{head, fmt.Sprintf("for your %s at %s.", strings.Join(strands, ", "), vault), "Your vault enforces:"}
-	if linksAlone {
-		lines[1] = fmt.Sprintf("for only what is listed below of your identity, through %s, and for no files.", vault)
-	}
-	for _, sentence := range w.Enforced {
-		lines = append(lines, "  "+sentence)
-	}
-	lines = append(lines, "Promised, and beyond what a vault can enforce:")
-	for _, sentence := range w.Promised {
-		lines = append(lines, "  "+sentence)
-	}
-	return lines
-}
-
-// parseGrant verifies that a key of her passport has signed a grant. Otherwise a vault could make one up, and have
-// her sign its successor.
-func (h *Holder) parseGrant(text string) (*Grant, error) {
-	g, err := grant.Parse(text)
+// listOf is List for these vaults, and for those where the wallet knows of a grant in force.
+func (gr *Grants) listOf(ctx context.Context, providers []registry.ID) (all []*Grant, unreached error) {
+	all, err := gr.store.all()
 	if err != nil {
 		return nil, err
 	}
-	for _, record := range slices.Backward(h.records) {
-		if key, err := g.Verify(record); err == nil && g.Iss == h.Owner.Passport {
-			return &Grant{Name: g.Name, Grantee: g.Grantee.ID, Provider: g.Aud, Issued: time.Unix(g.Iat, 0).UTC(),
-				Expires: time.Unix(g.Exp, 0).UTC(), Replaces: g.Replaces, Words: g.Words(), Text: text, grant: g, key: key.Key,
-				held: Unknown}, nil
+	for _, g := range all {
+		if g.end() == nil && !g.dropped && gr.device.Wallet.Now().Before(g.Expires) {
+			providers = append(providers, g.Provider)
 		}
 	}
-	return nil, registry.Errorf(registry.BadSignature, "no key of your passport has signed grant %s", g.Name)
+	for _, provider := range unique(providers) {
+		if all, err = gr.merge(ctx, all, provider); err != nil && !errors.Is(err, vault.WrongGate) {
+			unreached = errors.Join(unreached, err)
+		} else if err != nil { // a provider need not run a gate
+			gr.device.say("%v", err)
+		}
+		if errors.Is(err, grant.KeyGone) {
+			break // all vaults would say so
+		}
+	}
+	byName := map[grant.Name]*Grant{}
+	for _, g := range all {
+		byName[g.Name] = g
+	}
+	for _, g := range all {
+		g.replaced = byName[g.Replaces]
+	}
+	return gr.describe(ctx, all), unreached
 }
 
-// keptGrants returns the grants in the wallet directory.
-func (h *Holder) keptGrants() (list []*Grant, err error) {
-	entries, err := os.ReadDir(pathIn(h.Wallet.Dir, "grants"))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// at is List for one vault.
+func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error) {
+	all, err := gr.store.all()
+	if err == nil {
+		all, err = gr.merge(ctx, slices.DeleteFunc(all, func(g *Grant) bool { return g.Provider != provider }), provider)
+	}
+	if err != nil {
 		return nil, err
 	}
-	for _, entry := range entries {
-		if !strings.HasSuffix(entry.Name(), ".json") {
-			continue
+	return gr.describe(ctx, all), nil
+}
+
+// merge adds what a vault lists to the grants.
+func (gr *Grants) merge(ctx context.Context, all []*Grant, provider registry.ID) ([]*Grant, error) {
+	s, err := gr.gates.session(ctx, provider)
+	if err != nil {
+		return all, err
+	}
+	listed, err := s.Holder(ctx)
+	if err != nil {
+		return all, err
+	}
+	byText := map[string]*Grant{}
+	for _, g := range all {
+		if g.Provider == provider {
+			g.held, byText[g.Text] = lifecycle.Missing, g
 		}
-		path := pathIn(h.Wallet.Dir, "grants", entry.Name())
-		var file grantFile
-		if err := readFile(path, &file); err != nil {
-			return nil, err
-		}
-		g, err := h.parseGrant(file.Grant)
-		if err != nil {
-			return nil, damaged(path, err)
-		}
-		if g.dropped = file.Dropped; file.Company != "" {
-			h.noteCompany(g.Grantee, file.Company)
-		}
-		g.Company = file.Company
-		for _, text := range file.Receipts {
-			r, err := grant.ParseReceipt(text)
-			if err != nil {
-				return nil, damaged(path, err)
+	}
+	var unproved []*Grant // that have ended, by the vault's word alone
+	for _, held := range listed.Grants {
+		g := byText[held.Grant]
+		if g == nil {
+			if g, err = gr.store.parse(held.Grant); err != nil || g.Provider != provider {
+				gr.device.say("WARNING: %s lists a grant that you have not given there: it is left out", provider)
+				continue
 			}
-			g.receipts = append(g.receipts, r)
+			all, byText[g.Text] = append(all, g), g
+			gr.store.keep(g)
 		}
-		list = append(list, g)
+		if g.held = held.Status; g.atGate() && g.end() != nil {
+			gr.device.say("WARNING: %v", fact.GrantDisputed.Of(fmt.Errorf("%s has signed that grant %s was %s, and lists it as %s",
+				provider, g.Name, g.end().Event, g.held), g.Name))
+		}
+		if g.held != vault.Live && g.held != string(grant.Paused) {
+			if g.held = heldEnded; g.end() == nil && (held.Status != string(grant.Expired) || gr.device.Wallet.Now().Before(g.Expires)) {
+				unproved = append(unproved, g)
+			}
+		}
 	}
-	return list, nil
+	gr.confirmEnds(ctx, provider, unproved)
+	return all, nil
 }
 
-// keep writes a grant to the wallet directory. The vault has it too, so a failure is only reported.
-func (h *Holder) keep(g *Grant) {
-	if err := h.write(g); err != nil {
-		h.say("WARNING: grant %s and its receipts are not kept on this machine: %v", g.Name, err)
+// heldEnded stands for every status that a vault states beside live and paused.
+const heldEnded = "ended"
+
+// confirmEnds looks for the receipts that have ended grants, as when a company or another device has done that.
+func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants []*Grant) {
+	if grants == nil {
+		return
+	}
+	if err := gr.receipts.fetch(ctx, provider, grants); err != nil {
+		gr.device.say("WARNING: %v", err)
+	}
+	for _, g := range grants {
+		if g.end() == nil && gr.device.Wallet.Now().Before(g.Expires) {
+			g.held = lifecycle.Unconfirmed
+		}
 	}
 }
 
-func (h *Holder) write(g *Grant) error {
-	file := grantFile{V: fileVersion, Grant: g.Text, Dropped: g.dropped}
-	if g.Company != string(g.Grantee) {
-		file.Company = g.Company
+// CheckCompanies proves the companies of grants that have not ended, so that each status also tells if a company was
+// suspended or sold. The registry sees which companies are looked up.
+func (gr *Grants) CheckCompanies(ctx context.Context, grants []*Grant) (failed error) {
+	for _, g := range grants {
+		if !g.Ended() && !g.grant.Open() {
+			_, err := gr.parties.party(ctx, g.Grantee)
+			failed = errors.Join(failed, err)
+			gr.assess(g)
+		}
 	}
-	for _, r := range g.receipts {
-		file.Receipts = append(file.Receipts, r.Text())
+	return failed
+}
+
+// describe completes and sorts grants.
+func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
+	for _, g := range list {
+		if g.Company == "" {
+			if g.Company = gr.parties.companyName(ctx, g.Grantee); g.Company != string(g.Grantee) {
+				gr.store.keep(g)
+			}
+		}
+		g.Vault, g.Strands = gr.parties.nameOf(ctx, g.Provider), nil
+		gr.assess(g)
+		for _, path := range g.grant.Paths {
+			g.Strands = append(g.Strands, gr.record.strandAt(g.Provider, path))
+		}
+		if g.Shows = gr.parties.shownLines(&g.grant.Content); g.grant.LinksAlone() {
+			g.Strands = []string{LinksStrand}
+		}
 	}
-	return writeFile(pathIn(h.Wallet.Dir, "grants", string(g.Name)+".json"), file)
+	slices.SortStableFunc(list, func(a, b *Grant) int { return cmp.Compare(a.grant.Iat, b.grant.Iat) })
+	return list
+}
+
+// assess sets the status of a grant. It judges the company only if that has been proved.
+func (gr *Grants) assess(g *Grant) {
+	f := lifecycle.Facts{Now: gr.device.Wallet.Now(), Held: g.held, Dropped: g.dropped, Key: g.key, Passport: gr.record.current,
+		Strands: gr.record.strands(), Offline: gr.parties.proved[g.Provider].Unproved != nil, Provider: gr.parties.judged(g.Provider),
+		Company: gr.parties.judged(g.Grantee)}
+	if end := g.end(); end != nil {
+		f.End = end.Event
+	}
+	standing := lifecycle.Judge(&g.grant.Content, f)
+	g.Status, g.movable = standing.Status, standing.Movable
+}
+
+// send deposits a grant, and keeps it with its receipt.
+func (gr *Grants) send(ctx context.Context, g *Grant) error {
+	s, err := gr.gates.session(ctx, g.Provider)
+	if err != nil {
+		return err
+	}
+	r, err := s.Deposit(ctx, g.grant)
+	if err != nil {
+		return err
+	}
+	return gr.answered(ctx, g, vault.Live, r)
+}
+
+// answered notes what a gate has done with a grant.
+func (gr *Grants) answered(ctx context.Context, g *Grant, status string, r *grant.Receipt) error {
+	_, err := gr.receipts.add(g, r)
+	if err == nil || status == vault.Live { // only a verified receipt ends a grant
+		g.held = status
+	}
+	gr.describe(ctx, []*Grant{g})
+	gr.store.keep(g)
+	return err
 }

@@ -3,6 +3,8 @@ package holder
 import (
 	"context"
 
+	"github.com/dcann/dcann/internal/holder/sheet"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
@@ -12,74 +14,72 @@ import (
 //
 // The recovery key is only in memory. If Init is interrupted before keep has returned, that key is lost, and the
 // wallet's rotation key is not. The next Init then goes on with the same passport, and gives it a new recovery key.
-func (h *Holder) Init(ctx context.Context, keep func(Sheet) error) error {
-	if err := h.mayInit(h.Owner); err != nil {
+func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error {
+	if err := dev.mayInit(dev.Owner); err != nil {
 		return err
 	}
-	who, err := h.Client.Registry(ctx) // a wrong address leaves nothing behind
+	who, err := dev.Client.Registry(ctx) // a wrong address leaves nothing behind
 	if err != nil {
 		return err
 	}
-	own, err := h.begin("init")
+	own, err := dev.begin("init")
 	if err != nil {
 		return err
 	}
-	sheet, recovery, err := newSheet()
+	paper, recovery, err := sheet.New()
 	if err != nil {
 		return err
 	}
 	strongest := recovery.Public().Multikey()
-	if h.Owner.Passport == "" {
-		if err := h.create(ctx, who.Country, strongest, own); err != nil {
+	if dev.Owner.Passport == "" {
+		if err := dev.create(ctx, who.Country, strongest, own); err != nil {
 			return err
 		}
 	}
-	err = h.change(ctx, own.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
+	rec := &record{device: dev, keys: own}
+	err = rec.change(ctx, own.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
 		d := wallet.Update(history)
 		if d.Record.Rotation[0] == strongest {
 			return nil, errDone
 		}
-		h.say("an earlier dcann wallet init has made the passport: it gets a new recovery key, so destroy any earlier sheet")
+		dev.say("an interrupted attempt has made the passport: it gets a new recovery key, so destroy any earlier sheet")
 		d.Record.Rotation = []jws.Multikey{strongest, own.rotation.Public().Multikey()}
 		return d, nil
 	})
 	if err != nil {
 		return err
 	}
-	sheet.Passport = h.Owner.Passport
-	if err := keep(sheet); err != nil {
+	paper.Passport = dev.Owner.Passport
+	if err := keep(paper); err != nil {
 		return err
 	}
-	return h.finish()
+	return dev.finish()
 }
 
-func (h *Holder) mayInit(o Owner) error {
+func (dev *Device) mayInit(o Owner) error {
 	switch {
 	case o.Ready():
-		return invalid("the wallet directory %s has a passport already, %s: for another one, "+
-			"name another directory with --wallet",
-			h.Wallet.Dir, o.Passport)
+		return fact.DirectoryTaken.Of(invalid("the wallet directory %s has a passport already, %s", dev.Wallet.Dir, o.Passport))
 	case o.Unfinished == "recover":
-		return invalid("dcann wallet recover is not finished in %s: type it again, or name another directory with --wallet",
-			h.Wallet.Dir)
+		return fact.DirectoryTaken.Of(o.unfinished(dev.Wallet.Dir))
 	}
 	return nil
 }
 
-func (h *Holder) create(ctx context.Context, country registry.Country, strongest jws.Multikey, own keys) error {
-	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{strongest}}
-	if err := own.list(record); err != nil {
+func (dev *Device) create(ctx context.Context, country registry.Country, strongest jws.Multikey, own keys) error {
+	first := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{strongest}}
+	if err := own.list(first); err != nil {
 		return err
 	}
-	return h.Send(ctx, own.rotation, "", func() (*wallet.Draft, error) {
-		d := wallet.Create(country, record)
+	return dev.Send(ctx, own.rotation, "", func() (*wallet.Draft, error) {
+		d := wallet.Create(country, first)
 		return d, d.Pad(own.rotation)
 	}, func(id registry.ID) error {
-		// Another dcann wallet init may have been faster. Its sheet must stay that of this wallet.
-		if o, err := ReadOwner(h.Wallet.Dir); err != nil || o.Passport != "" || o.NewKeys != h.Owner.NewKeys {
-			return invalid("another dcann wallet init is using %s", h.Wallet.Dir)
+		// Another Init may have been faster. Its sheet must stay that of this wallet.
+		if o, err := ReadOwner(dev.Wallet.Dir); err != nil || o.Passport != "" || o.NewKeys != dev.Owner.NewKeys {
+			return invalid("another process is making a passport in %s", dev.Wallet.Dir)
 		}
-		h.Owner.Passport = id
-		return h.Owner.Write(h.Wallet.Dir)
+		dev.Owner.Passport = id
+		return dev.Owner.Write(dev.Wallet.Dir)
 	})
 }

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -36,29 +39,37 @@ type Link struct {
 	refusal     error
 }
 
+// Links keeps her identity links, and chooses the claims that a grant shows.
+type Links struct {
+	device  *Device
+	record  *record
+	parties *parties
+	vaults  *Vaults
+}
+
 // judge verifies an attestation as a company will.
-func (h *Holder) judge(ctx context.Context, a *grant.Attestation) *Link {
+func (ls *Links) judge(ctx context.Context, a *grant.Attestation) *Link {
 	l := &Link{Attested: a.Attested, Name: string(a.Kind) + "-" + string(a.Iss[len(a.Iss)-16:]), By: string(a.Iss),
 		Status: vault.Live, Expires: time.Unix(a.Exp, 0).UTC(), attestation: a}
-	attestor, err := h.party(ctx, a.Iss)
+	attestor, err := ls.parties.party(ctx, a.Iss)
 	if attestor.Record != nil {
 		l.By = attestor.Record.Name
 	}
 	if l.refusal = err; err == nil {
-		l.refusal = a.Verify(attestor, h.Owner.Passport, h.Wallet.Now())
+		l.refusal = a.Verify(attestor, ls.device.Owner.Passport, ls.device.Wallet.Now())
 	}
 	if l.refusal != nil {
-		l.Status = cmp.Or(string(grant.ReasonOf(l.refusal)), Unknown)
+		l.Status = cmp.Or(string(grant.ReasonOf(l.refusal)), lifecycle.Unknown)
 	}
 	return l
 }
 
-// Links returns her links, the one that lasts longest first. It warns of files that are none.
-func (h *Holder) Links(ctx context.Context) (list []*Link, err error) {
-	if _, err := h.strand(LinksStrand); err != nil {
+// List returns her links, the one that lasts longest first. It warns of files that are none.
+func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
+	if _, err := ls.record.strand(LinksStrand); err != nil {
 		return nil, nil
 	}
-	s, path, err := h.Place(ctx, LinksStrand)
+	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +79,7 @@ func (h *Holder) Links(ctx context.Context) (list []*Link, err error) {
 	}
 	items = slices.DeleteFunc(items, func(f vault.Item) bool { return !strings.HasSuffix(f.Name, linkEnding) })
 	if len(items) > maxLinks {
-		h.say("WARNING: %s has %d links, and only the first %d are read: remove some", LinksStrand, len(items), maxLinks)
+		ls.device.say("WARNING: %s has %d links, and only the first %d are read: remove some", LinksStrand, len(items), maxLinks)
 	}
 	for _, f := range items[:min(len(items), maxLinks)] {
 		answer, err := s.Get(ctx, path, f.Name)
@@ -81,10 +92,10 @@ func (h *Holder) Links(ctx context.Context) (list []*Link, err error) {
 		}
 		a, err := grant.ParseAttestation(strings.TrimSpace(string(text)))
 		if err != nil {
-			h.say("WARNING: %s/%s is no link that this release can read: %v", LinksStrand, f.Name, err)
+			ls.device.say("WARNING: %s/%s is no link that this release can read: %v", LinksStrand, f.Name, err)
 			continue
 		}
-		l := h.judge(ctx, a)
+		l := ls.judge(ctx, a)
 		l.Name, list = strings.TrimSuffix(f.Name, linkEnding), append(list, l)
 	}
 	slices.SortStableFunc(list, func(a, b *Link) int { return cmp.Compare(b.Exp, a.Exp) })
@@ -92,14 +103,14 @@ func (h *Holder) Links(ctx context.Context) (list []*Link, err error) {
 }
 
 // WarnOfEnd tells her if a link has ended, or will soon.
-func (h *Holder) WarnOfEnd(l *Link) {
-	left, verb := l.Expires.Sub(h.Wallet.Now()), "ends"
+func (ls *Links) WarnOfEnd(l *Link) {
+	left, verb := l.Expires.Sub(ls.device.Wallet.Now()), "ends"
 	if left <= 0 {
 		verb = "has ended"
 	}
 	if left < linkWarning {
-		h.say("WARNING: your %s link of %s %s on %s. For a new one: dcann link get --kind %[1]s %[5]s", l.Kind, l.By, verb,
-			l.Expires.Format("2 January 2006"), l.Iss)
+		ls.device.say("WARNING: %v", fact.LinkEnds.Of(fmt.Errorf("your %s link of %s %s on %s", l.Kind, l.By, verb,
+			l.Expires.Format("2 January 2006")), l.Kind, l.Iss))
 	}
 }
 
@@ -110,40 +121,40 @@ type LinkPlace struct {
 }
 
 // linksStrand makes the strand of her links, unless she has it.
-func (h *Holder) linksStrand(ctx context.Context, at LinkPlace) error {
-	d, err := h.strand(LinksStrand)
+func (ls *Links) linksStrand(ctx context.Context, at LinkPlace) error {
+	d, err := ls.record.strand(LinksStrand)
 	switch {
 	case err != nil:
-		_, err = h.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted}, at.Invitation)
+		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted}, at.Invitation)
 	case len(d.Strand.Class) > 0:
-		err = invalid("your strand %s has a class, so a grant could give away all that is in it: take its classes off, "+
-			"or remove it with dcann vault rm %[1]s", LinksStrand)
+		err = fact.LinksHaveClass.Of(invalid("your strand %s has a class, so a grant could give away all that is in it: "+
+			"take its classes off", LinksStrand), LinksStrand)
 	case at.Provider != "" && at.Provider != d.Strand.Provider:
-		err = invalid("your links are at another vault: leave --provider out, or see dcann strand move %s", LinksStrand)
+		err = fact.LinksElsewhere.Of(invalid("your links are at another vault"), LinksStrand)
 	}
 	return err
 }
 
-// AddLink verifies an attestation and keeps it, in place of an older one of that kind and attestor.
-func (h *Holder) AddLink(ctx context.Context, a *grant.Attestation, at LinkPlace) (*Link, error) {
-	l := h.judge(ctx, a)
+// Add verifies an attestation and keeps it, in place of an older one of that kind and attestor.
+func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*Link, error) {
+	l := ls.judge(ctx, a)
 	if l.refusal != nil {
 		return nil, l.refusal
 	}
-	if err := h.linksStrand(ctx, at); err != nil {
+	if err := ls.linksStrand(ctx, at); err != nil {
 		return nil, err
 	}
-	kept, err := h.Links(ctx)
+	kept, err := ls.List(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, k := range kept {
 		if k.Name == l.Name && k.refusal == nil && (k.Iat > l.Iat || k.Iat == l.Iat && len(k.Claims) > len(l.Claims)) {
-			return nil, registry.Errorf(registry.Conflict, "you have a newer or fuller %s link of %s: to take this one, "+
-				"first type dcann link remove %s", l.Kind, l.By, l.Name)
+			return nil, fact.LinkSuperseded.Of(
+				registry.Errorf(registry.Conflict, "you have a newer or fuller %s link of %s", l.Kind, l.By), l.Name)
 		}
 	}
-	s, path, err := h.Place(ctx, LinksStrand)
+	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -152,22 +163,21 @@ func (h *Holder) AddLink(ctx context.Context, a *grant.Attestation, at LinkPlace
 		vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "application/" + grant.TypAttestation})
 }
 
-// GetLink gets a link by her login at an attestor, and keeps it. kind may be empty if the attestor has only one. She
+// Get gets a link by her login at an attestor, and keeps it. kind may be empty if the attestor has only one. She
 // has the time wait to log in at the URL that open gets.
-func (h *Holder) GetLink(ctx context.Context, id registry.ID, kind grant.LinkKind, at LinkPlace, wait time.Duration,
+func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, at LinkPlace, wait time.Duration,
 	open func(name, url string)) (*Link, error) {
-	p, err := h.party(ctx, id)
+	p, err := ls.parties.party(ctx, id)
 	switch {
 	case err != nil:
 		return nil, err
 	case p.Unproved != nil:
 		return nil, p.Unproved
 	case !p.ActiveAttestor():
-		return nil, grant.Errorf(grant.AttestorInactive,
-			"%s is not an active, accredited attestor: see dcann org list --role attestor", id)
+		return nil, fact.NoAttestor.Of(grant.Errorf(grant.AttestorInactive, "%s is not an active, accredited attestor", id))
 	}
-	transport, unreachable := h.Transport(id)
-	by, keyless := h.signer(h.keys.auth, registry.UseAuth)
+	transport, unreachable := ls.device.Transport(id)
+	by, keyless := ls.record.signer(ls.record.keys.auth, registry.UseAuth)
 	if err := errors.Join(unreachable, keyless); err != nil {
 		return nil, err
 	}
@@ -179,9 +189,9 @@ func (h *Holder) GetLink(ctx context.Context, id registry.ID, kind grant.LinkKin
 		kind = attestor.Kinds[0]
 	}
 	if !slices.Contains(attestor.Kinds, kind) {
-		return nil, invalid("%s confirms %v: name one of these with --kind", p.Record.Name, attestor.Kinds)
+		return nil, fact.KindNeeded.Of(invalid("%s confirms %v: name one of these", p.Record.Name, attestor.Kinds))
 	}
-	if err := h.linksStrand(ctx, at); err != nil { // before she logs in for nothing
+	if err := ls.linksStrand(ctx, at); err != nil { // before she logs in for nothing
 		return nil, err
 	}
 	waiting, cancel := context.WithTimeoutCause(ctx, wait,
@@ -195,22 +205,22 @@ func (h *Holder) GetLink(ctx context.Context, id registry.ID, kind grant.LinkKin
 		return nil, registry.Errorf(registry.Forbidden, "%s gave a %s link of %s, which was not asked for",
 			p.Record.Name, a.Kind, a.Iss)
 	}
-	return h.AddLink(ctx, a, at)
+	return ls.Add(ctx, a, at)
 }
 
-// RemoveLink deletes the link with this name, or her only one of this kind.
-func (h *Holder) RemoveLink(ctx context.Context, word string) (*Link, error) {
-	list, err := h.Links(ctx)
+// Remove deletes the link with this name, or her only one of this kind.
+func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
+	list, err := ls.List(ctx)
 	if err != nil {
 		return nil, err
 	}
 	switch list = slices.DeleteFunc(list, func(l *Link) bool { return !l.is(word) }); {
 	case len(list) == 0:
-		return nil, registry.Errorf(registry.NotFound, "you have no link %.40q: see dcann link list", word)
+		return nil, errNoLink(word)
 	case len(list) > 1:
-		return nil, invalid("you have %d links of the kind %s: name one as dcann link list shows it", len(list), word)
+		return nil, fact.NoLink.Of(invalid("you have %d links of the kind %s, so type the name of one", len(list), word))
 	}
-	s, path, err := h.Place(ctx, LinksStrand)
+	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -218,3 +228,7 @@ func (h *Holder) RemoveLink(ctx context.Context, word string) (*Link, error) {
 }
 
 func (l *Link) is(word string) bool { return l.Name == word || string(l.Kind) == word }
+
+func errNoLink(word string) error {
+	return fact.NoLink.Of(registry.Errorf(registry.NotFound, "you have no link %.40q", word))
+}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -15,11 +17,11 @@ import (
 type Owner struct {
 	V        int         `json:"v"`
 	Passport registry.ID `json:"passport,omitzero"`
-	Registry string      `json:"registry,omitzero"` // as --registry
+	Registry string      `json:"registry,omitzero"` // base URLs, with commas between them
 	Keys     KeyNames    `json:"keys,omitzero"`     // empty until Init or Recover has finished
 
 	Unfinished string   `json:"unfinished,omitzero"` // "init" or "recover"
-	NewKeys    KeyNames `json:"newKeys,omitzero"`    // that the unfinished command has made
+	NewKeys    KeyNames `json:"newKeys,omitzero"`    // that the unfinished step has made
 }
 
 // KeyNames has the names of one device's keys in the wallet directory.
@@ -36,12 +38,12 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 	if dir == "" {
 		return o, nil
 	}
-	path := pathIn(dir, ownerFile)
-	if err = readFile(path, &o); errors.Is(err, fs.ErrNotExist) {
+	path := walletfile.Path(dir, ownerFile)
+	if err = walletfile.Read(path, &o); errors.Is(err, fs.ErrNotExist) {
 		return o, nil
 	}
 	if _, wrong := registry.ParseID(string(o.Passport)); err == nil && wrong != nil && (o.Passport != "" || o.Ready()) {
-		err = damaged(path, wrong)
+		err = walletfile.Damaged(path, wrong)
 	}
 	return o, err
 }
@@ -49,21 +51,36 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 // Ready reports whether the wallet has a passport, and keys that were listed in it.
 func (o Owner) Ready() bool { return o.Keys != KeyNames{} }
 
+// CheckReady says why a wallet directory has no passport to open. The error's kind is Invalid.
+func (o Owner) CheckReady(dir wallet.Dir) error {
+	switch {
+	case o.Ready():
+		return nil
+	case o.Unfinished != "":
+		return o.unfinished(dir)
+	}
+	return fact.NoPassport.Of(invalid("the wallet directory %s has no passport", dir))
+}
+
+func (o Owner) unfinished(dir wallet.Dir) error {
+	return fact.Unfinished.Of(invalid("the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
+}
+
 // Write stores o in a wallet directory.
 func (o Owner) Write(dir wallet.Dir) error {
-	o.V = fileVersion
-	return writeFile(pathIn(dir, ownerFile), o)
+	o.V = walletfile.Version
+	return walletfile.Write(walletfile.Path(dir, ownerFile), o)
 }
 
 type keys struct{ rotation, grant, auth jws.PrivateKey }
 
-func (h *Holder) readKeys(n KeyNames) (k keys, err error) {
+func (dev *Device) readKeys(n KeyNames) (k keys, err error) {
 	for key, name := range map[*jws.PrivateKey]string{&k.rotation: n.Rotation, &k.grant: n.Grant, &k.auth: n.Auth} {
-		file, _ := h.Wallet.Dir.KeyFile(name)
-		if *key, err = h.ReadKey(file); errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
+		file, _ := dev.Wallet.Dir.KeyFile(name)
+		if *key, err = dev.ReadKey(file); errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
 			return k, invalid("%v", err)
 		} else if err != nil {
-			return k, invalid("%v: put back a copy, or get new keys with dcann wallet recover", err)
+			return k, fact.KeyUnreadable.Of(invalid("%v: put back a copy", err))
 		}
 	}
 	return k, nil
@@ -103,21 +120,25 @@ func newKeys(dir wallet.Dir) (n KeyNames, err error) {
 
 // begin makes the keys of an init or a recover, unless an interrupted one has. They are on disk before any
 // record lists them.
-func (h *Holder) begin(command string) (k keys, err error) {
-	if h.Owner.Unfinished != command {
-		if h.Owner.NewKeys, err = newKeys(h.Wallet.Dir); err != nil {
+func (dev *Device) begin(step string) (k keys, err error) {
+	if dev.Owner.Unfinished != step {
+		if dev.Owner.NewKeys, err = newKeys(dev.Wallet.Dir); err != nil {
 			return k, err
 		}
-		h.Owner.Unfinished = command
-		if err := h.Owner.Write(h.Wallet.Dir); err != nil {
+		dev.Owner.Unfinished = step
+		if err := dev.Owner.Write(dev.Wallet.Dir); err != nil {
 			return k, err
 		}
 	}
-	return h.readKeys(h.Owner.NewKeys)
+	return dev.readKeys(dev.Owner.NewKeys)
 }
 
 // finish makes the new keys those of the wallet.
-func (h *Holder) finish() error {
-	h.Owner = Owner{Passport: h.Owner.Passport, Registry: h.Owner.Registry, Keys: h.Owner.NewKeys}
-	return h.Owner.Write(h.Wallet.Dir)
+func (dev *Device) finish() error {
+	dev.Owner = Owner{Passport: dev.Owner.Passport, Registry: dev.Owner.Registry, Keys: dev.Owner.NewKeys}
+	return dev.Owner.Write(dev.Wallet.Dir)
+}
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
 }

@@ -5,10 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/big"
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/holder/debts"
+	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -34,45 +35,55 @@ type Owed struct {
 	Currency string     `json:"currency"`
 }
 
-// Receipts are the receipts of some grants, oldest first, with what they add up to.
-type Receipts struct {
+// Checked are the receipts of some grants, oldest first, with what they add up to.
+type Checked struct {
 	Receipts []Receipt `json:"receipts"`
 	Owed     []Owed    `json:"owed"`
 }
 
-// Receipts fetches, verifies and keeps the receipts of grants. The result is good even with an error. That tells of
+// Receipts fetches, verifies and keeps the receipts of her grants.
+type Receipts struct {
+	device  *Device
+	record  *record
+	parties *parties
+	gates   *gates
+	store   *grantStore
+}
+
+// Check fetches, verifies and keeps the receipts of grants. The result is good even with an error. That tells of
 // vaults that were not reached, and has the kind Unverifiable for a receipt that is forged, missing or out of its chain.
-func (h *Holder) Receipts(ctx context.Context, grants []*Grant) (out Receipts, faults error) {
+func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, faults error) {
 	var providers []registry.ID
 	for _, g := range grants {
-		if g.held != Unknown {
+		if g.held != lifecycle.Unknown {
 			providers = append(providers, g.Provider)
 		}
 	}
 	for _, provider := range unique(providers) {
-		faults = errors.Join(faults, h.fetchReceipts(ctx, provider, grants))
+		faults = errors.Join(faults, rc.fetch(ctx, provider, grants))
 	}
 	for _, g := range grants {
-		faults = errors.Join(faults, h.checkChain(g))
+		faults = errors.Join(faults, rc.checkChain(g))
 		for _, r := range g.receipts {
 			strands := g.Strands
 			if r.Path != "" {
-				strands = []string{h.strandAt(g.Provider, r.Path)}
+				strands = []string{rc.record.strandAt(g.Provider, r.Path)}
 			}
 			out.Receipts = append(out.Receipts,
 				Receipt{time.Unix(r.Iat, 0).UTC(), r.Event, g.Name, r.Seq, g.Grantee, g.Company, strands, r.File, r.Text()})
 		}
 		if c := g.grant.Consideration; c != nil && c.Kind == "money" {
-			out.Owed = append(out.Owed, Owed{g.Name, g.Company, owed(&g.grant.Content, g.receipts, h.Wallet.Now()), c.Currency})
+			out.Owed = append(out.Owed, Owed{g.Name, g.Company,
+				debts.Owed(&g.grant.Content, g.receipts, rc.device.Wallet.Now()), c.Currency})
 		}
 	}
 	slices.SortStableFunc(out.Receipts, func(a, b Receipt) int { return a.Time.Compare(b.Time) })
 	return out, faults
 }
 
-// fetchReceipts adds a vault's receipts to those of grants that it has.
-func (h *Holder) fetchReceipts(ctx context.Context, provider registry.ID, grants []*Grant) (faults error) {
-	s, err := h.session(ctx, provider)
+// fetch adds a vault's receipts to those of grants that it has.
+func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*Grant) (faults error) {
+	s, err := rc.gates.session(ctx, provider)
 	if err != nil {
 		return err
 	}
@@ -84,7 +95,7 @@ func (h *Holder) fetchReceipts(ctx context.Context, provider registry.ID, grants
 	}
 	defer func() {
 		for g := range changed {
-			h.keep(g)
+			rc.store.keep(g)
 		}
 	}()
 	for line, err := range s.Receipts(ctx, "") {
@@ -97,7 +108,7 @@ func (h *Holder) fetchReceipts(ctx context.Context, provider registry.ID, grants
 				registry.Errorf(registry.Unverifiable, "%s has sent something that is no receipt: %v", provider, err))
 		}
 		if g := byName[r.Grant]; g != nil {
-			added, err := h.addReceipt(g, r)
+			added, err := rc.add(g, r)
 			if faults, shown[r.Name] = errors.Join(faults, err), true; added {
 				changed[g] = true
 			}
@@ -105,24 +116,24 @@ func (h *Holder) fetchReceipts(ctx context.Context, provider registry.ID, grants
 	}
 	for _, g := range grants { // a vault may forget a grant that has ended, but no part of one
 		hidden := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
-		if g.Provider == provider && g.held != Missing && hidden >= 0 {
-			h.say("WARNING: %s no longer shows receipt %d of grant %s: it was restored from a backup, or hides it. "+
+		if g.Provider == provider && g.held != lifecycle.Missing && hidden >= 0 {
+			rc.device.say("WARNING: %s no longer shows receipt %d of grant %s: it was restored from a backup, or hides it. "+
 				"This wallet keeps it",
-				h.nameOf(ctx, provider), g.receipts[hidden].Seq, g.Name)
+				rc.parties.nameOf(ctx, provider), g.receipts[hidden].Seq, g.Name)
 		}
 	}
 	return faults
 }
 
-// addReceipt verifies a receipt and adds it to its grant, unless the grant has it. It needs the provider's session.
-func (h *Holder) addReceipt(g *Grant, r *grant.Receipt) (added bool, err error) {
+// add verifies a receipt and adds it to its grant, unless the grant has it. It needs the provider's session.
+func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	at, found := slices.BinarySearchFunc(g.receipts, r, func(a, b *grant.Receipt) int {
 		return cmp.Or(cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Name, b.Name))
 	})
 	if found {
 		return false, nil
 	}
-	if err = r.VerifyAt(h.parties[g.Provider].Keyring); err == nil && r.Iss != g.Provider {
+	if err = r.VerifyAt(rc.parties.proved[g.Provider].Keyring); err == nil && r.Iss != g.Provider {
 		err = fmt.Errorf("it is one of %s", r.Iss)
 	}
 	if err != nil {
@@ -133,39 +144,23 @@ func (h *Holder) addReceipt(g *Grant, r *grant.Receipt) (added bool, err error) 
 	return true, nil
 }
 
-// owed adds up the money of a grant, rounded to the digits of its amount.
-func owed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
-	end, accesses := used(g, receipts, now)
-	amount, _ := new(big.Rat).SetString(g.Consideration.Amount) // grant.Parse has checked it
-	digits, _ := amount.FloatPrec()
-	return earned(g, end, accesses).FloatString(max(2, digits))
-}
-
-// used returns until when a grant has lived so far, and how many accesses it has had.
-func used(g *grant.Content, receipts []*grant.Receipt, now time.Time) (end, accesses int64) {
-	end = min(now.Unix(), g.Exp)
-	for _, r := range receipts {
-		if r.Event.Ends() {
-			end = min(end, r.Iat)
-		} else if r.Event == grant.EventRead || r.Event == grant.EventAppended {
-			accesses++
+// Debts checks the receipts of those grants that promise her something. The result and the error are as for Check.
+func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Statement, faults error) {
+	byVault := map[registry.ID][]*Grant{}
+	for _, g := range grants {
+		if g.grant.Consideration != nil {
+			byVault[g.Provider] = append(byVault[g.Provider], g)
 		}
 	}
-	return max(end, g.Iat), accesses
-}
-
-// earned returns the money of a grant. An amount for some days counts for each whole day of the grant's life. An amount
-// that is due once counts for the first grant, and not for its successors.
-func earned(g *grant.Content, end, accesses int64) *big.Rat {
-	times := new(big.Rat)
-	switch period, err := registry.ParseDays(g.Consideration.Per); {
-	case err == nil:
-		times.SetFrac64((end-g.Iat)/day, int64(period))
-	case g.Consideration.Per == "access":
-		times.SetInt64(accesses)
-	case g.Replaces == "":
-		times.SetInt64(1)
+	var lines []debts.Line
+	for _, grants := range byVault {
+		_, err := rc.Check(ctx, grants)
+		faults = errors.Join(faults, err)
+		for _, g := range grants {
+			line := debts.LineOf(g.Name, &g.grant.Content, g.receipts, rc.device.Wallet.Now())
+			line.Company, line.Complete = g.Company, err == nil && g.held != lifecycle.Unknown && len(g.receipts) > 0
+			lines = append(lines, line)
+		}
 	}
-	amount, _ := new(big.Rat).SetString(g.Consideration.Amount)
-	return times.Mul(times, amount)
+	return debts.AddUp(lines), faults
 }

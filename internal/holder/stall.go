@@ -14,13 +14,14 @@ import (
 // stallGuard ends a request during which the gate neither takes nor sends a byte for some time. A transfer may take
 // any time as a whole, and waiting for her own end of it, such as a pipe, does not count.
 type stallGuard struct {
-	next  http.RoundTripper
-	limit time.Duration
+	next    http.RoundTripper
+	limit   time.Duration
+	setting string // that changes limit
 }
 
 func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
-	stalled := func() { cancel(fmt.Errorf("no byte has passed for %v (--timeout)", g.limit)) }
+	stalled := func() { cancel(fmt.Errorf("no byte has passed for %v (%s)", g.limit, g.setting)) }
 	sending := time.AfterFunc(g.limit, stalled)
 	if r = r.WithContext(ctx); r.Body != nil && r.Body != http.NoBody {
 		r.Body = upload{r.Body, sending, g.limit}

@@ -42,7 +42,7 @@ func TestOnlyTheGatesSilenceEndsATransfer(t *testing.T) {
 			pipe := func(r io.Reader) io.Reader { return slow{r, t.Context(), time.Hour} }
 			r, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "/", pipe(strings.NewReader("shoes")))
 			var text []byte
-			answer, err := stallGuard{slowEcho(gatePause), time.Minute}.RoundTrip(r)
+			answer, err := stallGuard{slowEcho(gatePause), time.Minute, "limit"}.RoundTrip(r)
 			if err == nil {
 				defer answer.Body.Close()
 				text, err = io.ReadAll(pipe(answer.Body))

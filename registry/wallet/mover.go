@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -85,13 +86,12 @@ func (m *mover) leave(ctx context.Context) error {
 		left := final.Time().Sub(m.now())
 		switch {
 		case !l.Leaving() && (signed || waiting):
-			return registry.Errorf(registry.Conflict, "the transfer was undone: see dcann passport history %s", m.ID)
+			return fact.TransferUndone.Of(registry.Errorf(registry.Conflict, "the transfer was undone"), m.ID)
 		case !l.Leaving():
 			signed, err = true, m.Transfer(ctx)
 		case l.LastMove().To != m.To:
-			return registry.Errorf(registry.Conflict,
-				"%s is moving to %s already: go on with --to %[2]s, or see dcann passport recover --help",
-				m.ID, l.LastMove().To)
+			to := l.LastMove().To
+			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "%s is moving to %s already", m.ID, to), to)
 		case left > m.Wait || -left > m.Overdue:
 			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s",
 				wire.Time(final))

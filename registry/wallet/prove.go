@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -35,12 +36,10 @@ func (w *Wallet) Accept(t Proved) error {
 func (w *Wallet) KeepKnown(t Proved) error {
 	switch w.sayNews(t); {
 	case t.News.Erasure:
-		return registry.Errorf(registry.Gone,
-			"the record was erased without this wallet. With --accept, the wallet gives up its proof of the earlier operations")
+		return fact.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased without this wallet"))
 	case len(t.News.Operations) > 0:
-		return registry.Errorf(registry.Conflict, "the record was changed without this wallet. If that was not you, "+
-			"undo it with a stronger key: see dcann passport recover --help, or dcann wallet recover for a recovery sheet. "+
-			"If it was, type: dcann passport check --accept %s", t.Bundle.Record.ID)
+		return fact.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed without this wallet"),
+			t.Bundle.Record.ID)
 	}
 	return w.keep(t)
 }
@@ -85,12 +84,10 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 		return t, err
 	}
 	if t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, w.now()); err != nil {
-		return t, fmt.Errorf("%w (checked against %s; if the operator has announced a restore or a new key, "+
-			"name the new trust file with --trust)", err, t.trust.From)
+		return t, fact.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, t.trust.From))
 	}
 	if to := t.Bundle.Record.To; to != "" {
-		return t, registry.Errorf(registry.Misdirected,
-			"%s has moved to country %s: ask its registry, or go on with dcann passport move", id, to)
+		return t, fact.Emigrated.Of(registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry", id, to))
 	}
 	if t.News, err = t.Kept.Review(t.Bundle, t.Answer.Record(id)); err == nil && t.Kept.Proof != nil {
 		err = t.checkGrowth(ctx, c)
@@ -107,8 +104,8 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 		return err
 	}
 	file, _ := w.Dir.ProofFiles(id)
-	return fmt.Errorf("%w. Keep %s and the output of dcann prove %s as evidence. To go on with what the registry has now, "+
-		"move that file away", err, file, id)
+	return fact.HistoryRewritten.Of(fmt.Errorf("%w. Keep %s as evidence. To go on with what the registry has now, "+
+		"move that file away", err, file), id)
 }
 
 // History fetches and verifies the history of a record, on which an operation is to be signed. The history
@@ -159,7 +156,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	case errors.Is(err, registry.Unverifiable) || errors.Is(err, registry.Conflict):
 		w.say("WARNING: %s: accepted, but %v", l.ID, err)
 	case ctx.Err() != nil && w.ProofWait > 0:
-		w.say("%s: accepted, but no proof came in time: dcann passport check %[1]s fetches it later", l.ID)
+		w.say("%s: accepted, but %v", l.ID, fact.ProofLate.Of(errors.New("no proof came in time"), l.ID))
 	default:
 		w.say("%s: accepted, but no proof is kept: %v", l.ID, err)
 	}

@@ -26,7 +26,7 @@ type Wallet struct {
 	// Unkept returns nil. By default it is not.
 	Unkept func(strand registry.Disclosure, cause error) error
 
-	// Say tells a person of progress and warnings. Its texts name commands of dcann. It may be nil.
+	// Say tells a person of progress and warnings. It may be nil.
 	Say func(format string, args ...any)
 
 	// Now is the clock. Default: time.Now.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/hint"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -15,6 +16,7 @@ import (
 
 // Explain writes err to stderr. The kind of the problem comes first, because users look it up.
 func Explain(s *Session, err error) {
+	err = hint.Add(err)
 	kind := kindOf(err)
 	var typed *registry.Error
 	if s.Output != "json" {

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -17,6 +18,7 @@ import (
 type Network struct {
 	session *Session
 	tls     *tls.Config // the result of TLS; nil before its first call
+	refused atomic.Bool
 }
 
 // Client makes a client of the registry that --registry names.

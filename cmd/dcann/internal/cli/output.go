@@ -8,13 +8,14 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/hint"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // Say writes a message to stderr: a line of text or, with -o json, {"message":"…"}.
 func (s *Session) Say(format string, args ...any) {
-	text := outbound.Redact(fmt.Sprintf(format, args...))
+	text := outbound.Redact(fmt.Sprintf(format, hint.Args(args)...))
 	if s.Output == "json" {
 		_ = WriteJSON(s.Stderr, map[string]string{"message": text})
 		return

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
@@ -45,10 +44,8 @@ type Session struct {
 	ProofWait      time.Duration // --proof-wait
 	Zone           ZoneFlags     // flags of some commands; the others have only the environment
 
-	Outbox       *wallet.Outbox // set once a writing command has opened it
-	Yes          bool           // --yes
-	Approved     holder.Effects // the effects that were shown last
-	AllowPrivate bool           // --allow-private
+	Outbox *wallet.Outbox // set once a writing command has opened it
+	Yes    bool           // --yes
 
 	parts   sync.Once // ties keyring and network to this session
 	keyring Keyring

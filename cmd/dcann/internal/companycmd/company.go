@@ -66,11 +66,7 @@ func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _
 	if err != nil {
 		return err
 	}
-	newTransport := a.session.Network().GuardedTransport
-	if a.private {
-		newTransport = a.session.Network().Transport
-	}
-	transport, err := newTransport()
+	transport, err := a.session.Network().VaultTransport(a.private)
 	if err != nil {
 		return err
 	}

@@ -26,20 +26,12 @@ DID is the coalition's identifier.`,
 		newCompareQuestionsCommand(s), newCompareAnswerCommand(s), newCompareShowCommand(s), newCompareWithdrawCommand(s))
 }
 
-// atCoalition completes a command whose first argument is a coalition.
-func atCoalition(s *cli.Session, c *cobra.Command, asks bool,
-	run func(context.Context, *holder.Holder, *compare.Coalition, []string) error) *cobra.Command {
-	return holding(s, c, asks, func(ctx context.Context, h *holder.Holder, args []string) error {
-		id, err := coalitionID(args[0])
-		if err != nil {
-			return err
-		}
-		coalition, err := h.Coalition(ctx, id)
-		if err != nil {
-			return err
-		}
-		return run(ctx, h, coalition, args[1:])
-	})
+func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*compare.Coalition, error) {
+	id, err := coalitionID(typed)
+	if err != nil {
+		return nil, err
+	}
+	return p.Coalitions.Fetch(ctx, id)
 }
 
 // coalitionID is cli.ParseID, with a message for whoever types the coalition's name.
@@ -52,23 +44,41 @@ func coalitionID(typed string) (registry.ID, error) {
 	return id, err
 }
 
+type compareQuestionsOptions struct {
+	Access
+	coalition string
+}
+
 func newCompareQuestionsCommand(s *cli.Session) *cobra.Command {
-	return atCoalition(s, &cobra.Command{
+	opts := new(compareQuestionsOptions)
+	c := &cobra.Command{
 		Use:     "questions DID",
 		Short:   "show what a coalition asks",
 		Long:    "Shows the name of each question, its words, and the numbers at which its ranges begin.",
 		Example: "  dcann compare questions did:dcann:xz:b…",
 		Args:    cli.Exactly("DID"),
-	}, false, func(_ context.Context, _ *holder.Holder, c *compare.Coalition, _ []string) error {
-		q := c.Questions
-		return s.Show(q, func(w io.Writer) {
-			_ = cli.PrintLine(w, "%s asks, for a table each %s: %s", c.Party.Record.Name, q.Every, q.Texts["en"]["title"])
-			rows := [][]string{{"NAME", "QUESTION", "RANGES FROM"}}
-			for _, name := range q.Names() {
-				rows = append(rows, []string{name, q.Texts["en"][name], strings.Trim(fmt.Sprint(q.EdgesOf(name)), "[]")})
-			}
-			cli.PrintTable(w, rows)
-		})
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			return withPassport(c.Context(), opts, runCompareQuestions)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runCompareQuestions(ctx context.Context, opts *compareQuestionsOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.coalition)
+	if err != nil {
+		return err
+	}
+	q := c.Questions
+	return opts.session.Show(q, func(w io.Writer) {
+		_ = cli.PrintLine(w, "%s asks, for a table each %s: %s", c.Party.Record.Name, q.Every, q.Texts["en"]["title"])
+		rows := [][]string{{"NAME", "QUESTION", "RANGES FROM"}}
+		for _, name := range q.Names() {
+			rows = append(rows, []string{name, q.Texts["en"][name], strings.Trim(fmt.Sprint(q.EdgesOf(name)), "[]")})
+		}
+		cli.PrintTable(w, rows)
 	})
 }
 
@@ -117,9 +127,17 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 	return all, nil
 }
 
+type compareAnswerOptions struct {
+	Access
+	provider   string
+	invitation string
+	coalition  string
+	numbers    []string
+}
+
 func newCompareAnswerCommand(s *cli.Session) *cobra.Command {
-	var provider, invitation string
-	c := atCoalition(s, &cobra.Command{
+	opts := new(compareAnswerOptions)
+	c := &cobra.Command{
 		Use:   "answer DID NAME=NUMBER…",
 		Short: "answer a coalition's questions, or change your answer",
 		Long: `Writes the range that each number is in, and not the number, to a strand of its own. It then shows
@@ -127,50 +145,76 @@ what the coalition asks for, and grants that if you say yes. The coalition sees 
 your passport. Others see only counts with noise.`,
 		Example: "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
 		Args:    cli.AtLeast("DID", "NAME=NUMBER"),
-	}, true, func(ctx context.Context, h *holder.Holder, c *compare.Coalition, args []string) error {
-		q, answer := c.Questions, compare.Answer{}
-		typed, err := typedRanges(q, q.Names(), args)
-		if err != nil {
-			return err
-		}
-		for _, name := range q.Names() {
-			span, ok := typed[name]
-			if answer[name] = span[0]; !ok || span[0] != span[1] {
-				return cli.Usagef("expected %s=NUMBER (%s), with one number", name, q.Texts["en"][name])
-			}
-		}
-		for _, name := range q.Names() {
-			s.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).Words(answer[name], answer[name]))
-		}
-		g, err := h.Answer(ctx, c, answer, registry.ID(cli.CleanID(provider)), invitation)
-		if err != nil {
-			return err
-		}
-		if len(c.Offer.Links) > 0 {
-			s.Say("you count only in tables that are made before your identity link ends: then get a new link, and answer again")
-		}
-		return s.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
-	})
-	c.Flags().StringVar(&provider, "provider", "", "identifier of the provider that keeps the answer (default: that of your strands)")
-	c.Flags().StringVar(&invitation, "invitation", "", invitationHelp)
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			opts.numbers = args[1:]
+			return withPassport(c.Context(), opts, runCompareAnswer)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.provider, "provider", "", "identifier of the provider that keeps the answer (default: that of your strands)")
+	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
 	return c
 }
 
+func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.coalition)
+	if err != nil {
+		return err
+	}
+	q, answer := c.Questions, compare.Answer{}
+	typed, err := typedRanges(q, q.Names(), opts.numbers)
+	if err != nil {
+		return err
+	}
+	for _, name := range q.Names() {
+		span, ok := typed[name]
+		if answer[name] = span[0]; !ok || span[0] != span[1] {
+			return cli.Usagef("expected %s=NUMBER (%s), with one number", name, q.Texts["en"][name])
+		}
+	}
+	for _, name := range q.Names() {
+		opts.session.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).Words(answer[name], answer[name]))
+	}
+	g, err := p.Coalitions.Answer(ctx, c, answer, registry.ID(cli.CleanID(opts.provider)), opts.invitation)
+	if err != nil {
+		return err
+	}
+	if len(c.Offer.Links) > 0 {
+		opts.session.Say("you count only in tables that are made before your identity link ends: then get a new link, and answer again")
+	}
+	return opts.session.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
+}
+
+type compareWithdrawOptions struct {
+	Access
+	coalition string
+}
+
 func newCompareWithdrawCommand(s *cli.Session) *cobra.Command {
-	return holding(s, &cobra.Command{
+	opts := new(compareWithdrawOptions)
+	c := &cobra.Command{
 		Use:     "withdraw DID",
 		Short:   "revoke your answer, and delete it",
 		Long:    "Revokes the coalition's grant, and deletes the strand of your answer. Tables that are published stay as they are.",
 		Example: "  dcann compare withdraw did:dcann:xz:b…",
 		Args:    cli.Exactly("DID"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		id, err := coalitionID(args[0])
-		if err != nil {
-			return err
-		}
-		if err := h.Withdraw(ctx, id); err != nil {
-			return err
-		}
-		return s.Did(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
-	})
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			return withPassport(c.Context(), opts, runCompareWithdraw)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runCompareWithdraw(ctx context.Context, opts *compareWithdrawOptions, p *holder.Passport) error {
+	id, err := coalitionID(opts.coalition)
+	if err != nil {
+		return err
+	}
+	if err := p.Coalitions.Withdraw(ctx, id); err != nil {
+		return err
+	}
+	return opts.session.Did(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
 }

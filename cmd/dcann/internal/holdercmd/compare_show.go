@@ -24,8 +24,15 @@ type standing struct {
 	Rank   *compare.Rank  `json:"rank,omitzero"`
 }
 
-func newCompareShowCommand(session *cli.Session) *cobra.Command {
-	return atCoalition(session, &cobra.Command{
+type compareShowOptions struct {
+	Access
+	coalition string
+	ranges    []string
+}
+
+func newCompareShowCommand(s *cli.Session) *cobra.Command {
+	opts := new(compareShowOptions)
+	c := &cobra.Command{
 		Use:   "show DID [NAME=FROM..TO…]",
 		Short: "show how a group has answered, and your place in it",
 		Long: `Fetches the whole table and verifies it. Your group is added up here, so nobody learns which you
@@ -35,28 +42,41 @@ numbers and those between, and NAME=NUMBER takes one range.
 A group of fewer than 200 gets no chart and no rank, since the noise would hide too much.`,
 		Example: "  dcann compare show did:dcann:xz:b… age=30..49",
 		Args:    cli.AtLeast("DID"),
-	}, false, func(ctx context.Context, h *holder.Holder, c *compare.Coalition, args []string) error {
-		q := c.Questions
-		group, err := typedRanges(q, q.Names()[:len(q.By)], args)
-		if err != nil {
-			return err
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.coalition = args[0]
+			opts.ranges = args[1:]
+			return withPassport(c.Context(), opts, runCompareShow)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Passport) error {
+	c, err := fetchCoalition(ctx, p, opts.coalition)
+	if err != nil {
+		return err
+	}
+	q := c.Questions
+	group, err := typedRanges(q, q.Names()[:len(q.By)], opts.ranges)
+	if err != nil {
+		return err
+	}
+	table, err := c.Table(ctx)
+	if err != nil {
+		return err
+	}
+	s := standing{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.Distribution(group)}
+	answer, counts, err := p.Coalitions.Answered(ctx, c)
+	if err != nil {
+		return err
+	}
+	if s.Answer = answer; answer != nil {
+		if s.Rank = s.Distribution.Rank(answer[compare.Value]); !counts {
+			opts.session.Say("the coalition cannot count your answer now: dcann compare answer grants it")
 		}
-		table, err := c.Table(ctx)
-		if err != nil {
-			return err
-		}
-		s := standing{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.Distribution(group)}
-		answer, counts, err := h.Answered(ctx, c)
-		if err != nil {
-			return err
-		}
-		if s.Answer = answer; answer != nil {
-			if s.Rank = s.Distribution.Rank(answer[compare.Value]); !counts {
-				session.Say("the coalition cannot count your answer now: dcann compare answer grants it")
-			}
-		}
-		return session.Show(s, func(w io.Writer) { s.print(w, c) })
-	})
+	}
+	return opts.session.Show(s, func(w io.Writer) { s.print(w, c) })
 }
 
 func (s standing) print(w io.Writer, c *compare.Coalition) {

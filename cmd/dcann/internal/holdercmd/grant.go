@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
@@ -26,14 +27,18 @@ identifier of a company stands for all grants to it that have not ended.`,
 }
 
 // lifeFlag is --days.
-type lifeFlag struct{ days int }
+type lifeFlag struct {
+	days int
+	flag *pflag.Flag
+}
 
 func (l *lifeFlag) add(c *cobra.Command, preset int, usage string) {
 	c.Flags().IntVar(&l.days, "days", preset, usage)
+	l.flag = c.Flags().Lookup("days")
 }
 
-func (l *lifeFlag) life(c *cobra.Command) (registry.Days, error) {
-	if c.Flags().Changed("days") && (l.days < 1 || l.days > int(grant.MaxLife)) {
+func (l *lifeFlag) life() (registry.Days, error) {
+	if l.flag.Changed && (l.days < 1 || l.days > int(grant.MaxLife)) {
 		return 0, cli.Usagef("--days %d: expected 1 to %d", l.days, int(grant.MaxLife))
 	}
 	return registry.Days(l.days), nil
@@ -56,11 +61,17 @@ func readRequest(ctx context.Context, s *cli.Session, parts []string) (*grant.Re
 	return r, nil
 }
 
+type grantApproveOptions struct {
+	Access
+	strands []string
+	showing holder.Showing
+	days    lifeFlag
+	link    []string
+}
+
 func newGrantApproveCommand(s *cli.Session) *cobra.Command {
-	var strands []string
-	var showing holder.Showing
-	var days lifeFlag
-	c := holding(s, &cobra.Command{
+	opts := new(grantApproveOptions)
+	c := &cobra.Command{
 		Use:   "approve LINK",
 		Short: "answer a company's request; prints the link that takes the answer back",
 		Long: `Checks that the request in a link is signed by an accredited company, asks for no more than
@@ -76,32 +87,39 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 		Example: `  dcann grant approve 'https://wallet.example/#request=eyJ…'
   dcann grant approve --strand purchases --days 30 --yes "$link"`,
 		Args: cli.AtLeast("LINK"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		life, err := days.life(s.Command)
-		if err != nil {
-			return err
-		}
-		r, err := readRequest(ctx, s, args)
-		if err != nil {
-			return err
-		}
-		h.Showing, h.Showing.Ask = showing, !s.Yes && s.Interactive()
-		answer, err := h.Approve(ctx, r, strands, life)
-		if err != nil {
-			return err
-		}
-		if err := showAnswer(s, answer); err != nil || answer.Grant != nil {
-			return err
-		}
-		return holder.ErrDeclined
-	})
-	c.Flags().StringSliceVar(&strands, "strand", nil,
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.link = args
+			return withPassport(c.Context(), opts, runGrantApprove)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	c.Flags().StringSliceVar(&opts.strands, "strand", nil,
 		"the strands to grant, all in one vault (default: all that have only such data)")
-	c.Flags().StringSliceVar(&showing.Links, "link", nil,
+	c.Flags().StringSliceVar(&opts.showing.Links, "link", nil,
 		"the identity links to show, as dcann link list names them (default: those that last longest)")
-	c.Flags().StringSliceVar(&showing.Claims, "show", nil, "optional claims that you agree to show, such as given_name")
-	days.add(c, 0, "a shorter life than the company asks for")
+	c.Flags().StringSliceVar(&opts.showing.Claims, "show", nil, "optional claims that you agree to show, such as given_name")
+	opts.days.add(c, 0, "a shorter life than the company asks for")
 	return c
+}
+
+func runGrantApprove(ctx context.Context, opts *grantApproveOptions, p *holder.Passport) error {
+	life, err := opts.days.life()
+	if err != nil {
+		return err
+	}
+	r, err := readRequest(ctx, opts.session, opts.link)
+	if err != nil {
+		return err
+	}
+	opts.showing.Ask = opts.prompt.Asks()
+	answer, err := p.Consent.Approve(ctx, r, opts.strands, life, opts.showing)
+	if err != nil {
+		return err
+	}
+	if err := showAnswer(opts.session, answer); err != nil || answer.Grant != nil {
+		return err
+	}
+	return holder.ErrDeclined
 }
 
 func showAnswer(s *cli.Session, answer holder.Answer) error {
@@ -112,50 +130,77 @@ func showAnswer(s *cli.Session, answer holder.Answer) error {
 	return s.Show(answer, func(w io.Writer) { _ = cli.PrintLine(w, "%s", answer.Link) })
 }
 
+type grantDenyOptions struct {
+	Access
+	link []string
+}
+
 func newGrantDenyCommand(s *cli.Session) *cobra.Command {
-	return holding(s, &cobra.Command{
+	opts := new(grantDenyOptions)
+	c := &cobra.Command{
 		Use:   "deny LINK",
 		Short: "say no to a company's request; prints the link that takes the answer back",
 		Long: `Prints the link that tells the company that your answer is no. It says nothing about you.
 You need not answer a request at all.`,
 		Example: `  dcann grant deny 'https://wallet.example/#request=eyJ…'`,
 		Args:    cli.AtLeast("LINK"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		r, err := readRequest(ctx, s, args)
-		if err != nil {
-			return err
-		}
-		answer, err := h.Deny(ctx, r)
-		if err != nil {
-			return err
-		}
-		return showAnswer(s, answer)
-	})
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.link = args
+			return withPassport(c.Context(), opts, runGrantDeny)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runGrantDeny(ctx context.Context, opts *grantDenyOptions, p *holder.Passport) error {
+	r, err := readRequest(ctx, opts.session, opts.link)
+	if err != nil {
+		return err
+	}
+	answer, err := p.Consent.Deny(ctx, r)
+	if err != nil {
+		return err
+	}
+	return showAnswer(opts.session, answer)
+}
+
+type grantOpenOptions struct {
+	Access
+	licence string
+	days    lifeFlag
+	strands []string
 }
 
 func newGrantOpenCommand(s *cli.Session) *cobra.Command {
-	var licence string
-	var days lifeFlag
-	c := holding(s, &cobra.Command{
+	opts := new(grantOpenOptions)
+	c := &cobra.Command{
 		Use:   "open STRAND… --licence URI",
 		Short: "let anyone read public strands under a licence; prints the grant's name",
 		Long: `Lets anyone read public strands without a token. Your vault names the licence in each answer,
 and writes no receipts of reads. Copies that were made stay when you revoke it.`,
 		Example: `  dcann grant open recipes --licence https://creativecommons.org/licenses/by/4.0/`,
 		Args:    cli.AtLeast("STRAND"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		life, err := days.life(s.Command)
-		if err != nil {
-			return err
-		}
-		g, err := h.Publish(ctx, args, licence, life)
-		if err != nil {
-			return err
-		}
-		return s.Show(g, func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Name) })
-	})
-	c.Flags().StringVar(&licence, "licence", "", "`URI` of the licence")
-	days.add(c, 365, "life of the grant")
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.strands = args
+			return withPassport(c.Context(), opts, runGrantOpen)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.licence, "licence", "", "`URI` of the licence")
+	opts.days.add(c, 365, "life of the grant")
 	cli.Required(c, "licence")
 	return c
+}
+
+func runGrantOpen(ctx context.Context, opts *grantOpenOptions, p *holder.Passport) error {
+	life, err := opts.days.life()
+	if err != nil {
+		return err
+	}
+	g, err := p.Consent.Publish(ctx, opts.strands, opts.licence, life)
+	if err != nil {
+		return err
+	}
+	return opts.session.Show(g, func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Name) })
 }

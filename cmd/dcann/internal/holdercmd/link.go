@@ -33,116 +33,168 @@ func linked(s *cli.Session, l *holder.Link) error {
 	return s.Did(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.InWords(l.Attested))
 }
 
+type linkGetOptions struct {
+	Access
+	at       holder.LinkPlace
+	kind     string
+	wait     time.Duration
+	attestor string
+}
+
 func newLinkGetCommand(s *cli.Session) *cobra.Command {
-	var at holder.LinkPlace
-	var kind string
-	var wait time.Duration
-	c := holding(s, &cobra.Command{
+	opts := new(linkGetOptions)
+	c := &cobra.Command{
 		Use:   "get ATTESTOR",
 		Short: "get or renew a link, by logging in at an attestor",
 		Long: `Prints an address, and waits. Open it in a browser on this machine, and log in as you always do at
 that attestor. The link is verified, and kept in your vault. The attestor learns your passport.`,
 		Example: `  dcann link get --kind mobile did:dcann:xz:b…`,
 		Args:    cli.Exactly("ATTESTOR"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		id, err := cli.ParseID(args[0])
-		if err != nil {
-			return err
-		}
-		l, err := h.GetLink(ctx, id, grant.LinkKind(kind), at, wait, func(name, url string) {
-			s.Say("to log in at %s, open this address in a browser on this machine:", name)
-			if s.Output == "json" {
-				s.Say("%s", url)
-			} else {
-				_ = cli.PrintLine(s.Stdout, "%s", url)
-			}
-		})
-		if err != nil {
-			return err
-		}
-		return linked(s, l)
-	})
-	c.Flags().StringVar(&kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
-	c.Flags().DurationVar(&wait, "wait", 15*time.Minute, "how long you may take to log in")
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.attestor = args[0]
+			return withPassport(c.Context(), opts, runLinkGet)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
+	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long you may take to log in")
 	cli.Choices(c, "kind", cli.LinkKinds...)
-	addLinkPlace(c, &at)
+	addLinkPlace(c, &opts.at)
 	return c
+}
+
+func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) error {
+	id, err := cli.ParseID(opts.attestor)
+	if err != nil {
+		return err
+	}
+	l, err := p.Links.Get(ctx, id, grant.LinkKind(opts.kind), opts.at, opts.wait, func(name, url string) {
+		opts.session.Say("to log in at %s, open this address in a browser on this machine:", name)
+		if opts.session.Output == "json" {
+			opts.session.Say("%s", url)
+		} else {
+			_ = cli.PrintLine(opts.session.Stdout, "%s", url)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return linked(opts.session, l)
 }
 
 // attestationText finds an attestation, also in quotes or in the output of -o json.
 var attestationText = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w~-]+`)
 
+type linkAddOptions struct {
+	Access
+	at   holder.LinkPlace
+	file string
+}
+
 func newLinkAddCommand(s *cli.Session) *cobra.Command {
-	var at holder.LinkPlace
-	c := holding(s, &cobra.Command{
+	opts := new(linkAddOptions)
+	c := &cobra.Command{
 		Use:   "add FILE",
 		Short: "keep a link that an attestor has given you as a file",
 		Long: "Verifies what dcann attest has printed for your passport, and keeps it in your vault. " +
 			"FILE may be - for standard input.",
 		Example: `  dcann link add passport.sd-jwt`,
 		Args:    cli.Exactly("FILE"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		read := cli.ReadText
-		if args[0] == "-" {
-			read = func(_ string, limit int) ([]byte, error) { return s.ReadStdin(ctx, "the link", limit) }
-		}
-		text, err := read(args[0], 16*grant.MaxAttestation)
-		if err != nil {
-			return err
-		}
-		attestation, err := grant.ParseAttestation(attestationText.FindString(input.Token(string(text))))
-		if err != nil {
-			return cli.Usagef("%s: expected all that dcann attest has printed: %v", args[0], err)
-		}
-		l, err := h.AddLink(ctx, attestation, at)
-		if err != nil {
-			return err
-		}
-		return linked(s, l)
-	})
-	addLinkPlace(c, &at)
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.file = args[0]
+			return withPassport(c.Context(), opts, runLinkAdd)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	addLinkPlace(c, &opts.at)
 	return c
 }
 
+func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) error {
+	read := cli.ReadText
+	if opts.file == "-" {
+		read = func(_ string, limit int) ([]byte, error) { return opts.session.ReadStdin(ctx, "the link", limit) }
+	}
+	text, err := read(opts.file, 16*grant.MaxAttestation)
+	if err != nil {
+		return err
+	}
+	attestation, err := grant.ParseAttestation(attestationText.FindString(input.Token(string(text))))
+	if err != nil {
+		return cli.Usagef("%s: expected all that dcann attest has printed: %v", opts.file, err)
+	}
+	l, err := p.Links.Add(ctx, attestation, opts.at)
+	if err != nil {
+		return err
+	}
+	return linked(opts.session, l)
+}
+
+type linkListOptions struct {
+	Access
+}
+
 func newLinkListCommand(s *cli.Session) *cobra.Command {
-	return holding(s, &cobra.Command{
+	opts := new(linkListOptions)
+	c := &cobra.Command{
 		Use:   "list",
 		Short: "list your links, and warn of those that end within 14 days",
 		Long: `Lists your links. The status is live, or says why a company would refuse the link now, such as
 link-expired or attestor-inactive.`,
 		Example: `  dcann link list`,
 		Args:    cli.Exactly(),
-	}, false, func(ctx context.Context, h *holder.Holder, _ []string) error {
-		list, err := h.Links(ctx)
-		if err != nil {
-			return err
-		}
-		if list == nil {
-			s.Say("you have no link: see dcann link --help")
-		}
-		for _, l := range list {
-			h.WarnOfEnd(l)
-		}
-		return render.ShowTable(s, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.Link) []string {
-			return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
-				attest.InWords(l.Attested)}
-		})
+		RunE: func(c *cobra.Command, _ []string) error {
+			return withPassport(c.Context(), opts, runLinkList)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runLinkList(ctx context.Context, opts *linkListOptions, p *holder.Passport) error {
+	list, err := p.Links.List(ctx)
+	if err != nil {
+		return err
+	}
+	if list == nil {
+		opts.session.Say("you have no link: see dcann link --help")
+	}
+	for _, l := range list {
+		p.Links.WarnOfEnd(l)
+	}
+	return render.ShowTable(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.Link) []string {
+		return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
+			attest.InWords(l.Attested)}
 	})
 }
 
+type linkRemoveOptions struct {
+	Access
+	link string
+}
+
 func newLinkRemoveCommand(s *cli.Session) *cobra.Command {
-	return holding(s, &cobra.Command{
+	opts := new(linkRemoveOptions)
+	c := &cobra.Command{
 		Use:   "remove LINK",
 		Short: "delete a link from your vault",
 		Long: `LINK is a name from dcann link list, or a kind of which you have one link. Grants that show the
 link go on: end them with dcann grant revoke.`,
 		Example: `  dcann link remove mobile`,
 		Args:    cli.Exactly("LINK"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		l, err := h.RemoveLink(ctx, input.Trim(args[0]))
-		if err != nil {
-			return err
-		}
-		return s.Did(l, "deleted your %s link of %s", l.Kind, l.By)
-	})
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.link = args[0]
+			return withPassport(c.Context(), opts, runLinkRemove)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runLinkRemove(ctx context.Context, opts *linkRemoveOptions, p *holder.Passport) error {
+	l, err := p.Links.Remove(ctx, input.Trim(opts.link))
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(l, "deleted your %s link of %s", l.Kind, l.By)
 }

@@ -1,9 +1,7 @@
 package holdercmd
 
 import (
-	"cmp"
 	"context"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -16,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/wishes"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
@@ -82,10 +81,16 @@ func foundOfferOf(r offers.Ranked) foundOffer {
 		r.Wishes, r.Tags, r.Words(), r.Text()}
 }
 
+type offerFindOptions struct {
+	Access
+	all   bool
+	limit int
+}
+
+// NewOfferFindCommand returns dcann offer find.
 func NewOfferFindCommand(s *cli.Session) *cobra.Command {
-	var all bool
-	var limit int
-	c := holding(s, &cobra.Command{
+	opts := new(offerFindOptions)
+	c := &cobra.Command{
 		Use:   "find",
 		Short: "list the offers that fit your wishes and tags, the best first",
 		Long: `Fetches all offers that the host of a wallet has collected, and matches them on this machine
@@ -94,153 +99,47 @@ with your wishes (dcann wish) and the tags of your strands. Neither is sent anyw
 Money comes first, by its sum over the life of the grant; then discounts.`,
 		Example: "  dcann offer find --wallet-url https://wallet.example/",
 		Args:    cli.Exactly(),
-	}, false, func(ctx context.Context, h *holder.Holder, _ []string) error {
-		wishes, err := holder.Wishes(s.Wallet)
-		if err != nil {
-			return err
-		}
-		listed, err := listedOffers(ctx, s)
-		if err != nil {
-			return err
-		}
-		var list []foundOffer
-		for _, r := range offers.Rank(listed, h.Tags(), wishes, s.Now()) {
-			if !all && !r.Matches() {
-				continue
-			}
-			if limit > 0 && len(list) == limit {
-				s.Say("there are more than %d: --limit 0 lists them all", limit)
-				break
-			}
-			if err := r.Check(s.Now()); err != nil {
-				s.Say("WARNING: an offer of %s is left out: %v", r.Company, err)
-				continue
-			}
-			list = append(list, foundOfferOf(r))
-		}
-		if list == nil && !all && listed != nil {
-			s.Say("no offer fits your wishes or tags: --all lists all %d", len(listed))
-		} else if list == nil {
-			s.Say("the host has no offers")
-		}
-		return render.ShowTable(s, list, "OFFER\tFROM\tYOU GET\tFITS\tTITLE", func(o foundOffer) []string {
-			return []string{o.Name, o.Company, o.Gives, strings.Join(slices.Concat(o.Wishes, o.Tags), ", "), o.Title}
-		})
-	})
-	walletHostFlag(c)
-	c.Flags().BoolVar(&all, "all", false, "also those that fit no wish and no tag")
-	c.Flags().IntVar(&limit, "limit", 50, "list at most so many; 0: all")
-	return c
-}
-
-// namedOffer returns the checked offer ID@DOMAIN or ID@DID.
-func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Listed, error) {
-	name := strings.ToLower(input.Token(typed))
-	if !strings.Contains(name, "@") {
-		return offers.Listed{}, cli.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
-	}
-	listed, err := listedOffers(ctx, s)
-	if err != nil {
-		return offers.Listed{}, err
-	}
-	all := listed
-	listed = slices.DeleteFunc(slices.Clone(all), func(o offers.Listed) bool {
-		return name != offerName(o) && name != o.ID+"@"+string(o.Company)
-	})
-	switch len(listed) {
-	case 0:
-		return offers.Listed{}, registry.Errorf(registry.NotFound, "the host lists no offer %.120q%s", name,
-			cmp.Or(input.Suggest(nearOffers(name, all)), ": it may have ended"))
-	case 1:
-		return listed[0], listed[0].Check(s.Now())
-	}
-	return offers.Listed{}, cli.Usagef("%d companies have the offer %s: type ID@DID, with the companyId of dcann offer find -o json",
-		len(listed), name)
-}
-
-// nearOffers returns the offers that a name may be a slip for, in its id or else in its domain.
-func nearOffers(name string, all []offers.Listed) (near []string) {
-	id, at, _ := strings.Cut(name, "@")
-	var ids, domains []string
-	for _, o := range all {
-		if at == o.Party.Record.Domain || at == string(o.Company) {
-			ids = append(ids, o.ID)
-		} else if o.ID == id {
-			domains = append(domains, o.Party.Record.Domain)
-		}
-	}
-	for _, meant := range input.Nearest(id, ids) {
-		near = append(near, meant+"@"+at)
-	}
-	if ids == nil {
-		for _, meant := range input.Nearest(at, domains) {
-			near = append(near, id+"@"+meant)
-		}
-	}
-	return near
-}
-
-func NewOfferShowCommand(s *cli.Session) *cobra.Command {
-	c := &cobra.Command{
-		Use:     "show OFFER",
-		Short:   "show an offer in words",
-		Long:    "Shows what an offer asks and promises. It fetches the whole list, so nobody learns which offer you look at.",
-		Example: "  dcann offer show city-bike@shop.example",
-		Args:    cli.Exactly("OFFER"),
-		RunE: func(c *cobra.Command, args []string) error {
-			listed, err := namedOffer(c.Context(), s, args[0])
-			if err != nil {
-				return err
-			}
-			o := foundOfferOf(offers.Ranked{Listed: listed})
-			return s.Show(o, func(w io.Writer) {
-				_ = cli.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)
-				_ = cli.PrintLine(w, "Your vault enforces:")
-				for _, sentence := range o.Enforced {
-					_ = cli.PrintLine(w, "  %s", sentence)
-				}
-				_ = cli.PrintLine(w, "Promised, and beyond what a vault can enforce:")
-				for _, sentence := range o.Promised {
-					_ = cli.PrintLine(w, "  %s", sentence)
-				}
-			})
+		RunE: func(c *cobra.Command, _ []string) error {
+			return withPassport(c.Context(), opts, runOfferFind)
 		},
 	}
+	opts.AddFlags(s, c, false)
 	walletHostFlag(c)
+	c.Flags().BoolVar(&opts.all, "all", false, "also those that fit no wish and no tag")
+	c.Flags().IntVar(&opts.limit, "limit", 50, "list at most so many; 0: all")
 	return c
 }
 
-func NewOfferAcceptCommand(s *cli.Session) *cobra.Command {
-	var strands []string
-	var days lifeFlag
-	c := holding(s, &cobra.Command{
-		Use:   "accept OFFER",
-		Short: "accept an offer; prints the link that tells the company",
-		Long: `Proves the company at its registry, checks the offer, shows it in words, and asks you. If you say
-yes, it signs the grant and hands it to your vault. Open the link that it prints: until then,
-the company knows nothing. If you have accepted the offer already, it prints that link again.
-
-OFFER is ID@DOMAIN, as dcann offer find lists it.`,
-		Example: "  dcann offer accept city-bike@shop.example",
-		Args:    cli.Exactly("OFFER"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		life, err := days.life(s.Command)
-		if err != nil {
-			return err
+func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passport) error {
+	wanted, err := wishes.Read(opts.session.Wallet)
+	if err != nil {
+		return err
+	}
+	listed, err := listedOffers(ctx, opts.session)
+	if err != nil {
+		return err
+	}
+	var list []foundOffer
+	for _, r := range offers.Rank(listed, p.Vaults.Tags(), wanted, opts.session.Now()) {
+		if !opts.all && !r.Matches() {
+			continue
 		}
-		listed, err := namedOffer(ctx, s, args[0])
-		if err != nil {
-			return err
+		if opts.limit > 0 && len(list) == opts.limit {
+			opts.session.Say("there are more than %d: --limit 0 lists them all", opts.limit)
+			break
 		}
-		answer, err := h.AcceptOffer(ctx, listed.Offer, strands, life)
-		if err != nil {
-			return err
+		if err := r.Check(opts.session.Now()); err != nil {
+			opts.session.Say("WARNING: an offer of %s is left out: %v", r.Company, err)
+			continue
 		}
-		return showAnswer(s, answer)
+		list = append(list, foundOfferOf(r))
+	}
+	if list == nil && !opts.all && listed != nil {
+		opts.session.Say("no offer fits your wishes or tags: --all lists all %d", len(listed))
+	} else if list == nil {
+		opts.session.Say("the host has no offers")
+	}
+	return render.ShowTable(opts.session, list, "OFFER\tFROM\tYOU GET\tFITS\tTITLE", func(o foundOffer) []string {
+		return []string{o.Name, o.Company, o.Gives, strings.Join(slices.Concat(o.Wishes, o.Tags), ", "), o.Title}
 	})
-	walletHostFlag(c)
-	c.Flags().StringSliceVar(&strands, "strand", nil,
-		"the strands to grant, all in one vault (default: all that have only such data)")
-	days.add(c, 0, "a shorter life than the company asks for")
-	return c
 }

@@ -12,86 +12,116 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// HolderFlags adds the flags of commands that reach her vaults. With asks, the command may ask a question.
-func HolderFlags(s *cli.Session, c *cobra.Command, asks bool) {
+// Access is the part of its options that every command has which acts for the wallet's passport.
+type Access struct {
+	session      *cli.Session
+	prompt       signing.Prompt
+	allowPrivate bool
+}
+
+// AddFlags ties a to a session, and adds the flags of commands that reach her vaults. With asks, the command may ask a question.
+func (a *Access) AddFlags(s *cli.Session, c *cobra.Command, asks bool) {
+	a.session, a.prompt.Session = s, s
 	s.Zone.Add(c.Flags())
-	c.Flags().BoolVar(&s.AllowPrivate, "allow-private", false,
+	c.Flags().BoolVar(&a.allowPrivate, "allow-private", false,
 		"reach a vault at a private or loopback address, such as your own (DCANN_ALLOW_PRIVATE)")
 	if asks {
-		c.Flags().BoolVarP(&s.Yes, "yes", "y", false, "do not ask: needed without a terminal")
+		c.Flags().BoolVarP(&a.prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
 	}
 }
 
-// holding completes a command that acts for the wallet's passport.
-func holding(s *cli.Session, c *cobra.Command, asks bool, run func(context.Context, *holder.Holder, []string) error) *cobra.Command {
-	HolderFlags(s, c, asks)
-	c.RunE = func(c *cobra.Command, args []string) error {
-		return withHolder(c.Context(), s, func(h *holder.Holder) error {
-			if err := h.Open(c.Context()); err != nil {
-				return err
-			}
-			return run(c.Context(), h, args)
-		})
-	}
-	return c
-}
+func (a *Access) access() *Access { return a }
 
-func withHolder(ctx context.Context, s *cli.Session, run func(*holder.Holder) error) (err error) {
-	if s.Wallet == "" {
-		return cli.ErrNoWallet
-	}
-	if f := s.Command.Flags().Lookup("allow-private"); f != nil {
-		if err := s.FromEnv(f); err != nil {
+// withPassport calls the run function of a command with the wallet's opened passport.
+func withPassport[O interface{ access() *Access }](ctx context.Context, opts O,
+	run func(context.Context, O, *holder.Passport) error) error {
+	return opts.access().withDevice(ctx, func(dev *holder.Device) error {
+		p, err := dev.Open(ctx)
+		if err != nil {
 			return err
 		}
-	}
-	h := &holder.Holder{Wallet: signing.Wallet(s), Send: func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error), taken func(registry.ID) error) error {
-		return send(ctx, s, key, about, next, taken)
-	}, ReadKey: s.Keyring().ReadKey, Patience: s.Timeout, StallLimit: s.Timeout}
-	if s.Timeout == cli.DefaultTimeout { // a gate may need longer to store a large file
-		h.StallLimit = time.Minute
-	}
-	h.Confirm = func(lines []string, question string) (bool, error) { return signing.Confirm(ctx, s, lines, question) }
-	h.Attended = s.Yes || s.Interactive()
-	h.Preview = func(e holder.Effects) error { return signing.Approve(ctx, s, e) }
-	h.Transport = func(provider registry.ID) (http.RoundTripper, error) {
-		return s.Network().GateTransport(h.Owner.Passport, provider, s.AllowPrivate)
-	}
-	if h.Owner, err = holder.ReadOwner(s.Wallet); err != nil {
-		return cli.ConfigError(err)
-	}
-	signing.UseRegistryOf(s, h.Owner)
-	h.Owner.Registry = s.Registry
-	if h.Client, err = s.Network().ClientThatReads(wire.Linearizable); err != nil {
+		return run(ctx, opts, p)
+	})
+}
+
+// withDevice calls run with the wallet directory, and gives its error an exit code and advice.
+func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error) error {
+	dev, err := a.device(ctx)
+	if err != nil {
 		return err
 	}
-	defer h.Client.Close()
-	if err = run(h); err != nil && ctx.Err() != nil {
+	defer dev.Client.Close()
+	err = run(dev)
+	switch {
+	case err != nil && ctx.Err() != nil:
 		return registry.Errorf(registry.Unavailable, "interrupted: type the same command again to go on")
-	}
-	if _, told := errors.AsType[cli.Unanswered](err); !told && (vault.Temporary(err) || errors.Is(err, registry.Unavailable)) {
+	case retryHelps(err) && !a.session.Network().Refused():
 		return fmt.Errorf("%w (it is safe to type the same command again)", err)
-	}
-	if errors.Is(err, vault.InvitationNeeded) {
+	case errors.Is(err, vault.InvitationNeeded):
 		return fmt.Errorf("%w, and give it with --invitation", err)
-	}
-	if errors.Is(err, vault.Invalid) {
+	case errors.Is(err, vault.Invalid):
 		return cli.Usage(err)
 	}
 	return cli.ConfigError(err)
 }
 
-// send is holder.Holder.Send. A command finishes what the same command has left, whatever its flags were: the holder
+// retryHelps reports whether the cause of err can pass by itself, and the error does not say so yet.
+func retryHelps(err error) bool {
+	if _, told := errors.AsType[cli.Unanswered](err); told || errors.Is(err, fact.RecoveryPartial) {
+		return false
+	}
+	if errors.Is(err, vault.WrongGate) || errors.Is(err, grant.Unverifiable) || errors.Is(err, registry.Unverifiable) {
+		return false
+	}
+	return vault.Temporary(err) || errors.Is(err, registry.Unavailable)
+}
+
+func (a *Access) device(ctx context.Context) (*holder.Device, error) {
+	s := a.session
+	if s.Wallet == "" {
+		return nil, cli.ErrNoWallet
+	}
+	if f := s.Command.Flags().Lookup("allow-private"); f != nil {
+		if err := s.FromEnv(f); err != nil {
+			return nil, err
+		}
+	}
+	owner, err := holder.ReadOwner(s.Wallet)
+	if err != nil {
+		return nil, cli.ConfigError(err)
+	}
+	signing.UseRegistryOf(s, owner)
+	owner.Registry = s.Registry
+	dev := &holder.Device{Owner: owner, Wallet: signing.Wallet(s), ReadKey: s.Keyring().ReadKey, Attended: a.prompt.Attended(),
+		Patience: s.Timeout, StallLimit: s.Timeout, StallSetting: "--timeout"}
+	if s.Timeout == cli.DefaultTimeout { // a gate may need longer to store a large file
+		dev.StallLimit = time.Minute
+	}
+	dev.Send = a.send
+	dev.Confirm = func(lines []string, question string) (bool, error) { return a.prompt.Confirm(ctx, lines, question) }
+	dev.Preview = func(e inventory.Effects) error { return a.prompt.Approve(ctx, e) }
+	dev.Transport = func(provider registry.ID) (http.RoundTripper, error) {
+		return s.Network().GateTransport(dev.Owner.Passport, provider, a.allowPrivate)
+	}
+	dev.Client, err = s.Network().ClientThatReads(wire.Linearizable)
+	return dev, err
+}
+
+// send is holder.Device.Send. A command finishes what the same command has left, whatever its flags were: the holder
 // looks at the record afterwards.
-func send(ctx context.Context, s *cli.Session, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
+func (a *Access) send(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
 	taken func(registry.ID) error) error {
+	s := a.session
 	sign := func(_ context.Context, at signing.Context) (wallet.Letter, error) {
 		d, err := next()
 		if err != nil {

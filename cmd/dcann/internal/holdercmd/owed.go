@@ -3,7 +3,6 @@ package holdercmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strconv"
 
@@ -12,10 +11,18 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/debts"
 )
 
+type owedOptions struct {
+	Access
+	grants []string
+}
+
+// NewOwedCommand returns dcann owed.
 func NewOwedCommand(s *cli.Session) *cobra.Command {
-	return holding(s, &cobra.Command{
+	opts := new(owedOptions)
+	c := &cobra.Command{
 		Use:   "owed [GRANT…]",
 		Short: "show what each company owes you, also as CSV",
 		Long: `Lists each grant that promises you money or a discount, and adds the money up for each company.
@@ -29,30 +36,38 @@ the wallet in a browser saves, for a spreadsheet.`,
   dcann owed -o csv "Corner Shop" > statement.csv`,
 		Args:        cobra.ArbitraryArgs,
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		grants, unreached := h.WholeHistory(ctx, args...)
-		if grants == nil && unreached != nil {
-			return unreached
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grants = args
+			return withPassport(c.Context(), opts, runOwed)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runOwed(ctx context.Context, opts *owedOptions, p *holder.Passport) error {
+	grants, unreached := p.Grants.WholeHistory(ctx, opts.grants...)
+	if grants == nil && unreached != nil {
+		return unreached
+	}
+	statement, faults := p.Receipts.Debts(ctx, grants)
+	if faults != nil && unreached != nil { // the exit code is that of the fault
+		unreached = withoutKind(unreached)
+	}
+	if opts.session.Output == "csv" {
+		_, err := io.WriteString(opts.session.Stdout, statement.CSV())
+		return errors.Join(faults, unreached, err)
+	}
+	if statement.Lines == nil {
+		opts.session.Say("no company has promised you anything")
+	}
+	return errors.Join(faults, unreached, opts.session.Show(statement, func(w io.Writer) {
+		render.WriteTable(w, statement.Lines, "COMPANY\tPROMISE\tFROM\tDAYS\tACCESSES\tOWED\tGRANT", func(l debts.Line) []string {
+			return []string{l.Company, l.Promise.String(), l.From, strconv.FormatInt(l.Days, 10), strconv.FormatInt(l.Accesses, 10),
+				l.Owed + render.After(" ", l.Promise.Currency), string(l.Grant[:ShortName])}
+		})
+		for _, t := range statement.Totals {
+			_ = cli.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed, t.Currency)
 		}
-		debts, faults := h.Debts(ctx, grants)
-		if faults != nil && unreached != nil { // the exit code is that of the fault
-			unreached = fmt.Errorf("%v", unreached)
-		}
-		if s.Output == "csv" {
-			_, err := io.WriteString(s.Stdout, debts.CSV())
-			return errors.Join(faults, unreached, err)
-		}
-		if debts.Lines == nil {
-			s.Say("no company has promised you anything")
-		}
-		return errors.Join(faults, unreached, s.Show(debts, func(w io.Writer) {
-			render.WriteTable(w, debts.Lines, "COMPANY\tPROMISE\tFROM\tDAYS\tACCESSES\tOWED\tGRANT", func(l holder.Debt) []string {
-				return []string{l.Company, l.Promise.String(), l.From, strconv.FormatInt(l.Days, 10), strconv.FormatInt(l.Accesses, 10),
-					l.Owed + render.After(" ", l.Promise.Currency), string(l.Grant[:ShortName])}
-			})
-			for _, t := range debts.Totals {
-				_ = cli.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed, t.Currency)
-			}
-		}))
-	})
+	}))
 }

@@ -13,44 +13,66 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 )
 
-func NewStrandEditCommand(session *cli.Session) *cobra.Command {
-	var s strands.Flags
-	c := holding(session, &cobra.Command{
+type strandEditOptions struct {
+	Access
+	flags  strands.Flags
+	strand string
+}
+
+// NewStrandEditCommand returns dcann strand edit.
+func NewStrandEditCommand(s *cli.Session) *cobra.Command {
+	opts := new(strandEditOptions)
+	c := &cobra.Command{
 		Use:   "edit STRAND",
 		Short: "change the classes, tags or visibility of a strand in a vault",
 		Long: `Changes what you name, and leaves the rest. The strand's gate learns of it first, so its
 grants go on. A grant stops for a strand that gets a class which the grant lacks.`,
 		Example: `  dcann strand edit purchases --tag groceries,books`,
 		Args:    cli.Exactly("STRAND"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		given := session.Command.Flags().Changed
-		if !given("class") && !given("tag") && !given("visibility") {
-			return cli.Usagef("nothing to change: expected --class, --tag or --visibility")
-		}
-		edited, err := h.Edit(ctx, args[0], func(strand *registry.Strand) {
-			if given("class") {
-				strand.Class = cli.Expand(dpv.PersonalDataPrefix, s.Class)
-			}
-			if given("tag") {
-				strand.Tags = s.Tags
-			}
-			if given("visibility") {
-				strand.Visibility = registry.Visibility(s.Visibility)
-			}
-		})
-		if err != nil {
-			return err
-		}
-		return session.Did(edited, "strand %s is changed", edited.ID)
-	})
-	s.AddDescription(c)
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.strand = args[0]
+			return withPassport(c.Context(), opts, runStrandEdit)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	opts.flags.AddDescription(c)
 	c.Flags().Lookup("visibility").DefValue = ""
 	return c
 }
 
+func runStrandEdit(ctx context.Context, opts *strandEditOptions, p *holder.Passport) error {
+	given := opts.session.Command.Flags().Changed
+	if !given("class") && !given("tag") && !given("visibility") {
+		return cli.Usagef("nothing to change: expected --class, --tag or --visibility")
+	}
+	edited, err := p.Vaults.Edit(ctx, opts.strand, func(strand *registry.Strand) {
+		if given("class") {
+			strand.Class = cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class)
+		}
+		if given("tag") {
+			strand.Tags = opts.flags.Tags
+		}
+		if given("visibility") {
+			strand.Visibility = registry.Visibility(opts.flags.Visibility)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(edited, "strand %s is changed", edited.ID)
+}
+
+type strandMoveOptions struct {
+	Access
+	to         string
+	invitation string
+	strands    []string
+}
+
+// NewStrandMoveCommand returns dcann strand move.
 func NewStrandMoveCommand(s *cli.Session) *cobra.Command {
-	var to, invitation string
-	c := holding(s, &cobra.Command{
+	opts := new(strandMoveOptions)
+	c := &cobra.Command{
 		Use:   "move STRAND… --to DID",
 		Short: "take strands to another provider, with their files and grants",
 		Long: `Copies the files to the new provider, changes your passport, gives each grant that you confirm
@@ -61,36 +83,41 @@ If it is interrupted, type it again: it goes on where it was. Of a file that cha
 vaults meanwhile, you get both versions. A transfer that stands still ends after a minute, or --timeout.`,
 		Example: `  dcann strand move purchases --to did:dcann:xz:b…`,
 		Args:    cli.AtLeast("STRAND"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		provider, err := cli.ParseID(to)
-		if err != nil {
-			return err
-		}
-		moved, err := h.Move(ctx, args, provider, invitation)
-		if err != nil {
-			return err
-		}
-		return s.Did(moved, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
-			render.Counted(len(moved.Strands), "strand", "strands"),
-			render.Counted(len(moved.Grants), "grant", "grants"))
-	})
-	c.Flags().StringVar(&to, "to", "", "identifier of the new provider")
-	c.Flags().StringVar(&invitation, "invitation", "", invitationHelp)
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.strands = args
+			return withPassport(c.Context(), opts, runStrandMove)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.to, "to", "", "identifier of the new provider")
+	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
 	cli.Required(c, "to")
 	return c
 }
 
+func runStrandMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
+	provider, err := cli.ParseID(opts.to)
+	if err != nil {
+		return err
+	}
+	moved, err := p.Moves.Move(ctx, opts.strands, provider, opts.invitation)
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(moved, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
+		render.Counted(len(moved.Strands), "strand", "strands"),
+		render.Counted(len(moved.Grants), "grant", "grants"))
+}
+
 // RevokeStrand revokes the grants of a strand of the wallet's own passport, before dcann strand remove takes it out.
 // That goes on without the vault: it is what she can do when the vault is silent.
-func RevokeStrand(ctx context.Context, s *cli.Session, passport string, which strands.Which) {
+func (a *Access) RevokeStrand(ctx context.Context, passport string, which strands.Which) {
+	s := a.session
 	if o, err := holder.ReadOwner(s.Wallet); err != nil || !o.Ready() || string(o.Passport) != passport {
 		return
 	}
-	err := withHolder(ctx, s, func(h *holder.Holder) error {
-		if err := h.Open(ctx); err != nil {
-			return err
-		}
-		return h.RevokeStrand(ctx,
+	err := withPassport(ctx, a, func(ctx context.Context, _ *Access, p *holder.Passport) error {
+		return p.Revocations.OfStrand(ctx,
 			func(d registry.Disclosure) bool { return d.Strand.ID == which.ID || string(d.Digest) == which.Digest })
 	})
 	if err != nil {

@@ -27,10 +27,16 @@ purchases/2026/march.json. The provider can read what it keeps. Begin with dcann
 
 const invitationHelp = "the code that the provider has given you, if it wants one"
 
-func newVaultAddCommand(session *cli.Session) *cobra.Command {
-	var s strands.Flags
-	var invitation string
-	c := holding(session, &cobra.Command{
+type vaultAddOptions struct {
+	Access
+	flags      strands.Flags
+	invitation string
+	strand     string
+}
+
+func newVaultAddCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultAddOptions)
+	c := &cobra.Command{
 		Use:   "add STRAND --class CLASS [--provider DID]",
 		Short: "get a place at a provider, and add its strand to your passport",
 		Long: `Gets an empty place from a provider's gate, and adds a strand for it to your passport. Its
@@ -39,20 +45,27 @@ If it is interrupted, type it again.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
   dcann vault add health --class Health`,
 		Args: cli.Exactly("STRAND"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		want := registry.Strand{ID: args[0], Provider: registry.ID(s.Provider), Visibility: registry.Visibility(s.Visibility),
-			Class: cli.Expand(dpv.PersonalDataPrefix, s.Class), Tags: s.Tags}
-		added, err := h.Add(ctx, want, invitation)
-		if err != nil {
-			return err
-		}
-		return session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault, added.ID)
-	})
-	c.Flags().StringVar(&s.Provider, "provider", "", "identifier of the provider (default: that of your other strands)")
-	c.Flags().StringVar(&invitation, "invitation", "", invitationHelp)
-	s.AddDescription(c)
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.strand = args[0]
+			return withPassport(c.Context(), opts, runVaultAdd)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: that of your other strands)")
+	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
+	opts.flags.AddDescription(c)
 	cli.Required(c, "class")
 	return c
+}
+
+func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport) error {
+	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider), Visibility: registry.Visibility(opts.flags.Visibility),
+		Class: cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
+	added, err := p.Vaults.Add(ctx, want, opts.invitation)
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault, added.ID)
 }
 
 // inVault splits STRAND/NAME.
@@ -61,41 +74,54 @@ func inVault(arg string) (strand, name string) {
 	return strand, name
 }
 
-func newVaultLsCommand(session *cli.Session) *cobra.Command {
-	var deleted bool
-	c := holding(session, &cobra.Command{
+type vaultLsOptions struct {
+	Access
+	deleted bool
+	path    string
+}
+
+func newVaultLsCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultLsOptions)
+	c := &cobra.Command{
 		Use:   "ls [STRAND[/FOLDER]]",
 		Short: "list your strands, or the files of one",
 		Example: `  dcann vault ls
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,
 		Args: cli.AtMost("STRAND"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		strand, folder := inVault(strings.Join(args, ""))
-		switch {
-		case deleted:
-			list, unreached := h.Deleted(ctx, strand, folder)
-			return errors.Join(showDeleted(session, list), unreached)
-		case strand == "":
-			return showStrands(session, h.Strands(ctx))
-		}
-		s, path, err := h.Place(ctx, strand)
-		if err != nil {
-			return err
-		}
-		items, err := s.List(ctx, path, folder)
-		if err != nil {
-			return err
-		}
-		return render.ShowTable(session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
-			if strings.HasSuffix(f.Name, "/") {
-				return []string{"", "", f.Name}
-			}
-			return []string{cli.ByteCount(f.Size), render.When(f.Modified), f.Name}
-		})
-	})
-	c.Flags().BoolVar(&deleted, "deleted", false, "list what was deleted or overwritten, and can be brought back")
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = strings.Join(args, "")
+			return withPassport(c.Context(), opts, runVaultLs)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	c.Flags().BoolVar(&opts.deleted, "deleted", false, "list what was deleted or overwritten, and can be brought back")
 	return c
+}
+
+func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) error {
+	strand, folder := inVault(opts.path)
+	switch {
+	case opts.deleted:
+		list, unreached := p.Trash.List(ctx, strand, folder)
+		return errors.Join(showDeleted(opts.session, list), unreached)
+	case strand == "":
+		return showStrands(opts.session, p.Vaults.Strands(ctx))
+	}
+	s, path, err := p.Vaults.Place(ctx, strand)
+	if err != nil {
+		return err
+	}
+	items, err := s.List(ctx, path, folder)
+	if err != nil {
+		return err
+	}
+	return render.ShowTable(opts.session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
+		if strings.HasSuffix(f.Name, "/") {
+			return []string{"", "", f.Name}
+		}
+		return []string{cli.ByteCount(f.Size), render.When(f.Modified), f.Name}
+	})
 }
 
 func showStrands(session *cli.Session, list []holder.Strand) error {
@@ -111,8 +137,14 @@ func showDeleted(s *cli.Session, list []holder.Deleted) error {
 	})
 }
 
-func newVaultRmCommand(session *cli.Session) *cobra.Command {
-	return holding(session, &cobra.Command{
+type vaultRmOptions struct {
+	Access
+	path string
+}
+
+func newVaultRmCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultRmOptions)
+	c := &cobra.Command{
 		Use:   "rm STRAND[/NAME]",
 		Short: "delete a file, or a whole strand",
 		Long: `Deletes a file. With only a strand, it asks first, and then revokes the strand's grants,
@@ -121,28 +153,42 @@ brings the files back, but no grant.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
 		Args: cli.Exactly("STRAND[/NAME]"),
-	}, true, func(ctx context.Context, h *holder.Holder, args []string) error {
-		strand, name := inVault(args[0])
-		if strand == args[0] { // "purchases/$file" with a variable that is not set must not delete the strand
-			if err := h.Remove(ctx, strand); err != nil {
-				return err
-			}
-			return session.Did(fileView{Strand: strand}, "strand %s is deleted", strand)
-		}
-		s, path, err := h.Place(ctx, strand)
-		if err == nil {
-			err = s.Delete(ctx, path, name)
-		}
-		if err != nil {
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultRm)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runVaultRm(ctx context.Context, opts *vaultRmOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	if strand == opts.path { // "purchases/$file" with a variable that is not set must not delete the strand
+		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}
-		return session.Did(fileView{Strand: strand, Name: name}, "deleted %s", args[0])
-	})
+		return opts.session.Did(fileView{Strand: strand}, "strand %s is deleted", strand)
+	}
+	s, path, err := p.Vaults.Place(ctx, strand)
+	if err == nil {
+		err = s.Delete(ctx, path, name)
+	}
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(fileView{Strand: strand, Name: name}, "deleted %s", opts.path)
+}
+
+type vaultUndeleteOptions struct {
+	Access
+	version string
+	path    string
 }
 
 func newVaultUndeleteCommand(s *cli.Session) *cobra.Command {
-	var version string
-	c := holding(s, &cobra.Command{
+	opts := new(vaultUndeleteOptions)
+	c := &cobra.Command{
 		Use:   "undelete STRAND[/NAME]",
 		Short: "bring back what was deleted or overwritten in the last four days",
 		Long: `Brings back the last version of a file; what has its name now is deleted in turn. With only a
@@ -151,20 +197,27 @@ dcann vault ls --deleted lists all versions.`,
 		Example: `  dcann vault undelete purchases/2026.json
   dcann vault undelete purchases`,
 		Args: cli.Exactly("STRAND[/NAME]"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		strand, name := inVault(args[0])
-		back, err := h.Undelete(ctx, strand, name, version)
-		for _, d := range back {
-			s.Say("brought back %s/%s", d.Place, d.Name)
-		}
-		if err != nil {
-			return err
-		}
-		if back == nil {
-			s.Say("no file of %s was missing", strand)
-		}
-		return s.Show(back, func(io.Writer) {})
-	})
-	c.Flags().StringVar(&version, "version", "", "bring back this version, as dcann vault ls --deleted shows it")
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultUndelete)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	c.Flags().StringVar(&opts.version, "version", "", "bring back this version, as dcann vault ls --deleted shows it")
 	return c
+}
+
+func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	back, err := p.Trash.Undelete(ctx, strand, name, opts.version)
+	for _, d := range back {
+		opts.session.Say("brought back %s/%s", d.Place, d.Name)
+	}
+	if err != nil {
+		return err
+	}
+	if back == nil {
+		opts.session.Say("no file of %s was missing", strand)
+	}
+	return opts.session.Show(back, func(io.Writer) {})
 }

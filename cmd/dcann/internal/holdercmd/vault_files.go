@@ -25,8 +25,15 @@ type fileView struct {
 	File   string `json:"file,omitzero"` // on this machine
 }
 
-func newVaultPutCommand(session *cli.Session) *cobra.Command {
-	return holding(session, &cobra.Command{
+type vaultPutOptions struct {
+	Access
+	to    string
+	files []string
+}
+
+func newVaultPutCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultPutOptions)
+	c := &cobra.Command{
 		Use:   "put STRAND[/NAME] FILE…",
 		Short: "store files in a strand",
 		Long: `Stores files in a strand, or in a folder of it that ends in a slash. They keep their names.
@@ -37,23 +44,32 @@ after a minute, or --timeout.`,
   dcann vault put purchases/scans/ *.pdf
   echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
 		Args: cli.AtLeast("STRAND[/NAME]", "FILE"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		files, err := planUploads(args[0], args[1:])
-		if err != nil {
-			return cli.Usage(err)
-		}
-		s, place, err := h.Place(ctx, files[0].Strand)
-		if err != nil {
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.to = args[0]
+			opts.files = args[1:]
+			return withPassport(c.Context(), opts, runVaultPut)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport) error {
+	files, err := planUploads(opts.to, opts.files)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	s, place, err := p.Vaults.Place(ctx, files[0].Strand)
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		if err := upload(ctx, opts.session, s, place, f); err != nil {
 			return err
 		}
-		for _, f := range files {
-			if err := upload(ctx, session, s, place, f); err != nil {
-				return err
-			}
-			session.Say("stored %s/%s", f.Strand, f.Name)
-		}
-		return session.Show(files, func(io.Writer) {})
-	})
+		opts.session.Say("stored %s/%s", f.Strand, f.Name)
+	}
+	return opts.session.Show(files, func(io.Writer) {})
 }
 
 // planUploads names the files, and finds what is wrong with any of them before the first is sent.
@@ -105,9 +121,15 @@ func upload(ctx context.Context, session *cli.Session, s *vault.Session, place s
 	return s.Put(ctx, place, f.Name, u)
 }
 
-func newVaultGetCommand(session *cli.Session) *cobra.Command {
-	var out string
-	c := holding(session, &cobra.Command{
+type vaultGetOptions struct {
+	Access
+	out  string
+	path string
+}
+
+func newVaultGetCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultGetOptions)
+	c := &cobra.Command{
 		Use:   "get STRAND/NAME [--out FILE]",
 		Short: "fetch a file from a strand",
 		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show, since a
@@ -116,36 +138,43 @@ A transfer that stands still ends after a minute, or --timeout.`,
 		Example: `  dcann vault get purchases/2026.json
   dcann vault get purchases/scans/march.pdf --out march.pdf`,
 		Args: cli.Exactly("STRAND/NAME"),
-	}, false, func(ctx context.Context, h *holder.Holder, args []string) error {
-		strand, name := inVault(args[0])
-		if name == "" {
-			return cli.Usagef("expected STRAND/NAME: dcann vault ls %s lists the files", strand)
-		}
-		s, place, err := h.Place(ctx, strand)
-		if err != nil {
-			return err
-		}
-		file, err := s.Get(ctx, place, name)
-		if err != nil {
-			return err
-		}
-		defer file.Body.Close()
-		if out == "" {
-			return session.PrintContent(file.Body)
-		}
-		if info, err := os.Stat(out); err == nil && info.IsDir() {
-			out = filepath.Join(out, path.Base(name))
-		} else if err == nil && !info.Mode().IsRegular() {
-			return cli.Usagef("--out %s is not a regular file: leave --out out, and redirect the output", out)
-		}
-		progress := session.Progress(name)
-		err = durable.WriteVia(filepath.Join(filepath.Dir(out), ".new-"+rand.Text()), out,
-			progress.Reader(file.Body, file.ContentLength), 0o600)
-		if progress.End(); err != nil {
-			return err
-		}
-		return session.Did(fileView{strand, name, out}, "wrote %s", out)
-	})
-	c.Flags().StringVar(&out, "out", "", "`file` or directory to write it to")
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultGet)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write it to")
 	return c
+}
+
+func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	if name == "" {
+		return cli.Usagef("expected STRAND/NAME: dcann vault ls %s lists the files", strand)
+	}
+	s, place, err := p.Vaults.Place(ctx, strand)
+	if err != nil {
+		return err
+	}
+	file, err := s.Get(ctx, place, name)
+	if err != nil {
+		return err
+	}
+	defer file.Body.Close()
+	if opts.out == "" {
+		return opts.session.PrintContent(file.Body)
+	}
+	if info, err := os.Stat(opts.out); err == nil && info.IsDir() {
+		opts.out = filepath.Join(opts.out, path.Base(name))
+	} else if err == nil && !info.Mode().IsRegular() {
+		return cli.Usagef("--out %s is not a regular file: leave --out out, and redirect the output", opts.out)
+	}
+	progress := opts.session.Progress(name)
+	err = durable.WriteVia(filepath.Join(filepath.Dir(opts.out), ".new-"+rand.Text()), opts.out,
+		progress.Reader(file.Body, file.ContentLength), 0o600)
+	if progress.End(); err != nil {
+		return err
+	}
+	return opts.session.Did(fileView{strand, name, opts.out}, "wrote %s", opts.out)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/archive"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -21,8 +21,14 @@ type exported struct {
 	Sealed bool   `json:"sealed"`
 }
 
+type walletExportOptions struct {
+	session *cli.Session
+	plain   bool
+	file    string
+}
+
 func newWalletExportCommand(s *cli.Session) *cobra.Command {
-	var plain bool
+	opts := &walletExportOptions{session: s}
 	c := &cobra.Command{
 		Use:   "export FILE",
 		Short: "write your wallet directory to one file, sealed with a passphrase",
@@ -33,34 +39,39 @@ The passphrase is that of --passphrase-file or DCANN_PASSPHRASE, or else you typ
 The file is a tar.gz that is sealed with age, so other tools open it too.`,
 		Example: `  dcann wallet export wallet.age`,
 		Args:    cli.Exactly("FILE"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			opts.file = args[0]
+			return runWalletExport(opts)
+		},
 	}
-	c.Flags().BoolVar(&plain, "no-passphrase", false, "do not seal it: whoever reads the file has your keys")
-	c.RunE = func(_ *cobra.Command, args []string) error {
-		file := args[0]
-		if s.Wallet == "" {
-			return cli.ErrNoWallet
-		}
-		if err := cli.CheckNewFile(file); err != nil {
-			return cli.Usage(err)
-		}
-		archive, files, err := holder.Export(s.Wallet)
-		if err == nil && !plain {
-			archive, err = seal(s, archive)
-		}
-		if err == nil {
-			err = durable.Create(file, archive, 0o600)
-		}
-		if err != nil {
-			return cli.ConfigError(err)
-		}
-		care := "Nobody can open it without the passphrase, not even you"
-		if plain {
-			care = "It is not sealed: whoever reads it has your keys"
-		}
-		return s.Did(exported{file, string(s.Wallet), files, !plain}, "%s has %s of %s. %s", file, render.Counted(files, "file", "files"),
-			s.Wallet, care)
-	}
+	c.Flags().BoolVar(&opts.plain, "no-passphrase", false, "do not seal it: whoever reads the file has your keys")
 	return c
+}
+
+func runWalletExport(opts *walletExportOptions) error {
+	if opts.session.Wallet == "" {
+		return cli.ErrNoWallet
+	}
+	if err := cli.CheckNewFile(opts.file); err != nil {
+		return cli.Usage(err)
+	}
+	content, files, err := archive.Export(opts.session.Wallet)
+	if err == nil && !opts.plain {
+		content, err = seal(opts.session, content)
+	}
+	if err == nil {
+		err = durable.Create(opts.file, content, 0o600)
+	}
+	if err != nil {
+		return cli.ConfigError(err)
+	}
+	care := "Nobody can open it without the passphrase, not even you"
+	if opts.plain {
+		care = "It is not sealed: whoever reads it has your keys"
+	}
+	return opts.session.Did(exported{opts.file, string(opts.session.Wallet), files, !opts.plain}, "%s has %s of %s. %s", opts.file,
+		render.Counted(files, "file", "files"),
+		opts.session.Wallet, care)
 }
 
 func seal(s *cli.Session, content []byte) ([]byte, error) {
@@ -71,7 +82,13 @@ func seal(s *cli.Session, content []byte) ([]byte, error) {
 	return keyfile.Seal(content, passphrase)
 }
 
+type walletImportOptions struct {
+	session *cli.Session
+	file    string
+}
+
 func newWalletImportCommand(s *cli.Session) *cobra.Command {
+	opts := &walletImportOptions{session: s}
 	return &cobra.Command{
 		Use:   "import FILE",
 		Short: "make a wallet directory from an export",
@@ -84,34 +101,39 @@ each device, use dcann wallet recover instead.`,
   dcann wallet import --wallet restored wallet.age`,
 		Args: cli.Exactly("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if s.Wallet == "" {
-				return cli.ErrNoWallet
-			}
-			v, err := importWallet(s, args[0])
-			if err != nil {
-				return cli.ConfigError(err)
-			}
-			return s.Did(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
-				render.Counted(v.Files, "file", "files"))
+			opts.file = args[0]
+			return runWalletImport(opts)
 		},
 	}
 }
 
+func runWalletImport(opts *walletImportOptions) error {
+	if opts.session.Wallet == "" {
+		return cli.ErrNoWallet
+	}
+	v, err := importWallet(opts.session, opts.file)
+	if err != nil {
+		return cli.ConfigError(err)
+	}
+	return opts.session.Did(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
+		render.Counted(v.Files, "file", "files"))
+}
+
 func importWallet(s *cli.Session, file string) (v exported, err error) {
-	if err := holder.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
+	if err := archive.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
 		return v, err
 	}
-	archive, err := cli.ReadAtMost(file, holder.MaxExport/2*3) // the armor of a seal adds a third
+	content, err := cli.ReadAtMost(file, archive.MaxExport/2*3) // the armor of a seal adds a third
 	if err != nil {
 		return v, err
 	}
-	_, sealed := keyfile.Parse(archive[:min(len(archive), keyfile.MaxBytes)])
+	_, sealed := keyfile.Parse(content[:min(len(content), keyfile.MaxBytes)])
 	v = exported{File: file, Wallet: string(s.Wallet), Sealed: errors.Is(sealed, keyfile.ErrSealed)}
 	if v.Sealed {
-		if archive, err = s.Keyring().Unseal(file, archive); err != nil {
+		if content, err = s.Keyring().Unseal(file, content); err != nil {
 			return v, cli.Usage(fmt.Errorf("%s: %w", file, err))
 		}
 	}
-	v.Files, err = holder.Import(s.Wallet, archive)
+	v.Files, err = archive.Import(s.Wallet, content)
 	return v, err
 }

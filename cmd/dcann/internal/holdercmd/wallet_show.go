@@ -11,7 +11,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+type walletShowOptions struct {
+	session *cli.Session
+}
+
 func newWalletShowCommand(s *cli.Session) *cobra.Command {
+	opts := &walletShowOptions{session: s}
 	return &cobra.Command{
 		Use:   "show",
 		Short: "show which passport your wallet directory has",
@@ -19,30 +24,30 @@ func newWalletShowCommand(s *cli.Session) *cobra.Command {
 device's keys. It needs no network. What the passport holds, dcann passport show says.`,
 		Example: `  dcann wallet show`,
 		Args:    cli.Exactly(),
-		RunE:    func(*cobra.Command, []string) error { return showWallet(s) },
+		RunE: func(_ *cobra.Command, _ []string) error {
+			return runWalletShow(opts)
+		},
 	}
 }
 
-func showWallet(s *cli.Session) error {
-	if s.Wallet == "" {
+func runWalletShow(opts *walletShowOptions) error {
+	if opts.session.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	o, err := holder.ReadOwner(s.Wallet)
-	switch {
-	case err != nil:
+	o, err := holder.ReadOwner(opts.session.Wallet)
+	if err == nil {
+		err = o.CheckReady(opts.session.Wallet)
+	}
+	if err != nil {
 		return cli.ConfigError(err)
-	case o.Unfinished != "" && !o.Ready():
-		return cli.Usagef("dcann wallet %s is not finished: type it again", o.Unfinished)
-	case !o.Ready():
-		return cli.Usagef("the wallet directory %s has no passport: see dcann wallet init, or dcann wallet recover", s.Wallet)
 	}
 	v := struct {
 		Directory string          `json:"directory"`
 		ID        registry.ID     `json:"id"`
 		Registry  string          `json:"registry"`
 		Keys      holder.KeyNames `json:"keys"`
-	}{cli.Absolute(string(s.Wallet)), o.Passport, outbound.Redact(o.Registry), o.Keys}
-	return s.Show(v, func(w io.Writer) {
+	}{cli.Absolute(string(opts.session.Wallet)), o.Passport, outbound.Redact(o.Registry), o.Keys}
+	return opts.session.Show(v, func(w io.Writer) {
 		cli.PrintTable(w, [][]string{
 			{"directory", v.Directory},
 			{"passport", string(v.ID)},

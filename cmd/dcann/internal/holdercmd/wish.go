@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/wishes"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
@@ -23,76 +23,107 @@ func NewWishCommand(s *cli.Session) *cobra.Command {
 		newWishAddCommand(s), newWishListCommand(s), newWishRmCommand(s))
 }
 
+type wishAddOptions struct {
+	session *cli.Session
+	text    string
+	until   string
+}
+
 func newWishAddCommand(s *cli.Session) *cobra.Command {
+	opts := &wishAddOptions{session: s}
 	c := &cobra.Command{
 		Use:     "add WORDS…",
 		Short:   "add a wish, or give it another end",
 		Example: `  dcann wish add a bicycle --until March`,
 		Args:    cli.AtLeast("WORDS"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			opts.text = strings.Join(args, " ")
+			return runWishAdd(opts)
+		},
 	}
-	until := c.Flags().String("until", "", "its last `day`, such as 2027-03-15; or a month, such as 2027-03 or March")
-	c.RunE = func(_ *cobra.Command, words []string) error {
-		wish, err := offers.NewWish(strings.Join(words, " "), input.Trim(*until), s.Now())
-		if err != nil {
-			return cli.Usage(err)
-		}
-		return changeWishes(s, func(all []offers.Wish) ([]offers.Wish, error) {
-			all = slices.DeleteFunc(all, func(old offers.Wish) bool { return strings.EqualFold(old.Text, wish.Text) })
-			if len(all) >= offers.MaxWishes {
-				return nil, cli.Usagef("you can have %d wishes: remove one with dcann wish rm", offers.MaxWishes)
-			}
-			return append(all, wish), nil
-		})
-	}
+	c.Flags().StringVar(&opts.until, "until", "", "its last `day`, such as 2027-03-15; or a month, such as 2027-03 or March")
 	return c
 }
 
+func runWishAdd(opts *wishAddOptions) error {
+	wish, err := offers.NewWish(opts.text, input.Trim(opts.until), opts.session.Now())
+	if err != nil {
+		return cli.Usage(err)
+	}
+	return changeWishes(opts.session, func(all []offers.Wish) ([]offers.Wish, error) {
+		all = slices.DeleteFunc(all, func(old offers.Wish) bool { return strings.EqualFold(old.Text, wish.Text) })
+		if len(all) >= offers.MaxWishes {
+			return nil, cli.Usagef("you can have %d wishes: remove one with dcann wish rm", offers.MaxWishes)
+		}
+		return append(all, wish), nil
+	})
+}
+
+type wishListOptions struct {
+	session *cli.Session
+}
+
 func newWishListCommand(s *cli.Session) *cobra.Command {
+	opts := &wishListOptions{session: s}
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "list your wishes",
 		Example: `  dcann wish list`,
 		Args:    cli.Exactly(),
-		RunE: func(*cobra.Command, []string) error {
-			if s.Wallet == "" {
-				return cli.ErrNoWallet
-			}
-			all, err := holder.Wishes(s.Wallet)
-			if err != nil {
-				return cli.ConfigError(err)
-			}
-			return showWishes(s, all, s.Now())
+		RunE: func(_ *cobra.Command, _ []string) error {
+			return runWishList(opts)
 		},
 	}
 }
 
+func runWishList(opts *wishListOptions) error {
+	if opts.session.Wallet == "" {
+		return cli.ErrNoWallet
+	}
+	all, err := wishes.Read(opts.session.Wallet)
+	if err != nil {
+		return cli.ConfigError(err)
+	}
+	return showWishes(opts.session, all, opts.session.Now())
+}
+
+type wishRmOptions struct {
+	session *cli.Session
+	text    string
+}
+
 func newWishRmCommand(s *cli.Session) *cobra.Command {
+	opts := &wishRmOptions{session: s}
 	return &cobra.Command{
 		Use:     "rm WORDS…",
 		Short:   "remove a wish",
 		Example: `  dcann wish rm a bicycle`,
 		Args:    cli.AtLeast("WORDS"),
-		RunE: func(_ *cobra.Command, words []string) error {
-			text := strings.Join(words, " ")
-			return changeWishes(s, func(all []offers.Wish) ([]offers.Wish, error) {
-				i := slices.IndexFunc(all, func(w offers.Wish) bool { return strings.EqualFold(w.Text, text) })
-				if i < 0 {
-					i = slices.IndexFunc(all, func(w offers.Wish) bool { return slices.Equal(offers.Words(w.Text), offers.Words(text)) })
-				}
-				if i < 0 {
-					return nil, registry.Errorf(registry.NotFound, "you have no wish %.100s: see dcann wish list", strconv.Quote(text))
-				}
-				return slices.Delete(all, i, i+1), nil
-			})
+		RunE: func(_ *cobra.Command, args []string) error {
+			opts.text = strings.Join(args, " ")
+			return runWishRm(opts)
 		},
 	}
+}
+
+func runWishRm(opts *wishRmOptions) error {
+	return changeWishes(opts.session, func(all []offers.Wish) ([]offers.Wish, error) {
+		i := slices.IndexFunc(all, func(w offers.Wish) bool { return strings.EqualFold(w.Text, opts.text) })
+		if i < 0 {
+			i = slices.IndexFunc(all, func(w offers.Wish) bool { return slices.Equal(offers.Words(w.Text), offers.Words(opts.text)) })
+		}
+		if i < 0 {
+			return nil, registry.Errorf(registry.NotFound, "you have no wish %.100s: see dcann wish list", strconv.Quote(opts.text))
+		}
+		return slices.Delete(all, i, i+1), nil
+	})
 }
 
 func changeWishes(s *cli.Session, edit func([]offers.Wish) ([]offers.Wish, error)) error {
 	if s.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	all, err := holder.ChangeWishes(s.Wallet, edit)
+	all, err := wishes.Change(s.Wallet, edit)
 	if err != nil {
 		return cli.ConfigError(err)
 	}

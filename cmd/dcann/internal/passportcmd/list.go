@@ -10,7 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
@@ -31,7 +31,7 @@ func runList(s *cli.Session) error {
 	if s.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	list, damage := holder.Passports(s.Wallet)
+	list, damage := passports.List(s.Wallet)
 	for _, p := range list {
 		p.Registry = outbound.Redact(p.Registry)
 	}
@@ -41,7 +41,7 @@ func runList(s *cli.Session) error {
 	return cmp.Or(s.Show(list, func(w io.Writer) { writePassports(w, list) }), damage)
 }
 
-func writePassports(w io.Writer, list []*holder.Passport) {
+func writePassports(w io.Writer, list []*passports.Passport) {
 	rows := [][]string{{"PASSPORT", "STATUS", "CHANGED", "KEYS", "STRANDS", "REGISTRY"}}
 	for _, p := range list {
 		id, changed := string(p.ID), ""

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -99,7 +99,7 @@ func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, 
 }
 
 // onlyUndoable returns the only one of the operations that can be undone. If there are several, the user must choose.
-func onlyUndoable(inv *holder.Inventory, able []registry.Standing) (registry.OpID, error) {
+func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.OpID, error) {
 	switch len(able) {
 	case 0:
 		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: it must stand in "+
@@ -119,7 +119,7 @@ func onlyUndoable(inv *holder.Inventory, able []registry.Standing) (registry.OpI
 
 // explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the
 // rotation.
-func explainRecovery(session *cli.Session, inv *holder.Inventory, d *wallet.Draft) {
+func explainRecovery(session *cli.Session, inv *inventory.Inventory, d *wallet.Draft) {
 	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {

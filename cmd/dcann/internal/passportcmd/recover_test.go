@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -76,7 +76,7 @@ func TestRecovery(t *testing.T) {
 			if tt.undo >= 0 {
 				undo = ops[tt.undo]
 			} else {
-				inv, _ := holder.NewInventory(history, "")
+				inv, _ := inventory.New(history, "")
 				able, _ := wallet.Undoable(history, tt.by, tt.now.Time())
 				undo, err = onlyUndoable(inv, able)
 			}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -60,11 +60,11 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err := cli.CheckNewFile(opts.out); err != nil {
 		return cli.Usagef("--out: %w", err)
 	}
-	text, err := cli.ReadText(opts.file, holder.MaxUnsigned)
+	text, err := cli.ReadText(opts.file, inventory.MaxUnsigned)
 	if err != nil {
 		return err
 	}
-	u, err := holder.ParseUnsigned(opts.file, text)
+	u, err := inventory.ParseUnsigned(opts.file, text)
 	if err != nil {
 		return cli.ConfigError(err)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -71,7 +71,7 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 		if err := signing.CheckProvider(ctx, s, at, disclosure.Strand.Provider); err != nil {
 			return err
 		}
-		placer := holder.Placer{Inventory: at.Inventory, Client: at.Client, Key: at.Key, Say: s.Say}
+		placer := inventory.Placer{Inventory: at.Inventory, Client: at.Client, Key: at.Key, Say: s.Say}
 		if opts.change.Attended() {
 			placer.Ask = func(lines []string, question string) (bool, error) { return opts.change.Confirm(ctx, lines, question) }
 		}
@@ -106,6 +106,7 @@ func editStrands(ctx context.Context, change *signing.Change,
 type strandRemoveOptions struct {
 	change signing.Change
 	which  strands.Which
+	vaults holdercmd.Access
 }
 
 func newStrandRemoveCommand(s *cli.Session) *cobra.Command {
@@ -120,7 +121,7 @@ deletes them too.`,
 		Example: `  dcann strand remove --key alice.pem --id purchases did:dcann:xz:b…`,
 	}
 	opts.which.Add(c.Flags())
-	holdercmd.HolderFlags(s, c, false)
+	opts.vaults.AddFlags(s, c, false)
 	form := recordcmd.Form{OwnDID: true, OwnKey: true}
 	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runStrandRemove(ctx, opts) })
 }
@@ -130,7 +131,7 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 	if err := opts.which.Check(); err != nil {
 		return err
 	}
-	revokeGrants := func() { holdercmd.RevokeStrand(ctx, s, change.Record, opts.which) }
+	revokeGrants := func() { opts.vaults.RevokeStrand(ctx, change.Record, opts.which) }
 	if !change.Asks() {
 		revokeGrants()
 	}

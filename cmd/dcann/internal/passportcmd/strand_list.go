@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -75,7 +76,7 @@ func (s listedStrand) state() string {
 
 // strandsOf returns the strands in force of a passport, of which r is the public answer.
 func strandsOf(ctx context.Context, session *cli.Session, c *client.Client, r wire.Record, keyFile string) ([]listedStrand,
-	*holder.Inventory, error) {
+	*inventory.Inventory, error) {
 	history, err := signing.Wallet(session).History(ctx, c, r.ID)
 	if err == nil {
 		err = signing.Expect(history, registry.Passport)

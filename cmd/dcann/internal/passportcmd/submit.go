@@ -14,6 +14,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -45,9 +47,9 @@ func readSigned(ctx context.Context, s *cli.Session, file string) (*registry.Ope
 	var text []byte
 	var err error
 	if file != "-" {
-		text, err = cli.ReadText(file, holder.MaxUnsigned)
+		text, err = cli.ReadText(file, inventory.MaxUnsigned)
 	} else {
-		text, err = s.ReadStdin(ctx, "the operation", holder.MaxUnsigned)
+		text, err = s.ReadStdin(ctx, "the operation", inventory.MaxUnsigned)
 	}
 	if err != nil {
 		return nil, err
@@ -94,7 +96,7 @@ func submit(ctx context.Context, s *cli.Session, op *registry.Operation) error {
 	if err != nil {
 		return explainLate(ctx, s, c, op, err)
 	}
-	_ = holder.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
+	_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	return signing.ShowChanged(s, result)
 }
 

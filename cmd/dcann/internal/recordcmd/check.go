@@ -11,9 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/hint"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/holder/monitor"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -32,7 +34,7 @@ type checker struct {
 	tryHook bool
 	grace   time.Duration
 
-	news *holder.Notice // nil if there are none
+	news *monitor.Notice // nil if there are none
 }
 
 func NewCheckCommand(s *cli.Session, of string) *cobra.Command {
@@ -146,7 +148,7 @@ func (k *checker) claim(t *wallet.Proved) error {
 
 // sayNews tells of news in words, and keeps them for the hook.
 func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved) {
-	var inv *holder.Inventory
+	var inv *inventory.Inventory
 	if t.News.Erasure {
 		k.session.Say("%s: new to this wallet: its erasure, which cannot be undone", k.id)
 	} else {
@@ -157,12 +159,12 @@ func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved
 		op := o.Operation
 		k.session.Say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", k.id, op.Seq, op.Act, op.Name,
 			wire.Time(o.Time), op.Signer)
-		lines, _ := inv.Explain(o, k.session.Now())
+		lines, _ := monitor.Explain(inv, o, k.session.Now())
 		for _, line := range lines {
 			k.session.Say("%s", line)
 		}
 	}
-	news := holder.NoticeOfNews(k.id, t.News, inv, k.session.Now(), k.claiming)
+	news := monitor.NoticeOfNews(k.id, t.News, inv, k.session.Now(), k.advice)
 	k.news = &news
 }
 
@@ -173,6 +175,12 @@ func publicStrands(t wallet.Proved) (list []registry.Disclosure) {
 		}
 	}
 	return list
+}
+
+// advice ends a notice about operations.
+func (k *checker) advice(ops []string) []string {
+	return []string{"If that was not you, recover now with your sheet, in your wallet or with dcann wallet recover. " +
+		"With a key file, see dcann passport recover --help.", "If it was you, type: " + k.claiming(ops)}
 }
 
 // claiming returns the command that says that operations were hers. It works in any directory, and without the
@@ -201,20 +209,20 @@ func (k *checker) checkAndTell(ctx context.Context) error {
 		return err
 	}
 	if k.tryHook {
-		if err := tell(holder.Notice{Event: holder.EventTest, Subject: "A test of your data passport's check",
+		if err := tell(monitor.Notice{Event: monitor.EventTest, Subject: "A test of your data passport's check",
 			Lines: []string{"This is how you are told of changes of " + string(k.id) + "."}}); err != nil {
 			return err
 		}
 	}
 	err = k.check(ctx)
-	m := holder.Monitor{Dir: k.session.Wallet, Record: k.id, Now: k.session.Now(), Grace: k.grace, Tell: tell}
+	m := monitor.Monitor{Dir: k.session.Wallet, Record: k.id, Now: k.session.Now(), Grace: k.grace, Tell: tell}
 	switch {
 	case ctx.Err() != nil:
 		return err
 	case k.news != nil:
 		return errors.Join(err, m.Changed(*k.news))
 	case err != nil:
-		return errors.Join(err, m.Failed(err))
+		return errors.Join(err, m.Failed(hint.Add(err)))
 	}
 	return m.Passed()
 }

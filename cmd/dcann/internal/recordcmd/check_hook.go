@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/monitor"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
@@ -20,7 +20,7 @@ const (
 )
 
 // findHook returns the function that runs the program of --hook.
-func (k *checker) findHook(ctx context.Context) (func(holder.Notice) error, error) {
+func (k *checker) findHook(ctx context.Context) (func(monitor.Notice) error, error) {
 	if k.hook == "" {
 		return nil, cli.Usagef("expected --hook with the program that tells you")
 	}
@@ -29,11 +29,11 @@ func (k *checker) findHook(ctx context.Context) (func(holder.Notice) error, erro
 		return nil, cli.Usagef("--hook: %w: expected one program without arguments; put a command line into a script, "+
 			"and make that executable", err)
 	}
-	return func(n holder.Notice) error { return k.runHook(ctx, program, n) }, nil
+	return func(n monitor.Notice) error { return k.runHook(ctx, program, n) }, nil
 }
 
 // runHook passes a notice as data only. Names in it are chosen by others, so control characters are escaped.
-func (k *checker) runHook(ctx context.Context, program string, n holder.Notice) error {
+func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice) error {
 	var message strings.Builder
 	for _, line := range n.Lines {
 		_ = cli.PrintLine(&message, "%s", outbound.Redact(line))

@@ -5,7 +5,7 @@ import (
 	"reflect"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -142,7 +142,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	for _, text := range at.Inventory.Would(d.Content).Texts() {
 		s.Say("to be signed: %s", text)
 	}
-	if err := holder.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
+	if err := inventory.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
 		return err
 	}
 	return s.Did(map[string]string{"file": c.Unsigned},

@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -22,7 +23,7 @@ const SeeingKeyHelp = "a rotation key, to which the registry shows the granted s
 
 // FetchGranted adds the granted strands to an inventory, by the key of --key or a rotation key in the wallet directory.
 // Only the failure of --key is an error.
-func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *holder.Inventory, keyFile string) error {
+func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *inventory.Inventory, keyFile string) error {
 	record := inv.History.InForce()
 	if record.Kind != registry.Passport {
 		return nil
@@ -55,8 +56,8 @@ func KeyAmong(s *cli.Session, rotation []jws.Multikey) (jws.PrivateKey, bool) {
 
 // Inventory returns what this device knows of the strands of a record. It names providers as c does, unverified.
 func Inventory(ctx context.Context, s *cli.Session, c *client.Client, history *registry.Replay,
-	more ...registry.Disclosure) *holder.Inventory {
-	inv, err := holder.NewInventory(history, s.Wallet, more...)
+	more ...registry.Disclosure) *inventory.Inventory {
+	inv, err := inventory.New(history, s.Wallet, more...)
 	if err != nil { // it must not stand in the way of a recovery
 		s.Say("WARNING: %v", err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
 )
 
 // Prompt asks the user of one command for confirmation. It is not safe for concurrent use.
@@ -16,7 +17,7 @@ type Prompt struct {
 	Yes      bool // --yes: every answer is yes
 	Scripted bool // standard input counts as no terminal, even if it is one
 
-	approved holder.Effects // shown last by Approve
+	approved inventory.Effects // shown last by Approve
 }
 
 // Asks reports whether questions go to a terminal.
@@ -41,7 +42,7 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 
 // Approve prints what is about to be signed. If the change removes anything, it prompts at a terminal and prints a
 // warning elsewhere. A change that has to be signed again is not shown again.
-func (p *Prompt) Approve(ctx context.Context, e holder.Effects) error {
+func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 	if p.approved != nil && slices.Equal(p.approved, e) {
 		return nil
 	}
@@ -80,4 +81,4 @@ func (p *Prompt) Agree(ctx context.Context) error {
 }
 
 // InOneLine joins the texts of effects, for use in a sentence.
-func InOneLine(e holder.Effects) string { return strings.Join(e.Texts(), "; ") }
+func InOneLine(e inventory.Effects) string { return strings.Join(e.Texts(), "; ") }

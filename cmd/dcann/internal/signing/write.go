@@ -8,7 +8,8 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
-	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -36,7 +37,7 @@ type Context struct {
 	Key      jws.PrivateKey
 	IssuedAt int64 // the time that the object must carry, in Unix seconds
 
-	Inventory *holder.Inventory // of the record that is changed; only a Change sets it
+	Inventory *inventory.Inventory // of the record that is changed; only a Change sets it
 }
 
 // Sign signs a draft with the key and the time of at.
@@ -75,7 +76,7 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 		err = cli.Unanswered{Cause: u.Cause, Outbox: s.Outbox, Letter: u.Letter}
 	}
 	if err == nil {
-		_ = holder.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
+		_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	}
 	return l, result, err
 }

@@ -3,7 +3,7 @@
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { Transfer, wholeList } from './copy.js'
 import { activeGateOf, gateOf } from './parties.js'
-import { belongsTo, describe, grantsAt, revokeAll, succeed } from './permissions.js'
+import { belongsTo, describe, grantsAt, revokeAll, revokeStrays, succeed } from './permissions.js'
 import { Problem } from './problem.js'
 import { filesOf, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
 
@@ -41,7 +41,7 @@ export async function survey(session, from) {
   const strands = session.strands.map((d) => d.strand).filter((strand) => strand.provider === from)
   const files = (await Promise.all(strands.map(async (strand) => wholeList(await filesOf(session, strand))))).flat()
   const grants = await describe(session, (await grantsAt(session, from)).filter((grant) => !grant.ended))
-  const movable = grants.filter((grant) => grant.status === 'live' || grant.status === 'provider-inactive')
+  const movable = grants.filter((grant) => grant.movable)
   return { strands, files, movable, ending: grants.length - movable.length }
 }
 
@@ -103,20 +103,21 @@ async function carryGrants(session, plan, transfers, signer, progress) {
   const newPaths = (/** @type {string[]} */ paths) =>
     paths.flatMap((p) => transfers.find((t) => t.old.path === p)?.strand.path ?? [])
   const affected = here.filter((grant) => transfers.some((t) => belongsTo(grant.content, t.old)))
+  for (const grant of affected) grant.successors = there.filter((g) => g.content.replaces === grant.name)
   const kept = affected.filter((grant) => plan.keep.includes(grant.name) && !grant.ended && !grant.end)
   let dropped = 0
   for (const [at, grant] of kept.entries()) {
     progress('grants', { at: at + 1, of: kept.length })
-    grant.successors = there.filter((g) => g.content.replaces === grant.name)
-    if (grant.successors.some((g) => g.end?.event === 'revoked')) continue // she did that while the move was interrupted
     try {
       await succeed(session, grant, /** @type {Signer} */ (signer), { aud: plan.to, paths: newPaths(grant.content.paths) })
     } catch (error) {
-      if (!(error instanceof Refusal && lapsed.includes(error.reason))) throw error
+      const overtaken = error instanceof Problem && error.key === 'error.grant.changed' // on another device
+      if (!overtaken && !(error instanceof Refusal && lapsed.includes(error.reason))) throw error
       dropped++
     }
   }
   await revokeAll(session, affected)
+  for (const grant of affected) await revokeStrays(session, grant) // an interrupted move may have left one
   return dropped
 }
 

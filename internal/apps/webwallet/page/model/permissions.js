@@ -1,8 +1,8 @@
 // Her grants: what her vaults list, how each stands, and how they end or go on.
-import { withClaims } from '../../../../../registry/client/js/claims.js'
 import {
-  checkAccredited, covers, ends, isActive, isOpen, readGrant, readReceipt, Refusal, signGrant, successorOf, verifyGrant,
+  ends, isOpen, readGrant, readReceipt, Refusal, signGrant, successorOf, verifyGrant,
 } from '../../../../../registry/client/js/index.js'
+import { expiry, isFinal, judge, nextStep, strays } from './lifecycle.js'
 import { activeGateOf, atEachVault, gateOf, isSignedBy, party, remember } from './parties.js'
 import { Problem } from './problem.js'
 
@@ -10,6 +10,7 @@ import { Problem } from './problem.js'
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { ReceiptContent } from '../../../../../registry/client/js/receipts.js' */
 /** @import { Held } from '../../../../../registry/client/js/session.js' */
+/** @import { Facts } from './lifecycle.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /**
@@ -19,6 +20,7 @@ import { Problem } from './problem.js'
  * @property {Pick<ReceiptContent, 'event' | 'iat' | 'provider' | 'successor'>} [end] of the verified receipt that has ended it
  * @property {boolean} ended for good, and its vault agrees
  * @property {string} status live; unconfirmed or disputed, if the vault's word and its receipts differ; or a gate's reason
+ * @property {boolean} movable another vault would take a successor of it
  * @property {string} company the name in the registry. Only describe sets it
  * @property {Permit[]} successors among the grants that were listed with it
  * @property {Permit} [replaced] likewise
@@ -58,7 +60,7 @@ export async function permitOf(session, provider, { grant: text, status, receipt
   const grant = await hers(session, text).catch(() => undefined)
   if (grant?.content.aud !== provider) return undefined
   const end = noted[grant.name] ?? (receipt ? await endIn(session, grant, receipt) : undefined)
-  return judge(session, { ...grant, held: status, end, ended: false, status: '', company: '', successors: [] })
+  return assess(session, { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] })
 }
 
 /** @param {Session} session @param {string} text */
@@ -83,23 +85,17 @@ export function link(grants) {
   return [...byName.values()].sort((a, b) => b.content.iat - a.content.iat || b.successors.length - a.successors.length)
 }
 
-/** Sets status and ended, as far as they do not depend on other organisations. @param {Session} session @param {Permit} grant */
-function judge(session, grant) {
-  const { content, end, held, key } = grant
-  const [expired, atGate] = [session.now() >= content.exp, held === 'live' || held === 'paused']
-  const alone = content.paths.length === 0 // links alone hold while she has any strand at the vault
-  const strands = session.strands.map((d) => d.strand).filter((s) =>
-    s.provider === content.aud && (alone || content.paths.includes(s.path)) && (s.visibility === 'public' || !isOpen(content)))
-  const listed = session.record.keys.some((k) => k.key === key && (k.retired ?? Infinity) >= content.iat)
-  grant.ended = expired || (Boolean(end) && !atGate)
-  if (grant.ended) grant.status = end?.event ?? 'expired'
-  else if (end) grant.status = 'disputed'
-  else if (!atGate) grant.status = 'unconfirmed'
-  else if (!listed) grant.status = 'key-gone'
-  else if (held === 'paused') grant.status = 'paused'
-  else if (strands.length === 0) grant.status = 'strand-gone'
-  else grant.status = alone || strands.some((s) => covers(content, s.class)) ? 'live' : 'class-changed'
-  return grant
+/**
+ * Sets status, ended and movable.
+ * @param {Session} session
+ * @param {Permit} grant
+ * @param {Pick<Facts, 'provider' | 'company'>} [parties] those that are proved
+ */
+function assess(session, grant, parties) {
+  const { held, key, end } = grant
+  const passport = { keys: session.record.keys, strands: session.strands.map((d) => d.strand) }
+  const { status, disputed, movable } = judge(grant, { now: session.now(), held, end: end?.event, key, ...passport, ...parties })
+  return Object.assign(grant, { status: disputed ? 'disputed' : status, ended: isFinal(status) && !disputed, movable })
 }
 
 /** The grants at all her vaults, newest first, without the names of companies. Silent vaults are as in atEachVault.
@@ -122,15 +118,7 @@ export async function describe(session, grants) {
       const company = isOpen(content) ? undefined : await proved(content.grantee.id)
       const provider = await proved(content.aud)
       grant.company = company?.record?.name ?? content.grantee.id
-      if (grant.status !== 'live') return
-      try {
-        const claims = (grant.shown ?? []).flatMap((link) => Object.keys(link.claims))
-        if (company) checkAccredited(withClaims(content, claims), content.exp - content.iat, company)
-        if (company && company.organisation?.epoch !== content.grantee.epoch) grant.status = 'epoch-changed'
-        else if (provider && !isActive(provider, 'provider')) grant.status = 'provider-inactive'
-      } catch (error) {
-        grant.status = /** @type {Refusal} */ (error).reason
-      }
+      assess(session, grant, { provider, company })
     }))
   return grants
 }
@@ -172,7 +160,7 @@ async function end(session, grant, successor) {
   const noted = Object.entries(session.store.get('ends') ?? {}).filter(([, { exp }]) => exp > session.now())
   noted.push([grant.name, { event, iat, provider, successor: next, exp: grant.content.exp }])
   session.store.set('ends', Object.fromEntries(noted))
-  judge(session, grant)
+  assess(session, grant)
   return receipt.content
 }
 
@@ -182,12 +170,27 @@ async function end(session, grant, successor) {
  * @param {Permit} grant
  */
 export async function revoke(session, grant) {
+  await revokeLine(session, grant)
+  for (let old = grant.replaced; old; old = old.replaced) if (!old.ended) await end(session, old)
+}
+
+/** Ends a grant, and all that have succeeded it. @param {Session} session @param {Permit} grant */
+async function revokeLine(session, grant) {
   const { provider, successor } = grant.ended && grant.end ? grant.end : await end(session, grant)
   let next = grant.successors
   if (provider && !next.some((g) => g.name === successor)) // another tab or device has signed it since
     next = [...next, ...(await grantsAt(session, provider)).filter((g) => g.content.replaces === grant.name)]
-  for (const g of next) await revoke(session, g)
-  for (let old = grant.replaced; old; old = old.replaced) if (!old.ended) await end(session, old)
+  for (const g of next) await revokeLine(session, g)
+}
+
+/** @param {Permit} old */
+const successorsOf = (old) =>
+  old.successors.map(({ name, content, status, end }) => ({ name, content, status: end?.event ?? status }))
+
+/** Revokes the successors that the ending of a grant does not name. @param {Session} session @param {Permit} old */
+export async function revokeStrays(session, old) {
+  const names = strays(old.end, successorsOf(old))
+  for (const grant of old.successors) if (names.includes(grant.name)) await revokeLine(session, grant)
 }
 
 /** Ends the grants that have not ended, but not their successors. @param {Session} session @param {Permit[]} grants */
@@ -197,23 +200,33 @@ export async function revokeAll(session, grants) {
 
 /**
  * Deposits a successor, and then ends the old grant, so that the company is never without one. It can be repeated with a
- * grant that is listed anew. Unless changes say otherwise, the successor ends when the old one would have.
+ * grant that is listed anew. Unless changes say otherwise, the successor ends when the old one would have. If she has ended
+ * the old one elsewhere, that holds: the successor is revoked, and the error is error.grant.changed.
  * @param {Session} session
  * @param {Permit} old
  * @param {Signer} signer
  * @param {Partial<Pick<Draft, 'aud' | 'paths' | 'links'>> & { life?: number }} [changes] life is in seconds
  */
 export async function succeed(session, old, signer, { life, ...changes } = {}) {
-  if (old.end) throw new Problem('error.grant.changed')
   const gate = await activeGateOf(session, changes.aud ?? old.content.aud)
   const draft = { ...successorOf(old, gate.gate.now()), ...changes }
-  draft.exp = life ? draft.iat + life : Math.min(draft.exp, old.content.exp)
-  if (draft.exp <= draft.iat) throw new Refusal('expired', `grant ${old.name} has expired`)
-  const begun = old.successors.find((g) => g.status === 'live' && g.content.aud === draft.aud)
-  const next = begun ?? (await give(session, signer, draft))
-  if ((await end(session, old, next)).successor === next.name) return next
-  await gate.revoke(next.name) // she has ended the old one elsewhere, and that stands
-  throw new Problem('error.grant.changed')
+  const { exp, ok } = expiry(old.content, draft.iat, life)
+  if (!ok) throw new Refusal('expired', `grant ${old.name} has expired`)
+  draft.exp = exp
+  const next = () => nextStep(old.end, draft, successorsOf(old))
+  const first = next()
+  let { name } = first // none after stop, so that the old grant is revoked
+  if (first.step === 'deposit') {
+    const given = { ...(await give(session, signer, draft)), key: signer.key.multikey, held: 'live' }
+    old.successors.push({ ...given, ended: false, status: 'live', movable: true, company: '', successors: [] })
+    name = given.name
+  }
+  if (!old.end) await end(session, old, old.successors.find((g) => g.name === name))
+  await revokeStrays(session, old)
+  const outcome = next()
+  const successor = old.successors.find((g) => g.name === outcome.name)
+  if (!successor) throw new Problem('error.grant.changed')
+  return successor
 }
 
 /** The life that she gave at first, in seconds. A move shortens that of a successor. @param {Permit} grant @returns {number} */

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
+	t.Parallel()
+	m := newMarket(t)
+	private := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", httptest.NewTLSServer)
+	noTLS := m.vaultAt("Plain Vault", "https://127.0.0.1:%d/", httptest.NewServer)
+	away, other := m.vault("Silent Vault"), m.vault("Other Vault")
+	away.disturb(silent)
+	other.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		rewriting(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) })(w, r, pass)
+	})
+	p := newPerson(t, m.address)
+	p.must("wallet", "init")
+	for _, c := range []struct {
+		flags []string
+		says  string
+		retry bool
+	}{
+		{[]string{away.id}, "Bad Gateway", true},
+		{[]string{private.id}, "add --allow-private", false},
+		{[]string{private.id, "--allow-private"}, "with --ca FILE", false},
+		{[]string{noTLS.id, "--allow-private"}, "does not look like a TLS handshake", false},
+		{[]string{other.id}, "wrong-gate", false},
+	} {
+		code, _, stderr := p.types(t.Context(), append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
+		if code != cli.ExitUnavailable || !strings.Contains(stderr, c.says) || strings.Contains(stderr, "safe to type") != c.retry {
+			t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.says, c.retry)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+// Package hint adds what to type next to the errors and warnings of libraries, which know no command and no flag.
+package hint
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+)
+
+// hints has the text that follows the error of each fact. Its verbs take the subjects of the fact.
+var hints = map[fact.Fact]string{
+	fact.NoPassport:      ": make one with dcann wallet init, or see dcann wallet recover --help",
+	fact.Unfinished:      ": dcann wallet %s is not finished, so type it again",
+	fact.DirectoryTaken:  ": name another directory with --wallet",
+	fact.DirectoryEmpty:  ": name yours with --wallet",
+	fact.KeyUnreadable:   ", or get new keys with dcann wallet recover",
+	fact.NoExport:        ": expected what dcann wallet export has written",
+	fact.NoUnsignedFile:  ": expected the file of --unsigned",
+	fact.RecoveryPartial: ": type the same command again",
+
+	fact.KeyRemoved: ". If you have recovered it on another device, use that one, or add this one with dcann wallet recover " +
+		"--keep-keys. If not, a thief has removed the key: type dcann wallet recover at once, for that can be undone for 72 hours only",
+	fact.SheetOutdated: ", or see dcann passport history %s",
+	fact.ChangedElsewhere: ". If that was not you, undo it with a stronger key: see dcann passport recover --help, or dcann wallet " +
+		"recover for a recovery sheet. If it was, type: dcann passport check --accept %s",
+	fact.ErasedElsewhere:  ". With --accept, the wallet gives up its proof of the earlier operations",
+	fact.ProofUntrusted:   ". If the operator has announced a restore or a new key, name the new trust file with --trust",
+	fact.ProofLate:        ": dcann passport check %s fetches it later",
+	fact.HistoryRewritten: ". Keep the output of dcann prove %s as evidence too",
+	fact.Emigrated:        ", or go on with dcann passport move",
+	fact.TransferUndone:   ": see dcann passport history %s",
+	fact.TransferPending:  ": go on with --to %s, or see dcann passport recover --help",
+
+	fact.NoStrands:       ": see dcann vault add --help",
+	fact.NoFittingStrand: ": see dcann vault ls, and dcann vault add --help",
+	fact.StrandExists:    ", or see dcann strand edit and dcann strand move",
+	fact.StrandNotPublic: ": dcann strand edit --visibility public %s",
+	fact.StrandWithheld:  ": see dcann strand list",
+	fact.ProviderNeeded:  ": name the vault with --provider; dcann org list --role provider shows them",
+	fact.NoProvider:      ": see dcann org list --role provider",
+	fact.VaultSilent:     ". To take the strand out of your passport without its vault: dcann strand remove --id %s",
+	fact.NoVersion:       ": see dcann vault ls --deleted %s",
+	fact.MoveUnfinished:  ". To finish it: dcann strand move --to %[2]s %[1]s",
+
+	fact.NoGrant: ": see dcann grant list",
+	fact.NotRevoked: ". If the vault stays silent, take the strand out of your passport, which an honest vault obeys: " +
+		"dcann strand remove --id %s",
+	fact.GrantDisputed:        ": type dcann grant revoke %s",
+	fact.BothLive:             ". To end both: dcann grant revoke %s",
+	fact.SuccessorUnconfirmed: ". To move without it: dcann grant revoke %s",
+	fact.LinkLapsed: ". Get that link again (dcann link --help), or end the grant and let the company ask anew: " +
+		"dcann grant revoke %s",
+	fact.AnswerUngranted: ": dcann compare withdraw deletes it",
+
+	fact.NoLink:         ": see dcann link list",
+	fact.NoFittingLink:  ". To get one, see dcann link --help",
+	fact.LinkEnds:       ". For a new one: dcann link get --kind %s %s",
+	fact.LinkSuperseded: ": to take this one, first type dcann link remove %s",
+	fact.LinksHaveClass: ", or remove it with dcann vault rm %s",
+	fact.LinksElsewhere: ": leave --provider out, or see dcann strand move %s",
+	fact.NoAttestor:     ": see dcann org list --role attestor",
+	fact.KindNeeded:     " with --kind",
+}
+
+// hinted is an error whose text has its hints.
+type hinted struct {
+	error
+	text string
+}
+
+func (h hinted) Error() string { return h.text }
+func (h hinted) Unwrap() error { return h.error }
+
+// Add returns err with a hint after each fact in it. The kind stays. A second call adds nothing.
+func Add(err error) error {
+	all := factsIn(err)
+	if all == nil {
+		return err
+	}
+	text := err.Error()
+	for _, f := range all {
+		if with := f.Error() + fmt.Sprintf(hints[f.Fact], f.Subjects...); !strings.Contains(text, with) {
+			text = strings.ReplaceAll(text, f.Error(), with)
+		}
+	}
+	return hinted{err, text}
+}
+
+// factsIn returns the facts of an error that have no hint yet. An outer one comes first, because its text has that of the
+// inner ones.
+func factsIn(err error) (all []*fact.Error) {
+	switch e := err.(type) {
+	case hinted:
+	case *fact.Error:
+		return append([]*fact.Error{e}, factsIn(e.Err)...)
+	case interface{ Unwrap() error }:
+		return factsIn(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, inner := range e.Unwrap() {
+			all = append(all, factsIn(inner)...)
+		}
+	}
+	return all
+}
+
+// Args returns the arguments of a message, with Add applied to each error among them.
+func Args(args []any) []any {
+	out := make([]any, len(args))
+	for i, arg := range args {
+		out[i] = arg
+		if err, ok := arg.(error); ok {
+			out[i] = Add(err)
+		}
+	}
+	return out
+}

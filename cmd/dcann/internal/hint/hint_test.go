@@ -1,0 +1,104 @@
+package hint
+
+import (
+	"errors"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+)
+
+func TestAHintFollowsItsFact(t *testing.T) {
+	missing := fact.NoGrant.Of(registry.Errorf(registry.NotFound, "no grant"))
+	nested := fact.BothLive.Of(fmt.Errorf("both live: %w", fact.NoLink.Of(errors.New("no link"))), "bciq")
+	err := Add(fmt.Errorf("%w (later)", Add(errors.Join(missing, nested, missing))))
+	const want = "no grant: see dcann grant list\n" +
+		"both live: no link: see dcann link list. To end both: dcann grant revoke bciq\n" +
+		"no grant: see dcann grant list (later)"
+	if err.Error() != want || !errors.Is(err, registry.NotFound) || !errors.Is(err, fact.NoLink) {
+		t.Errorf("got\n%v\nexpected, with its kind and its facts,\n%s", err, want)
+	}
+}
+
+// inspect visits the source below directories of the repository, without tests.
+func inspect(t *testing.T, visit func(file string, n ast.Node), dirs ...string) {
+	for _, dir := range dirs {
+		err := filepath.WalkDir("../../../../"+dir, func(file string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+				return err
+			}
+			parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
+			if err == nil {
+				ast.Inspect(parsed, func(n ast.Node) bool { visit(file, n); return true })
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+var libraries = []string{"internal/holder", "registry/wallet", "registry/vault"}
+
+func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
+	command := regexp.MustCompile(`\bdcann [a-z]|--[a-z]`)
+	inspect(t, func(file string, n ast.Node) {
+		if text, ok := n.(*ast.BasicLit); ok && command.MatchString(text.Value) {
+			t.Errorf("%s: %s: mark the error with a fact, and add a hint", file, text.Value)
+		}
+	}, libraries...)
+}
+
+func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
+	unused := map[string]bool{}
+	facts := map[string]fact.Fact{}
+	inspect(t, func(_ string, n ast.Node) {
+		if spec, ok := n.(*ast.ValueSpec); ok {
+			value, _ := strconv.Unquote(spec.Values[0].(*ast.BasicLit).Value)
+			facts[spec.Names[0].Name], unused[spec.Names[0].Name] = fact.Fact(value), true
+		}
+	}, "internal/plumbing/fact")
+	inspect(t, func(file string, n ast.Node) {
+		name, subjects := marking(n)
+		if name == "" {
+			return
+		}
+		delete(unused, name)
+		if text := fmt.Sprintf(hints[facts[name]], subjects...); text == "" || strings.Contains(text, "%!") {
+			t.Errorf("%s: the hint of %s is %q", file, name, text)
+		}
+	}, libraries...)
+	if len(unused) > 0 || len(facts) != len(hints) {
+		t.Errorf("there are %d facts and %d hints, and no library states %v", len(facts), len(hints), unused)
+	}
+}
+
+// marking returns the name of the fact in a call fact.NAME.Of(err, …), and one word for each subject.
+func marking(n ast.Node) (name string, subjects []any) {
+	call, _ := n.(*ast.CallExpr)
+	if call == nil {
+		return "", nil
+	}
+	method, _ := call.Fun.(*ast.SelectorExpr)
+	if method == nil || method.Sel.Name != "Of" {
+		return "", nil
+	}
+	constant, _ := method.X.(*ast.SelectorExpr)
+	if constant == nil || fmt.Sprint(constant.X) != "fact" {
+		return "", nil
+	}
+	for range call.Args[1:] {
+		subjects = append(subjects, "subject")
+	}
+	return constant.Sel.Name, subjects
+}

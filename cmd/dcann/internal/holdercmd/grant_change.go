@@ -1,0 +1,133 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+)
+
+// eachGrant does something with each grant that words name, and lists the results. One that fails does not keep it from
+// the others.
+func eachGrant(ctx context.Context, s *cli.Session, p *holder.Passport, words []string,
+	do func(context.Context, *holder.Grant) ([]*holder.Grant, error)) error {
+	found, failed := p.Grants.Find(ctx, words...)
+	var done []*holder.Grant
+	for _, g := range found {
+		if slices.ContainsFunc(done, func(d *holder.Grant) bool { return d.Name == g.Name }) {
+			continue // as the successor of an earlier one
+		}
+		results, err := do(ctx, g)
+		done, failed = append(done, results...), errors.Join(failed, err)
+	}
+	if done == nil {
+		return failed
+	}
+	return errors.Join(showGrants(s, done), failed)
+}
+
+type grantRevokeOptions struct {
+	Access
+	grants []string
+}
+
+func newGrantRevokeCommand(s *cli.Session) *cobra.Command {
+	opts := new(grantRevokeOptions)
+	c := &cobra.Command{
+		Use:   "revoke GRANT…",
+		Short: "take grants back, at once and for good",
+		Long: `Ends grants. Once your vault has answered, it lets no read through, and your wallet keeps its
+signed receipt of that. What the company has read before, it keeps as long as it has promised.
+
+The successors that a renewal or a move has given a grant end with it. A grant that a restored
+vault has lost, and does not take again, is dropped without a receipt.`,
+		Example: `  dcann grant revoke bciqk3v5xa2m
+  dcann grant revoke "Corner Shop"`,
+		Args: cli.AtLeast("GRANT"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grants = args
+			return withPassport(c.Context(), opts, runGrantRevoke)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runGrantRevoke(ctx context.Context, opts *grantRevokeOptions, p *holder.Passport) error {
+	return eachGrant(ctx, opts.session, p, opts.grants, p.Revocations.Revoke)
+}
+
+type grantRenewOptions struct {
+	Access
+	days   lifeFlag
+	grants []string
+}
+
+func newGrantRenewCommand(s *cli.Session) *cobra.Command {
+	opts := new(grantRenewOptions)
+	c := &cobra.Command{
+		Use:   "renew GRANT…",
+		Short: "give grants successors, whose life begins now",
+		Long: `Signs the same grant anew with this device's key, and ends the old one. Your vault sends the
+company on to the successor, so it need not ask you again.`,
+		Example: `  dcann grant renew bciqk3v5xa2m --days 30`,
+		Args:    cli.AtLeast("GRANT"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grants = args
+			return withPassport(c.Context(), opts, runGrantRenew)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	opts.days.add(c, 0, "a shorter life than you gave at first")
+	return c
+}
+
+func runGrantRenew(ctx context.Context, opts *grantRenewOptions, p *holder.Passport) error {
+	life, err := opts.days.life()
+	if err != nil {
+		return err
+	}
+	return eachGrant(ctx, opts.session, p, opts.grants, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
+		next, err := p.Successors.Renew(ctx, g, life)
+		if next == nil {
+			return nil, err
+		}
+		return []*holder.Grant{next}, err
+	})
+}
+
+type grantConfirmOptions struct {
+	Access
+	grants []string
+}
+
+func newGrantConfirmCommand(s *cli.Session) *cobra.Command {
+	opts := new(grantConfirmOptions)
+	c := &cobra.Command{
+		Use:   "confirm GRANT…",
+		Short: "let grants go on that a restored vault has paused or lost",
+		Long: `A vault that was restored from a backup may not know what you have revoked since, so it
+pauses your grants. Confirm those that still hold, and revoke the others.`,
+		Example: `  dcann grant confirm bciqk3v5xa2m`,
+		Args:    cli.AtLeast("GRANT"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grants = args
+			return withPassport(c.Context(), opts, runGrantConfirm)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runGrantConfirm(ctx context.Context, opts *grantConfirmOptions, p *holder.Passport) error {
+	return eachGrant(ctx, opts.session, p, opts.grants, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
+		if err := p.Consent.Resume(ctx, g); err != nil {
+			return nil, err
+		}
+		return []*holder.Grant{g}, nil
+	})
+}

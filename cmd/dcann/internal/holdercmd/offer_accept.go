@@ -1,0 +1,156 @@
+package holdercmd
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/registry"
+)
+
+// namedOffer returns the checked offer ID@DOMAIN or ID@DID.
+func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Listed, error) {
+	name := strings.ToLower(input.Token(typed))
+	if !strings.Contains(name, "@") {
+		return offers.Listed{}, cli.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
+	}
+	listed, err := listedOffers(ctx, s)
+	if err != nil {
+		return offers.Listed{}, err
+	}
+	all := listed
+	listed = slices.DeleteFunc(slices.Clone(all), func(o offers.Listed) bool {
+		return name != offerName(o) && name != o.ID+"@"+string(o.Company)
+	})
+	switch len(listed) {
+	case 0:
+		return offers.Listed{}, registry.Errorf(registry.NotFound, "the host lists no offer %.120q%s", name,
+			cmp.Or(input.Suggest(nearOffers(name, all)), ": it may have ended"))
+	case 1:
+		return listed[0], listed[0].Check(s.Now())
+	}
+	return offers.Listed{}, cli.Usagef("%d companies have the offer %s: type ID@DID, with the companyId of dcann offer find -o json",
+		len(listed), name)
+}
+
+// nearOffers returns the offers that a name may be a slip for, in its id or else in its domain.
+func nearOffers(name string, all []offers.Listed) (near []string) {
+	id, at, _ := strings.Cut(name, "@")
+	var ids, domains []string
+	for _, o := range all {
+		if at == o.Party.Record.Domain || at == string(o.Company) {
+			ids = append(ids, o.ID)
+		} else if o.ID == id {
+			domains = append(domains, o.Party.Record.Domain)
+		}
+	}
+	for _, meant := range input.Nearest(id, ids) {
+		near = append(near, meant+"@"+at)
+	}
+	if ids == nil {
+		for _, meant := range input.Nearest(at, domains) {
+			near = append(near, id+"@"+meant)
+		}
+	}
+	return near
+}
+
+type offerShowOptions struct {
+	session *cli.Session
+	offer   string
+}
+
+// NewOfferShowCommand returns dcann offer show.
+func NewOfferShowCommand(s *cli.Session) *cobra.Command {
+	opts := &offerShowOptions{session: s}
+	c := &cobra.Command{
+		Use:     "show OFFER",
+		Short:   "show an offer in words",
+		Long:    "Shows what an offer asks and promises. It fetches the whole list, so nobody learns which offer you look at.",
+		Example: "  dcann offer show city-bike@shop.example",
+		Args:    cli.Exactly("OFFER"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.offer = args[0]
+			return runOfferShow(c.Context(), opts)
+		},
+	}
+	walletHostFlag(c)
+	return c
+}
+
+func runOfferShow(ctx context.Context, opts *offerShowOptions) error {
+	listed, err := namedOffer(ctx, opts.session, opts.offer)
+	if err != nil {
+		return err
+	}
+	o := foundOfferOf(offers.Ranked{Listed: listed})
+	return opts.session.Show(o, func(w io.Writer) {
+		_ = cli.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)
+		_ = cli.PrintLine(w, "Your vault enforces:")
+		for _, sentence := range o.Enforced {
+			_ = cli.PrintLine(w, "  %s", sentence)
+		}
+		_ = cli.PrintLine(w, "Promised, and beyond what a vault can enforce:")
+		for _, sentence := range o.Promised {
+			_ = cli.PrintLine(w, "  %s", sentence)
+		}
+	})
+}
+
+type offerAcceptOptions struct {
+	Access
+	strands []string
+	days    lifeFlag
+	offer   string
+}
+
+// NewOfferAcceptCommand returns dcann offer accept.
+func NewOfferAcceptCommand(s *cli.Session) *cobra.Command {
+	opts := new(offerAcceptOptions)
+	c := &cobra.Command{
+		Use:   "accept OFFER",
+		Short: "accept an offer; prints the link that tells the company",
+		Long: `Proves the company at its registry, checks the offer, shows it in words, and asks you. If you say
+yes, it signs the grant and hands it to your vault. Open the link that it prints: until then,
+the company knows nothing. If you have accepted the offer already, it prints that link again.
+
+OFFER is ID@DOMAIN, as dcann offer find lists it.`,
+		Example: "  dcann offer accept city-bike@shop.example",
+		Args:    cli.Exactly("OFFER"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.offer = args[0]
+			return withPassport(c.Context(), opts, runOfferAccept)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	walletHostFlag(c)
+	c.Flags().StringSliceVar(&opts.strands, "strand", nil,
+		"the strands to grant, all in one vault (default: all that have only such data)")
+	opts.days.add(c, 0, "a shorter life than the company asks for")
+	return c
+}
+
+func runOfferAccept(ctx context.Context, opts *offerAcceptOptions, p *holder.Passport) error {
+	life, err := opts.days.life()
+	if err != nil {
+		return err
+	}
+	listed, err := namedOffer(ctx, opts.session, opts.offer)
+	if err != nil {
+		return err
+	}
+	answer, err := p.Consent.AcceptOffer(ctx, listed.Offer, opts.strands, life)
+	if err != nil {
+		return err
+	}
+	return showAnswer(opts.session, answer)
+}

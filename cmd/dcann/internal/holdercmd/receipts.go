@@ -1,0 +1,77 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/hint"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+type receiptsOptions struct {
+	Access
+	grants []string
+}
+
+// NewReceiptsCommand returns dcann receipts.
+func NewReceiptsCommand(s *cli.Session) *cobra.Command {
+	opts := new(receiptsOptions)
+	c := &cobra.Command{
+		Use:   "receipts [GRANT…]",
+		Short: "see who read what, and what you are owed",
+		Long: `Lists what your vaults have signed: each grant, each access, each revocation. One access is
+up to an hour of reads of one strand. It also adds up the money that companies have promised.
+
+Each signature is verified, and that no receipt of a grant is missing or follows its
+revocation. If one is, the exit code is 1. Your wallet directory keeps them as evidence.
+After the restore of a vault from a backup, it is no fault that receipts are lost.`,
+		Example: `  dcann receipts
+  dcann receipts -o json bciqk3v5xa2m`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grants = args
+			return withPassport(c.Context(), opts, runReceipts)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runReceipts(ctx context.Context, opts *receiptsOptions, p *holder.Passport) error {
+	grants, unreached := p.Grants.History(ctx, opts.grants...)
+	if grants == nil && unreached != nil {
+		return unreached
+	}
+	all, faults := p.Receipts.Check(ctx, grants)
+	if faults == nil {
+		opts.session.Say("verified %s, and their chains", render.Counted(len(all.Receipts), "receipt", "receipts"))
+	}
+	shown := opts.session.Show(all, func(w io.Writer) {
+		render.WriteTable(w, all.Receipts, "TIME\tEVENT\tWHO\tWHAT\tGRANT", func(r holder.Receipt) []string {
+			return []string{render.When(r.Time), string(r.Event), r.Company, strings.Join(r.Strands, ",") + render.After("/", r.File),
+				string(r.Grant[:ShortName])}
+		})
+		if slices.ContainsFunc(all.Receipts, func(r holder.Receipt) bool { return r.Event == grant.EventRestored }) {
+			_ = cli.PrintLine(w, "%s: %s", grant.EventRestored, render.RestoredMeans)
+		}
+		for _, o := range all.Owed {
+			_ = cli.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency,
+				o.Grant[:ShortName])
+		}
+	})
+	if faults != nil && unreached != nil { // the exit code is that of the fault
+		unreached = withoutKind(unreached)
+	}
+	return errors.Join(faults, unreached, shown)
+}
+
+// withoutKind keeps the text of err, so that another error decides the exit code.
+func withoutKind(err error) error { return errors.New(hint.Add(err).Error()) }

@@ -1,0 +1,146 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/sheet"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+type walletRecoverOptions struct {
+	Access
+	claim   holder.Claim
+	undo    string
+	keyFile string
+	arg     string
+}
+
+func newWalletRecoverCommand(s *cli.Session) *cobra.Command {
+	opts := new(walletRecoverOptions)
+	c := &cobra.Command{
+		Use:   "recover [SHEET | --key FILE DID]",
+		Short: "get your passport onto this device, and lock a thief out",
+		Long: `Reads your recovery sheet from a file, or as you type it. It makes new keys, puts them into
+the passport in the place of all weaker ones, and finds your strands and vaults.
+
+It first goes through the changes of the last 72 hours. The first one that was not yours is
+undone, with all after it; the others become final. With --yes, that is the first that did more
+than add or remove strands.
+
+The grants that the removed keys have signed stop. At a terminal you keep or revoke each. With
+--yes they wait for dcann grant renew or dcann grant revoke, since a thief may have signed them.`,
+		Example: `  dcann wallet recover --registry https://registry.example sheet.txt
+  dcann wallet recover --keep-keys                             a second device; type the sheet
+  dcann wallet recover --keep-keys --key safe.pem did:dcann:xz:b…   a passport that has no sheet`,
+		Args: cli.AtMost("SHEET"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.arg = strings.Join(args, "")
+			return runWalletRecover(c.Context(), opts)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&opts.undo, "undo", "", "the first operation that was not yours, or none (default: ask)")
+	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "remove no key: your other devices go on working")
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
+	opts.AddFlags(s, c, true)
+	return c
+}
+
+func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) error {
+	if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
+		return cli.ConfigError(err)
+	}
+	opts.claim.Choose = func(changes []holder.Change) (registry.OpID, error) { return chooseUndo(ctx, opts, changes) }
+	return opts.withDevice(ctx, func(dev *holder.Device) error { return recoverWallet(ctx, opts, dev) })
+}
+
+// readRecovery sets the passport and the key of r.
+func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, keyFile string) (err error) {
+	if keyFile != "" {
+		r.Passport, err = cli.ParseID(arg)
+		r.Key = func([]jws.Multikey) (jws.PrivateKey, error) {
+			key, err := s.Keyring().Key(keyFile)
+			return key.PrivateKey, err
+		}
+		return err
+	}
+	var text []byte
+	if arg == "" || arg == "-" {
+		if s.Interactive() {
+			s.Say("type the identifier and the 24 words of your sheet, then Enter and Ctrl-D")
+		}
+		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
+	} else if text, err = cli.ReadAtMost(arg, sheet.MaxBytes); errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
+		err = cli.Usagef("there is no such file. To type the words, leave the argument out: your shell's history keeps it")
+	}
+	if err != nil {
+		return err
+	}
+	paper, err := sheet.Parse(text)
+	r.Passport, r.Key = paper.Passport, paper.Key
+	return err
+}
+
+// chooseUndo is holder.Claim.Choose.
+func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.Change) (registry.OpID, error) {
+	s, undo := opts.session, opts.undo
+	asks := undo == "" && opts.prompt.Asks()
+	for _, c := range changes {
+		s.Say("%s: somebody %s (operation %s)", c.Time.UTC().Format(time.RFC3339), c.Words, c.Op)
+		for _, effect := range c.Effects {
+			s.Say("  %s", effect.Text)
+		}
+		if asks {
+			if hers, err := s.Ask(ctx, "Was that you?"); err != nil || !hers {
+				return c.Op, err
+			}
+		}
+	}
+	at := slices.IndexFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo || undo == "" && c.Suspect })
+	switch {
+	case undo == "" && !opts.prompt.Yes && !asks:
+		return "", cli.Usagef("there is no terminal to ask at: name the first of these changes that was not yours with --undo, " +
+			"or add --undo none, or --yes")
+	case asks || undo == "none" || undo == "" && at < 0:
+		return "", nil
+	case at < 0:
+		return "", cli.Usagef("--undo %.80q: expected one of these operations, or none", undo)
+	}
+	return changes[at].Op, nil
+}
+
+func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.Device) error {
+	s := opts.session
+	p, done, err := dev.Recover(ctx, opts.claim)
+	if err != nil {
+		return err
+	}
+	if done.Undone != "" {
+		s.Say("undone: operation %s, and all after it. To see whether files were deleted: dcann vault ls --deleted", done.Undone)
+	}
+	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
+	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {
+		s.Say("WARNING: not all your grants were looked at: %v. Go on with dcann grant list", err)
+	}
+	for _, g := range done.Grants {
+		if g.Status == string(grant.KeyGone) {
+			s.Say("the grant of %s to %s has stopped. To keep it: dcann grant renew %s", g.Issued.Format(time.RFC3339),
+				g.Company, short(g))
+		}
+	}
+	return s.Show(done, func(w io.Writer) { _ = cli.PrintLine(w, "%s", done.ID) })
+}

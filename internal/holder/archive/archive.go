@@ -1,0 +1,182 @@
+// Package archive exports a wallet directory to one file, and imports it again.
+package archive
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// An export is a tar file, compressed by gzip. Its first file is archiveMark, and has the version of the format. The
+// others are those of the wallet directory.
+const (
+	archiveMark = "dcann-wallet.json"
+
+	// MaxExport is the most that an export and the files in it may have, in bytes.
+	MaxExport = 1 << 30
+
+	maxExportFiles = 100_000
+)
+
+// Export returns a wallet directory as one file, and the number of its files. It leaves out the resolver's cache.
+func Export(dir wallet.Dir) (archive []byte, files int, err error) {
+	var out bytes.Buffer
+	packed := gzip.NewWriter(&out)
+	w, size := tar.NewWriter(packed), 0
+	add := func(name string, content []byte) error {
+		if err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(content))}); err != nil {
+			return err
+		}
+		_, err := w.Write(content)
+		return err
+	}
+	if err := add(archiveMark, fmt.Appendf(nil, "{\"v\":%d}\n", walletfile.Version)); err != nil {
+		return nil, 0, err
+	}
+	root := os.DirFS(string(dir))
+	err = fs.WalkDir(root, ".", func(name string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case name == "resolver" && e.IsDir():
+			return fs.SkipDir
+		case e.IsDir() || name == archiveMark || strings.HasPrefix(e.Name(), ".new-"):
+			return nil
+		}
+		info, err := fs.Stat(root, name)
+		switch {
+		case err != nil:
+			return err
+		case !info.Mode().IsRegular():
+			return invalid("%s is neither a file nor a link to one: move it out of the wallet directory", walletfile.Path(dir, name))
+		}
+		if files, size = files+1, size+int(min(info.Size(), MaxExport)); files > maxExportFiles || size >= MaxExport {
+			return errTooLarge
+		}
+		content, err := fs.ReadFile(root, name)
+		if err != nil {
+			return err
+		}
+		return add(name, content)
+	})
+	if _, missing := os.Stat(string(dir)); errors.Is(missing, fs.ErrNotExist) || err == nil && files == 0 {
+		return nil, 0, fact.DirectoryEmpty.Of(invalid("the wallet directory %s is empty", dir))
+	}
+	if err = errors.Join(err, w.Close(), packed.Close()); err != nil {
+		return nil, 0, err
+	}
+	return out.Bytes(), files, nil
+}
+
+var errTooLarge = invalid("the wallet is too large: expected at most %d files, of less than %d MiB in all", maxExportFiles,
+	MaxExport>>20)
+
+// CheckEmpty refuses a wallet directory that has anything in it.
+func CheckEmpty(dir wallet.Dir) error {
+	entries, err := os.ReadDir(string(dir))
+	switch {
+	case len(entries) > 0:
+		return fact.DirectoryTaken.Of(invalid("the wallet directory %s is not empty, and an import writes over nothing", dir))
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	}
+	return err
+}
+
+// Import makes a wallet directory from an export. dir must be missing or empty. After an error, it still is.
+func Import(dir wallet.Dir, archive []byte) (files int, err error) {
+	if err := CheckEmpty(dir); err != nil {
+		return 0, err
+	}
+	target, err := filepath.Abs(string(dir))
+	if err != nil {
+		return 0, err
+	}
+	if linked, err := filepath.EvalSymlinks(target); err == nil {
+		target = linked
+	}
+	if err := durable.MakeDir(filepath.Dir(target), 0o700); err != nil {
+		return 0, err
+	}
+	staged, err := os.MkdirTemp(filepath.Dir(target), ".import-")
+	if err != nil {
+		return 0, err
+	}
+	defer os.RemoveAll(staged)
+	if files, err = unpack(archive, staged); err != nil {
+		return 0, err
+	}
+	if _, err := holder.ReadOwner(wallet.Dir(staged)); err != nil {
+		return 0, err
+	}
+	if err := os.Remove(target); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless it is still empty
+		return 0, fact.DirectoryTaken.Of(err)
+	}
+	return files, durable.Rename(staged, target)
+}
+
+func unpack(archive []byte, into string) (files int, err error) {
+	packed, err := gzip.NewReader(bytes.NewReader(archive))
+	if err != nil {
+		return 0, errNoExport
+	}
+	broken := func(cause error) error {
+		return invalid("the export is damaged or cut short: %v: use another copy", cause)
+	}
+	r, size := tar.NewReader(packed), int64(0)
+	for files = -1; ; files++ { // the mark does not count
+		h, err := r.Next()
+		if err == io.EOF && files >= 0 {
+			break
+		}
+		switch {
+		case err != nil && files >= 0:
+			return 0, broken(err)
+		case err != nil || files < 0 && h.Name != archiveMark:
+			return 0, errNoExport
+		case h.Typeflag != tar.TypeReg || !filepath.IsLocal(h.Name):
+			return 0, broken(fmt.Errorf("%.80q is no file of a wallet directory", h.Name))
+		}
+		if size += min(h.Size, MaxExport); size >= MaxExport || files >= maxExportFiles {
+			return 0, errTooLarge
+		}
+		content, err := io.ReadAll(r)
+		if err != nil {
+			return 0, broken(err)
+		}
+		if files < 0 {
+			err = newer.CheckJSON("the export", content, walletfile.Version)
+		} else if err = durable.MakeDir(filepath.Dir(filepath.Join(into, h.Name)), 0o700); err == nil {
+			err = durable.Create(filepath.Join(into, h.Name), content, 0o600)
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	if _, err := io.CopyN(io.Discard, packed, 1<<20); err != io.EOF { // gzip compares its checksum at the end
+		return 0, broken(cmp.Or(err, errors.New("it goes on after its end")))
+	}
+	return files, nil
+}
+
+var errNoExport = fact.NoExport.Of(invalid("the file is no export of a wallet"))
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}

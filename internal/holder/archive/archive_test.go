@@ -1,0 +1,76 @@
+package archive
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// packed returns an archive of names and contents.
+func packed(t *testing.T, files ...string) []byte {
+	var out bytes.Buffer
+	zip := gzip.NewWriter(&out)
+	w := tar.NewWriter(zip)
+	for i := 0; i < len(files); i += 2 {
+		if err := w.WriteHeader(&tar.Header{Name: files[i], Size: int64(len(files[i+1]))}); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = w.Write([]byte(files[i+1])) // Close reports it
+	}
+	if err := errors.Join(w.Close(), zip.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+func TestAnImportIsWholeOrNothing(t *testing.T) {
+	t.Parallel()
+	const mark = `{"v":1}`
+	good := packed(t, archiveMark, mark, "keys/a.pem", "key", "resolver/cache", "x")
+	flipped := bytes.Clone(good)
+	flipped[len(flipped)-6]++ // in the checksum
+	for want, archive := range map[string][]byte{
+		"no export":                     []byte("hello"),
+		"no export of a wallet":         packed(t, "keys/a.pem", "key"),
+		"cut short":                     good[:len(good)-12],
+		"checksum":                      flipped,
+		"export has format version 2":   packed(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),
+		"json has format version 2":     packed(t, archiveMark, mark, "owner.json", `{"v":2}`),
+		"no file of a wallet directory": packed(t, archiveMark, mark, "keys/a.pem", "key", "../outside", "x"),
+		"exists":                        packed(t, archiveMark, mark, "a", "1", "a", "2"),
+	} {
+		parent := t.TempDir()
+		_, err := Import(wallet.Dir(filepath.Join(parent, "wallet")), archive)
+		if left, _ := os.ReadDir(parent); err == nil || !strings.Contains(err.Error(), want) || len(left) > 0 {
+			t.Errorf("got %v, and %v is left: expected %q", err, left, want)
+		}
+	}
+
+	first, second := wallet.Dir(t.TempDir()), wallet.Dir(t.TempDir())
+	if _, _, err := Export(first); err == nil {
+		t.Error("an empty wallet was exported")
+	}
+	if _, err := Import(first, good); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Import(first, good); err == nil || !strings.Contains(err.Error(), "not empty") {
+		t.Errorf("a second import: %v", err)
+	}
+	archive, _, err := Export(first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := Import(second, archive)
+	key, _ := wallet.ReadSecret(walletfile.Path(second, "keys", "a.pem"))
+	if err != nil || files != 1 || string(key) != "key" {
+		t.Errorf("%d files, the key is %q, %v: expected the key alone", files, key, err)
+	}
+}

@@ -1,0 +1,245 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const day = 24 * 3600 // seconds
+
+// Answer is her answer to a request.
+type Answer struct {
+	Link string `json:"link"` // takes the answer to the company
+	*Grant
+}
+
+// Consent gives grants: it shows her a request, asks her, and signs.
+type Consent struct {
+	device  *Device
+	record  *record
+	parties *parties
+	gates   *gates
+	store   *grantStore
+	grants  *Grants
+	links   *Links
+}
+
+// check returns the company that has signed a request, if the request may be shown to her.
+func (cs *Consent) check(ctx context.Context, r *grant.Request) (grant.Party, error) {
+	company, err := cs.parties.party(ctx, r.Company)
+	if err != nil {
+		return company, err
+	}
+	if err = r.Check(company, cs.device.Wallet.Now()); errors.Is(err, registry.Invalid) { // the request is too old: no mistake of hers
+		err = grant.Errorf(grant.Expired, "%v", err)
+	}
+	return company, err
+}
+
+// Deny says no to a request.
+func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
+	if _, err := cs.check(ctx, r); err != nil {
+		return Answer{}, err
+	}
+	return Answer{Link: r.Denied()}, nil
+}
+
+// Approve shows a request, and grants it if she says yes; the answer has no Grant if she says no. Without names, it
+// picks all strands that the request covers. A life of 0 is the one that was asked for.
+func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string, life registry.Days,
+	showing Showing) (Answer, error) {
+	company, err := cs.check(ctx, r)
+	if err != nil {
+		return Answer{}, err
+	}
+	ask := r.Ask
+	if life > ask.Life {
+		return Answer{}, invalid("%s asks for %d days: you can give fewer, not %d", company.Record.Name, ask.Life, life)
+	} else if life > 0 {
+		ask.Life = life
+	}
+	links, err := cs.links.show(ctx, r.Links, showing)
+	if err != nil {
+		return Answer{}, err
+	}
+	p, err := cs.pickFor(r.Ask, names)
+	if err != nil {
+		return Answer{}, err
+	}
+	s, err := cs.gates.active(ctx, p.provider)
+	if err != nil {
+		return Answer{}, err
+	}
+	head := fmt.Sprintf("%s (%s, accredited in country %s) asks", company.Record.Name, company.Record.Domain, r.Company.Country())
+	lines := append(inWords(head, p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
+		cs.parties.shownLines(&grant.Content{Links: links})...)
+	if yes, err := cs.device.Confirm(lines, "Do you grant this?"); err != nil || !yes {
+		return Answer{Link: r.Denied()}, err
+	}
+	c := r.Approve(p.provider, p.paths, company.Epoch, life, s.Gate.Now())
+	c.Links = links
+	g, err := cs.deposit(ctx, c)
+	if err != nil {
+		return Answer{}, err
+	}
+	return Answer{r.Approved(g.grant), g}, nil
+}
+
+// picked are strands of one vault.
+type picked struct {
+	provider     registry.ID
+	names, paths []string
+}
+
+// pickFor is pick for a request. A grant for links alone goes to the vault of her links.
+func (cs *Consent) pickFor(ask grant.Ask, names []string) (picked, error) {
+	if !ask.LinksAlone() {
+		return cs.pick(names, ask.Permission)
+	}
+	if names != nil {
+		return picked{}, invalid("the request asks for links alone, so you cannot grant a strand")
+	}
+	d, err := cs.record.strand(LinksStrand)
+	return picked{provider: d.Strand.Provider, names: []string{LinksStrand}}, err
+}
+
+func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err error) {
+	if names == nil {
+		for _, d := range cs.record.strands() {
+			if p.Covers(d.Strand.Class) {
+				names = append(names, d.Strand.ID)
+			}
+		}
+	}
+	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
+	if names == nil {
+		return out, fact.NoFittingStrand.Of(registry.Errorf(registry.NotFound,
+			"the request is for %s, and you have no strand with only such data", classes))
+	}
+	out.names = unique(names)
+	for _, name := range out.names {
+		d, err := cs.record.strand(name)
+		switch {
+		case err != nil:
+			return out, err
+		case !p.Covers(d.Strand.Class):
+			return out, invalid("strand %s has no class, or one beyond those of the grant: %s", name, classes)
+		case out.provider != "" && out.provider != d.Strand.Provider:
+			return out, invalid("the strands %s are in several vaults, and a grant is for one: choose among them",
+				strings.Join(out.names, ", "))
+		}
+		out.provider, out.paths = d.Strand.Provider, append(out.paths, d.Strand.Path)
+	}
+	return out, nil
+}
+
+// Publish lets anyone read public strands under a licence, if she confirms that.
+func (cs *Consent) Publish(ctx context.Context, names []string, licence string, life registry.Days) (*Grant, error) {
+	p := grant.Permission{Actions: []grant.Action{grant.Read}, Terms: &grant.Terms{URI: licence}}
+	for _, name := range names {
+		d, err := cs.record.strand(name)
+		if err != nil {
+			return nil, err
+		}
+		if d.Strand.Visibility != registry.Public {
+			return nil, fact.StrandNotPublic.Of(invalid("strand %s is not public, as an open grant demands", name), name)
+		}
+		p.Class = unique(append(p.Class, d.Strand.Class...))
+	}
+	strands, err := cs.pick(names, p)
+	if err != nil {
+		return nil, err
+	}
+	s, err := cs.gates.active(ctx, strands.provider)
+	if err != nil {
+		return nil, err
+	}
+	now := s.Gate.Now()
+	c := grant.Content{Aud: strands.provider, Grantee: grant.Grantee{ID: grant.Anyone}, Iat: now.Unix(),
+		Exp: now.Unix() + int64(life)*day, Paths: strands.paths, Permission: p}
+	if _, err := cs.sign(c); err != nil { // a wrong licence shows before the question
+		return nil, err
+	}
+	if err := cs.device.agree(inWords("An open grant", strands.names, cs.parties.nameOf(ctx, c.Aud), c.Words(), false),
+		"Do you grant this?"); err != nil {
+		return nil, err
+	}
+	return cs.deposit(ctx, c)
+}
+
+func (cs *Consent) sign(c grant.Content) (*Grant, error) {
+	by, err := cs.record.signer(cs.record.keys.grant, registry.UseGrant)
+	if err != nil {
+		return nil, err
+	}
+	g, err := c.Sign(by)
+	if err != nil {
+		return nil, err
+	}
+	return cs.store.parse(g.Text())
+}
+
+// deposit signs a grant and hands it to its gate. If the gate has the same one from a command whose answer was lost,
+// deposit returns that.
+func (cs *Consent) deposit(ctx context.Context, c grant.Content) (*Grant, error) {
+	all, err := cs.grants.at(ctx, c.Aud)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range all {
+		o := g.grant
+		if g.Status == vault.Live && o.Grantee == c.Grantee && o.Nonce == c.Nonce && o.Replaces == c.Replaces &&
+			slices.Equal(o.Paths, c.Paths) && slices.Equal(o.Links, c.Links) && o.Permission.Equal(c.Permission) &&
+			(o.Exp == c.Exp || o.Exp-o.Iat == c.Exp-c.Iat) {
+			return g, nil
+		}
+	}
+	g, err := cs.sign(c)
+	if err != nil {
+		return nil, err
+	}
+	return g, cs.grants.send(ctx, g)
+}
+
+// Resume confirms a grant that a restored vault has paused or lost, if she agrees.
+func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
+	if g.Status != string(grant.Paused) && g.Status != lifecycle.Missing {
+		return registry.Errorf(registry.Conflict, "grant %s is %s: only one that is paused or missing needs to be confirmed",
+			g.Name, g.Status)
+	}
+	if err := cs.device.agree(g.Lines(), "Does this grant still hold?"); err != nil {
+		return err
+	}
+	return cs.grants.send(ctx, g)
+}
+
+// AcceptOffer is Approve for an offer. If she says no, there is nothing to tell the company, and the error is ErrDeclined.
+// If a grant in force accepts the offer already, the answer has that one.
+func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []string, life registry.Days) (Answer, error) {
+	r := o.Request()
+	given, _ := cs.grants.List(ctx) // those of a silent vault are known from the wallet directory
+	for _, g := range given {
+		if !g.Ended() && g.Grantee == o.Company && g.grant.OfferID() == o.ID {
+			if _, err := cs.check(ctx, r); err != nil {
+				return Answer{}, err
+			}
+			cs.device.say("you have accepted this offer already")
+			return Answer{r.Approved(g.grant), g}, nil
+		}
+	}
+	answer, err := cs.Approve(ctx, r, names, life, Showing{})
+	if err == nil && answer.Grant == nil {
+		return Answer{}, ErrDeclined
+	}
+	return answer, err
+}

@@ -1,0 +1,145 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Device is a wallet directory, with what the program around it supplies. Open, Init and Recover each begin here. One
+// Device serves one command, and neither it nor what it opens is safe for concurrent use.
+type Device struct {
+	Owner  Owner
+	Wallet *wallet.Wallet // with Dir, Trust, Say and Now
+	Client *client.Client // of the passport's registry; it reads with wire.Linearizable
+
+	// Transport returns what reaches the server of an organisation. The organisation has chosen its address.
+	Transport func(organisation registry.ID) (http.RoundTripper, error)
+
+	// Send signs the draft of next and submits it, as wallet.Wallet.Send does: an operation that an earlier call has
+	// left unanswered is sent instead. about is empty for a create. taken is called before the outbox is emptied.
+	Send func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
+		taken func(registry.ID) error) error
+
+	// Confirm shows lines to the person, and asks a question. It fails if it cannot ask.
+	Confirm func(lines []string, question string) (bool, error)
+
+	// Attended says that Confirm gets an answer.
+	Attended bool
+
+	// Preview shows what an operation changes. It returns ErrDeclined if she is asked, and says no.
+	Preview func(inventory.Effects) error
+
+	// ReadKey reads a key file, which may be sealed.
+	ReadKey func(path string) (jws.PrivateKey, error)
+
+	// Patience is how long a gate may take to see a change that the registry has published.
+	Patience time.Duration
+
+	// StallLimit is how long a gate may let a transfer stand still. StallSetting names what changes it, for messages.
+	StallLimit   time.Duration
+	StallSetting string
+}
+
+// ErrDeclined says that the person has answered no.
+var ErrDeclined = errors.New("you said no, so nothing was done")
+
+// Passport is an opened passport. Each part calls only the parts above it.
+type Passport struct {
+	Receipts    *Receipts
+	Grants      *Grants
+	Revocations *Revocations
+	Vaults      *Vaults
+	Trash       *Trash
+	Links       *Links
+	Consent     *Consent
+	Successors  *Successors
+	Moves       *Moves
+	Coalitions  *Coalitions
+	Recovery    *Recovery
+}
+
+// Open reads the wallet's keys and the passport. If its registry cannot be reached, the kept proof stands in, so
+// that she can still revoke a grant and fetch her data.
+func (dev *Device) Open(ctx context.Context) (*Passport, error) {
+	if err := dev.Owner.CheckReady(dev.Wallet.Dir); err != nil {
+		return nil, err
+	}
+	own, err := dev.readKeys(dev.Owner.Keys)
+	if err != nil {
+		return nil, err
+	}
+	rec := &record{device: dev, keys: own}
+	if err := rec.open(ctx); err != nil {
+		return nil, err
+	}
+	return newPassport(rec), nil
+}
+
+func newPassport(rec *record) *Passport {
+	dev := rec.device
+	orgs := &parties{device: dev, proved: map[registry.ID]grant.Party{}, companies: map[registry.ID]string{}}
+	gs := &gates{device: dev, record: rec, parties: orgs, sessions: map[registry.ID]*vault.Session{}}
+	store := &grantStore{device: dev, record: rec, parties: orgs}
+	p := new(Passport)
+	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
+	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts}
+	p.Revocations = &Revocations{dev, rec, gs, store, p.Grants}
+	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
+	p.Trash = &Trash{rec, gs, p.Vaults}
+	p.Links = &Links{dev, rec, orgs, p.Vaults}
+	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links}
+	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
+	p.Moves = &Moves{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
+	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Consent}
+	p.Recovery = &Recovery{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
+	return p
+}
+
+// agree is Confirm for a question to which no ends the command.
+func (dev *Device) agree(lines []string, question string) error {
+	yes, err := dev.Confirm(lines, question)
+	if err == nil && !yes {
+		return ErrDeclined
+	}
+	return err
+}
+
+// keptOperations returns the operations in the kept proof of id, if cause is that its registry is out of reach.
+func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.Accepted) {
+	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
+		!errors.Is(cause, registry.Misdirected) {
+		return nil
+	}
+	kept, err := dev.Wallet.Dir.Kept(id)
+	if err != nil || kept.Proof == nil {
+		return nil
+	}
+	for _, e := range kept.Proof.Record.Entries {
+		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
+		if err != nil { // a statement
+			continue
+		}
+		undone := false
+		for i := range all {
+			undone = undone || all[i].Operation.Name == op.Undo
+			all[i].Undone = all[i].Undone || undone
+		}
+		all = append(all, registry.Accepted{Operation: op, Time: e.Time})
+	}
+	if all != nil {
+		dev.say("WARNING: going on with what was proved of %s before: %v", id, cause)
+	}
+	return all
+}
+
+func (dev *Device) say(format string, args ...any) { dev.Wallet.Say(format, args...) }

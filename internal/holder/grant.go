@@ -1,0 +1,105 @@
+package holder
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Grant is a grant that a key of her passport has signed.
+type Grant struct {
+	Name     grant.Name  `json:"name"`
+	Status   string      `json:"status"`
+	Grantee  registry.ID `json:"grantee"`
+	Company  string      `json:"company"` // the grantee's name in the registry, when the wallet first saw it
+	Provider registry.ID `json:"provider"`
+	Vault    string      `json:"vault"`   // the provider's name in the registry
+	Strands  []string    `json:"strands"` // their names; the path of one that the wallet does not know
+	Issued   time.Time   `json:"issued"`
+	Expires  time.Time   `json:"expires"`
+	Replaces grant.Name  `json:"replaces,omitzero"`
+	grant.Words
+	Shows []string `json:"shows,omitempty"` // its links, in words
+	Text  string   `json:"grant"`
+
+	grant    *grant.Grant
+	key      jws.Multikey // that has signed it
+	held     string       // as lifecycle.Facts.Held
+	dropped  bool
+	movable  bool             // another vault would take a successor
+	replaced *Grant           // the grant that it replaces, if that was listed with it
+	receipts []*grant.Receipt // verified, in the order of seq
+}
+
+// Ended reports whether the grant has ended for good.
+func (g *Grant) Ended() bool {
+	return g.end() != nil || lifecycle.Final(g.Status)
+}
+
+// atGate reports whether the vault may still allow something under the grant, now or later.
+func (g *Grant) atGate() bool {
+	return g.held == vault.Live || g.held == string(grant.Paused) || g.held == lifecycle.Unconfirmed
+}
+
+// toRevoke reports whether revoking the grant would change anything.
+func (g *Grant) toRevoke() bool { return !g.Ended() || g.atGate() }
+
+func (g *Grant) names(s registry.Strand) bool {
+	return g.Provider == s.Provider && (slices.Contains(g.grant.Paths, s.Path) || g.grant.LinksAlone() && s.ID == LinksStrand)
+}
+
+// end returns the receipt that has ended the grant, or nil.
+func (g *Grant) end() *grant.Receipt {
+	if at := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return r.Event.Ends() }); at >= 0 {
+		return g.receipts[at]
+	}
+	return nil
+}
+
+// ending returns the content of end, or nil.
+func (g *Grant) ending() *grant.ReceiptContent {
+	if r := g.end(); r != nil {
+		return &r.ReceiptContent
+	}
+	return nil
+}
+
+// successorsIn returns the grants of a list that replace g, also in the form that package lifecycle takes.
+func (g *Grant) successorsIn(list []*Grant) (byName map[grant.Name]*Grant, successors []lifecycle.Successor) {
+	byName = map[grant.Name]*Grant{}
+	for _, next := range list {
+		if next.Replaces == g.Name {
+			byName[next.Name] = next
+			successors = append(successors, lifecycle.Successor{Name: next.Name, Content: &next.grant.Content, Status: next.Status})
+		}
+	}
+	return byName, successors
+}
+
+// Lines returns the grant in words.
+func (g *Grant) Lines() []string {
+	head := fmt.Sprintf("Grant %s of %s, to %s", g.Name, g.Issued.Format("2 January 2006, 15:04 MST"), g.Company)
+	return append(inWords(head, g.Strands, g.Vault, g.Words, g.grant.LinksAlone()), g.Shows...)
+}
+
+func inWords(head string, strands []string, vault string, w grant.Words, linksAlone bool) []string {
+	lines := []string{head, fmt.Sprintf("for your %s at %s.", strings.Join(strands, ", "), vault), "Your vault enforces:"}
+	if linksAlone {
+		lines[1] = fmt.Sprintf("for only what is listed below of your identity, through %s, and for no files.", vault)
+	}
+	for _, sentence := range w.Enforced {
+		lines = append(lines, "  "+sentence)
+	}
+	lines = append(lines, "Promised, and beyond what a vault can enforce:")
+	for _, sentence := range w.Promised {
+		lines = append(lines, "  "+sentence)
+	}
+	return lines
+}

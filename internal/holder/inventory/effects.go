@@ -1,0 +1,252 @@
+package inventory
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Effect is one thing that an operation changes, in words.
+type Effect struct {
+	Text string
+	Loss bool // something is taken away
+}
+
+// Effects are all that an operation changes.
+type Effects []Effect
+
+func (e *Effects) add(loss bool, format string, args ...any) {
+	*e = append(*e, Effect{fmt.Sprintf(format, args...), loss})
+}
+
+// Loses reports whether anything is taken away.
+func (e Effects) Loses() bool { return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss }) }
+
+// Unnamed reports whether a strand changes that Inventory.Fetch might name.
+func (e Effects) Unnamed() bool {
+	return slices.ContainsFunc(e, func(e Effect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
+}
+
+const (
+	unnamedChange = "a granted strand added, changed or removed, whose name this device does not know"
+	unnamedLoss   = "digests removed that this device cannot tell from granted strands"
+)
+
+// Texts returns the words of each effect, or says that there is none.
+func (e Effects) Texts() (texts []string) {
+	for _, effect := range e {
+		texts = append(texts, effect.Text)
+	}
+	if texts == nil {
+		return []string{"nothing changed"}
+	}
+	return texts
+}
+
+// Did returns what the operation of the history with this seq has changed.
+func (inv *Inventory) Did(seq uint64) Effects {
+	all := inv.History.Operations()
+	before := new(registry.Record)
+	if earlier := Records(all[:seq]); earlier != nil {
+		before = earlier[len(earlier)-1]
+	}
+	return inv.effects(before, all[seq].Operation.Content, false)
+}
+
+// Would returns what the next operation would change. strands are those that it discloses.
+func (inv *Inventory) Would(next registry.Content, strands ...registry.Disclosure) Effects {
+	inv.add(strands)
+	return inv.effects(inv.History.InForce(), next, inv.Complete())
+}
+
+// effects compares an operation with the record before it. With complete, the unknown digests of before are decoys.
+func (inv *Inventory) effects(before *registry.Record, op registry.Content, complete bool) (e Effects) {
+	l := inv.History.Lineage()
+	switch op.Act {
+	case registry.Create:
+		e.add(false, "%s made", l.Kind)
+	case registry.Deactivate:
+		e.add(true, "%s deactivated: it leads nowhere, and its keys and grants count no more", l.Kind)
+		for _, d := range inv.among(before.Strands) {
+			e.add(true, "strand %s at %s ended with it", d.Strand.ID, inv.Vault(d.Strand))
+		}
+	case registry.Erase:
+		e.add(true, "%s erased with its history and its strands: nothing brings it back", l.Kind)
+	case registry.Transfer:
+		e.add(true, "move to country %s begun: the passport cannot be changed until it has arrived there", op.To)
+	case registry.Recover:
+		all := inv.History.Operations()
+		at := slices.IndexFunc(all, func(o registry.Accepted) bool { return o.Operation.Name == op.Undo })
+		e.add(true, "operation %d undone, and all after it", at)
+	}
+	if op.Record == nil {
+		return e
+	}
+	e.rotation(before.Rotation, op.Record.Rotation)
+	e.listed(before.Keys, op.Record.Keys)
+	if l.Kind == registry.Organisation {
+		e.organisation(before, op.Record)
+		return e
+	}
+	return append(e, inv.strandEffects(before.Strands, op, complete)...)
+}
+
+// without returns the elements of a that b lacks.
+func without[T comparable](a, b []T) []T {
+	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
+}
+
+func (e *Effects) rotation(before, after []jws.Multikey) {
+	gone, added := without(before, after), without(after, before)
+	for _, key := range gone {
+		e.add(true, "rotation key %s removed", key)
+	}
+	reordered := !slices.Equal(without(before, gone), without(after, added))
+	for i, key := range after {
+		if slices.Contains(added, key) {
+			e.add(false, "rotation key %s added, as number %d of %d", key, i+1, len(after))
+		} else if reordered {
+			e.add(false, "rotation key %s moved from number %d to %d", key, slices.Index(before, key)+1, i+1)
+		}
+	}
+}
+
+func (e *Effects) listed(before, after []registry.Key) {
+	find := func(list []registry.Key, k registry.Key) int {
+		return slices.IndexFunc(list, func(o registry.Key) bool { return o.Key == k.Key && o.ID == k.ID })
+	}
+	for _, k := range before {
+		if find(after, k) >= 0 {
+			continue
+		}
+		loss := ""
+		if k.Has(registry.UseGrant) {
+			loss = ": the grants that it has signed stop"
+		}
+		e.add(k.Retired == nil || loss != "", "key %s (%s) removed%s", k.ID, k.Key, loss)
+	}
+	for _, k := range after {
+		at := find(before, k)
+		switch {
+		case at < 0:
+			e.add(false, "key %s (%s) added, for %s", k.ID, k.Key, joined(k.Use))
+		case !slices.Equal(k.Use, before[at].Use):
+			e.add(len(without(before[at].Use, k.Use)) > 0, "key %s changed: it is for %s", k.ID, joined(k.Use))
+		}
+		switch wasRetired := at >= 0 && before[at].Retired != nil; {
+		case k.Retired != nil && !wasRetired:
+			e.add(false, "key %s retired: it signs nothing new", k.ID)
+		case k.Retired == nil && wasRetired:
+			e.add(false, "key %s no longer retired", k.ID)
+		}
+	}
+}
+
+func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Content, complete bool) (e Effects) {
+	left, came := without(before, op.Record.Strands), without(op.Record.Strands, before)
+	removed, added := inv.among(left), inv.among(came)
+	named := func(list []registry.Disclosure, id string) int {
+		return slices.IndexFunc(list, func(d registry.Disclosure) bool { return d.Strand.ID == id })
+	}
+	for _, d := range removed {
+		if named(added, d.Strand.ID) < 0 {
+			e.add(true, "strand %s at %s removed", d.Strand.ID, inv.Vault(d.Strand))
+		}
+	}
+	for _, d := range added {
+		s := d.Strand
+		switch at := named(removed, s.ID); {
+		case at < 0:
+			e.add(false, "strand %s added at %s (%s)", s.ID, inv.Vault(s), describe(s))
+		case removed[at].Strand.Provider != s.Provider:
+			e.add(true, "strand %s moved from %s to %s (%s)", s.ID, inv.Vault(removed[at].Strand), inv.Vault(s), describe(s))
+		default:
+			e.add(removed[at].Strand.Path != s.Path, "strand %s at %s changed to (%s)", s.ID, inv.Vault(s), describe(s))
+		}
+	}
+	// A strand takes the place of one digest, or brings padding along. Other changes are those of unknown strands.
+	explained, mayLose := len(removed)+len(added), len(left) > len(removed) && !complete
+	switch {
+	case op.Act == registry.Create, len(left)+len(came) == 0:
+	case explained == 0 || min(len(left), len(came)) > explained:
+		e.add(mayLose, unnamedChange)
+	case mayLose && len(left) > len(came):
+		e.add(true, unnamedLoss)
+	}
+	return e
+}
+
+func describe(s registry.Strand) string {
+	parts := []string{string(s.Visibility)}
+	if len(s.Class) > 0 {
+		parts = append(parts, terms(s.Class))
+	}
+	if len(s.Tags) > 0 {
+		parts = append(parts, "tags "+joined(s.Tags))
+	}
+	return strings.Join(parts, "; ")
+}
+
+func (e *Effects) organisation(before, after *registry.Record) {
+	member := func(name string, of func(*registry.Record) string) {
+		switch was, is := of(before), of(after); {
+		case was == is:
+		case was == "":
+			e.add(false, "%s set to %s", name, is)
+		default:
+			e.add(false, "%s changed from %s to %s", name, was, cmp.Or(is, "none"))
+		}
+	}
+	member("name", func(r *registry.Record) string { return r.Name })
+	member("jurisdiction", func(r *registry.Record) string { return string(r.Jurisdiction) })
+	member("roles", func(r *registry.Record) string { return joined(unique(r.Roles)) })
+	member("domain", func(r *registry.Record) string { return r.Domain })
+	member("LEI", func(r *registry.Record) string { return r.LEI })
+	member("endpoints", func(r *registry.Record) string {
+		var urls []string
+		for _, at := range r.Endpoints {
+			urls = append(urls, strings.TrimSuffix(at.URL+" ("+at.Protocol+")", " ("+registry.ProtocolHTTP+")"))
+		}
+		return joined(urls)
+	})
+	for _, u := range before.Uses {
+		if !slices.ContainsFunc(after.Uses, u.Equal) {
+			e.add(true, "use of %s for %s removed", terms(u.Class), terms(u.Purpose))
+		}
+	}
+	for _, u := range after.Uses {
+		if !slices.ContainsFunc(before.Uses, u.Equal) {
+			e.add(false, "use of %s for %s added%s", terms(u.Class), terms(u.Purpose), boundsOf(u))
+		}
+	}
+}
+
+func boundsOf(u registry.Purpose) string {
+	if u.Max == nil {
+		return ""
+	}
+	text, _ := json.Marshal(u.Max) // it was parsed
+	return ", with the bounds " + string(text)
+}
+
+// terms lists terms of the vocabulary by their short names.
+func terms(list []string) string {
+	return strings.NewReplacer(dpv.PersonalDataPrefix, "", dpv.PurposePrefix, "").Replace(joined(list))
+}
+
+func joined[T ~string](list []T) string {
+	texts := make([]string, len(list))
+	for i, v := range list {
+		texts[i] = string(v)
+	}
+	return strings.Join(texts, ", ")
+}
+
+func unique[T ~string](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }

@@ -1,0 +1,135 @@
+package lifecycle
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+type object map[string]jsontext.Value
+
+// vectors is testdata/vectors.json, which internal/apps/webwallet/test/lifecycle.mjs runs too.
+type vectors struct {
+	About                   string
+	Grant, Facts, Successor object
+	Standings               []struct {
+		Name         string
+		Grant, Facts object
+		Want         Standing
+	}
+	Expiries []struct {
+		Name           string
+		Now, Life, Exp int64
+		OK             bool
+	}
+	Successions []struct {
+		Name       string
+		End        *grant.ReceiptContent
+		Successors []struct {
+			Name    grant.Name
+			Status  string
+			Content object
+		}
+		Step   Step
+		Next   grant.Name
+		Strays []grant.Name
+	}
+}
+
+func decode[T any](t *testing.T, text []byte, err error) *T {
+	t.Helper()
+	v := new(T)
+	if err == nil {
+		err = json.Unmarshal(text, v, json.MatchCaseInsensitiveNames(true), json.RejectUnknownMembers(true))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func readVectors(t *testing.T) *vectors {
+	text, err := os.ReadFile("testdata/vectors.json")
+	return decode[vectors](t, text, err)
+}
+
+// with decodes base, with the members of changes in place of its own.
+func with[T any](t *testing.T, base, changes object) *T {
+	all := maps.Clone(base)
+	maps.Copy(all, changes)
+	text, err := json.Marshal(all)
+	return decode[T](t, text, err)
+}
+
+type organisation struct {
+	Status registry.OrgStatus
+	Epoch  uint64
+	Uses   []registry.Purpose
+}
+
+func (o *organisation) party(role registry.Role) *grant.Party {
+	if o == nil {
+		return nil
+	}
+	return &grant.Party{Record: &registry.Record{Roles: []registry.Role{role}}, Standing: o.Status, Epoch: o.Epoch, Uses: o.Uses}
+}
+
+type facts struct {
+	Now               int64
+	Held              string
+	End               grant.Event
+	Dropped, Offline  bool
+	Key               jws.Multikey
+	Keys              []registry.Key
+	Strands           []registry.Strand
+	Provider, Company *organisation
+}
+
+func TestJudge(t *testing.T) {
+	all := readVectors(t)
+	for _, v := range all.Standings {
+		in := with[facts](t, all.Facts, v.Facts)
+		f := Facts{Now: time.Unix(in.Now, 0), Held: in.Held, End: in.End, Dropped: in.Dropped, Key: in.Key, Offline: in.Offline,
+			Passport: &registry.Record{Keys: in.Keys}, Provider: in.Provider.party(registry.RoleProvider),
+			Company: in.Company.party(registry.RoleRecipient)}
+		for _, s := range in.Strands {
+			d := registry.Disclosure{Strand: s, Digest: registry.Digest(s.Path)}
+			f.Strands, f.Passport.Strands = append(f.Strands, d), append(f.Passport.Strands, d.Digest)
+		}
+		if got := Judge(with[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
+			t.Errorf("%s: %+v: expected %+v", v.Name, got, v.Want)
+		}
+	}
+}
+
+func TestExpiry(t *testing.T) {
+	all := readVectors(t)
+	for _, v := range all.Expiries {
+		if exp, ok := Expiry(with[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
+			t.Errorf("%s: %d, %v: expected %d, %v", v.Name, exp, ok, v.Exp, v.OK)
+		}
+	}
+}
+
+func TestSuccession(t *testing.T) {
+	all := readVectors(t)
+	for _, v := range all.Successions {
+		var successors []Successor
+		for _, s := range v.Successors {
+			successors = append(successors, Successor{s.Name, with[grant.Content](t, all.Successor, s.Content), s.Status})
+		}
+		step, next := Next(v.End, with[grant.Content](t, all.Successor, nil), successors)
+		if strays := Strays(v.End, successors); step != v.Step || next != v.Next || !slices.Equal(strays, v.Strays) {
+			t.Errorf("%s: %s %q, strays %v: expected %s %q, strays %v", v.Name, step, next, strays, v.Step, v.Next, v.Strays)
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// grantsToMove returns the grants that are to get successors. She confirms each, since a vault may list as live what
+// she has revoked from another device.
+func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant, err error) {
+	var providers []registry.ID
+	for _, m := range moves {
+		if m.from.Provider != m.to.Provider {
+			providers = append(providers, m.from.Provider)
+		}
+	}
+	for _, provider := range unique(providers) {
+		grants, err := ms.grants.at(ctx, provider)
+		if err != nil {
+			return nil, err
+		}
+		for _, g := range grants {
+			if g.Ended() || !slices.ContainsFunc(moves, func(m *move) bool { return g.names(m.from) }) {
+				continue
+			}
+			for _, d := range ms.record.strands() {
+				if g.names(d.Strand) && !slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == d.Strand.ID }) {
+					return nil, invalid("grant %s to %s is also for strand %s, and a grant has one vault: "+
+						"move both with one command, "+
+						"or revoke it", g.Name, g.Company, d.Strand.ID)
+				}
+			}
+			_ = ms.grants.CheckCompanies(ctx, []*Grant{g})          // the new gate does so too, and has the last word
+			if !g.movable && g.Status != string(grant.StrandGone) { // after the swap, its strands are gone from the old vault
+				ms.device.say("WARNING: grant %s to %s is %s: it ends with the move", g.Name, g.Company, g.Status)
+				continue
+			}
+			yes, err := ms.device.Confirm(g.Lines(), "Does this grant go on at the new vault?")
+			if err != nil {
+				return nil, err
+			}
+			if yes {
+				keep = append(keep, g)
+			}
+		}
+	}
+	return keep, nil
+}
+
+// carry gives grants successors at the new provider, and returns these. A grant that has ended meanwhile gets none.
+func (ms *Moves) carry(ctx context.Context, grants []*Grant, moves []*move, to registry.ID) (successors []*Grant, _ error) {
+	for _, old := range grants {
+		switch g, err := ms.successors.succeed(ctx, old, to, newPaths(old, moves)); {
+		case err == nil:
+			successors = append(successors, g)
+		case errors.Is(err, errOvertaken), errors.Is(err, grant.Expired):
+			ms.device.say("WARNING: %v", err)
+		case g == nil && old.end() == nil: // the answer to the deposit may have been lost
+			return successors, fact.SuccessorUnconfirmed.Of(fmt.Errorf(
+				"the new vault has not confirmed a successor of grant %s to %s: %w", old.Name, old.Company, err), old.Name)
+		default:
+			return successors, err
+		}
+	}
+	return successors, nil
+}
+
+// newPaths returns the paths of a grant's successor. They keep their order, by which a company tells them apart.
+func newPaths(old *Grant, moves []*move) (paths []string) {
+	for _, path := range old.grant.Paths {
+		for _, m := range moves {
+			if m.from.Provider == old.Provider && m.from.Path == path {
+				paths = append(paths, m.to.Path)
+			}
+		}
+	}
+	return paths
+}
+
+// endGrants revokes the grants that are left at the old place, and keeps their receipts.
+func (ms *Moves) endGrants(ctx context.Context, m *move) error {
+	grants, err := ms.grants.at(ctx, m.from.Provider)
+	if err != nil {
+		return err
+	}
+	for _, g := range grants {
+		if g.names(m.from) && g.toRevoke() {
+			if err := ms.revocations.revokeOne(ctx, g); err != nil {
+				return err
+			}
+		}
+	}
+	there, err := ms.grants.at(ctx, m.to.Provider)
+	if err != nil {
+		return err
+	}
+	for _, g := range grants {
+		if g.names(m.from) { // an interrupted move may have deposited a successor of a grant that she has revoked since
+			if err := ms.revocations.revokeStrays(ctx, g, there); err != nil {
+				return err
+			}
+		}
+	}
+	if err := ms.receipts.fetch(ctx, m.from.Provider, grants); err != nil { // the wallet may never ask this vault again
+		ms.device.say("WARNING: %v", err)
+	}
+	return nil
+}

@@ -1,0 +1,183 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// record is her passport as the registry has proved it, with this device's keys and the strands that it knows.
+type record struct {
+	device  *Device
+	keys    keys
+	country registry.Country      // where the passport lives
+	current *registry.Record      // in force
+	records []*registry.Record    // of all operations, undone ones too
+	known   []registry.Disclosure // of her strands, past ones too
+}
+
+// open is load for a command that can do without the registry: the kept proof stands in.
+func (rec *record) open(ctx context.Context) (err error) {
+	if err = rec.load(ctx); err == nil {
+		_ = rec.findStrands(ctx) // only those of her other devices are missing then
+		return nil
+	}
+	if rec.records = inventory.Records(rec.device.keptOperations(rec.device.Owner.Passport, err)); rec.records == nil {
+		return err
+	}
+	rec.current = rec.records[len(rec.records)-1]
+	rec.known, err = rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
+	return err
+}
+
+// load fetches and verifies the passport's history.
+func (rec *record) load(ctx context.Context) error {
+	_, err := rec.history(ctx)
+	return err
+}
+
+func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
+	history, err := rec.device.Wallet.History(ctx, rec.device.Client, rec.device.Owner.Passport)
+	if err != nil {
+		return nil, err
+	}
+	rec.current, rec.records, rec.country = history.InForce(), inventory.Records(history.Operations()), inventory.Country(history)
+	kept, err := rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
+	rec.known = append(history.Held(), kept...)
+	return history, err
+}
+
+// findStrands asks the registry for her granted strands, and keeps those that she has signed.
+func (rec *record) findStrands(ctx context.Context) error {
+	private, err := rec.device.Client.Private(ctx, rec.device.Owner.Passport, rec.country, rec.keys.rotation)
+	if err != nil {
+		return err
+	}
+	for _, s := range private.Strands {
+		d, err := registry.ParseDisclosure(s.Disclosure)
+		known := slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Text == d.Text })
+		if _, signed := rec.lastSigned(d); err != nil || known || !signed {
+			continue
+		}
+		if rec.known = append(rec.known, d); d.Strand.Visibility == registry.Granted {
+			if err := rec.device.Wallet.Dir.KeepStrand(rec.device.Owner.Passport, d); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// lastSigned returns the one of some strands that was in the passport last. ok is false if none ever was.
+func (rec *record) lastSigned(some ...registry.Disclosure) (_ registry.Disclosure, ok bool) {
+	for _, record := range slices.Backward(rec.records) {
+		for _, d := range some {
+			if slices.Contains(record.Strands, d.Digest) {
+				return d, true
+			}
+		}
+	}
+	return registry.Disclosure{}, false
+}
+
+// strands returns the strands of the record in force, in the order of their names.
+func (rec *record) strands() (list []registry.Disclosure) {
+	for _, d := range rec.known {
+		if slices.Contains(rec.current.Strands, d.Digest) {
+			list = append(list, d)
+		}
+	}
+	slices.SortFunc(list, func(a, b registry.Disclosure) int { return strings.Compare(a.Strand.ID, b.Strand.ID) })
+	return slices.CompactFunc(list, func(a, b registry.Disclosure) bool { return a.Digest == b.Digest })
+}
+
+// strand returns the strand in force with this name. The error's kind is NotFound.
+func (rec *record) strand(name string) (registry.Disclosure, error) {
+	var names []string
+	for _, d := range rec.strands() {
+		if d.Strand.ID == name {
+			return d, nil
+		}
+		names = append(names, d.Strand.ID)
+	}
+	if names == nil {
+		return registry.Disclosure{}, fact.NoStrands.Of(registry.Errorf(registry.NotFound, "your passport has no strand yet"))
+	}
+	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "your passport has no strand %.40q: it has %s", name,
+		strings.Join(names, ", "))
+}
+
+// errDone is how the function that makes a draft says that the record is as it should be.
+var errDone = errors.New("nothing is left to change")
+
+// change sends the operation that next makes, and returns when it is published, so that gates can see it. next
+// returns errDone if the change is made already, perhaps by the operation that an interrupted command has left.
+func (rec *record) change(ctx context.Context, key jws.PrivateKey, next func(*registry.Replay) (*wallet.Draft, error)) error {
+	for asked := false; !asked; {
+		err := rec.device.Send(ctx, key, rec.device.Owner.Passport, func() (*wallet.Draft, error) {
+			asked = true
+			history, err := rec.history(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return next(history)
+		}, func(registry.ID) error { return nil })
+		if err != nil && !errors.Is(err, errDone) {
+			return err
+		}
+	}
+	if err := rec.published(ctx); err != nil {
+		return err
+	}
+	return rec.load(ctx)
+}
+
+func (rec *record) published(ctx context.Context) error {
+	_, err := rec.device.Client.SubjectBundle(ctx, merkle.RecordKey(string(rec.device.Owner.Passport)), true)
+	return err
+}
+
+// signer returns one of the wallet's keys with its id in the record.
+func (rec *record) signer(key jws.PrivateKey, use registry.Use) (grant.Signer, error) {
+	for _, k := range rec.current.Keys {
+		if k.Key == key.Public().Multikey() && k.Has(use) && k.Retired == nil {
+			return grant.Signer{ID: rec.device.Owner.Passport, KeyID: k.ID, Key: key}, nil
+		}
+	}
+	return grant.Signer{}, fact.KeyRemoved.Of(grant.Errorf(grant.KeyGone, "your passport no longer lists the %s key of this wallet", use))
+}
+
+// providers returns the providers of her strands.
+func (rec *record) providers() (ids []registry.ID) {
+	for _, d := range rec.strands() {
+		ids = append(ids, d.Strand.Provider)
+	}
+	return unique(ids)
+}
+
+// strandAt returns the name of the strand at a path, or else the path.
+func (rec *record) strandAt(provider registry.ID, path string) string {
+	for _, d := range rec.known {
+		if d.Strand.Provider == provider && d.Strand.Path == path {
+			return d.Strand.ID
+		}
+	}
+	return path
+}
+
+// everyProvider returns the providers of all strands that the wallet knows, past ones too.
+func (rec *record) everyProvider() (ids []registry.ID) {
+	for _, d := range rec.known {
+		ids = append(ids, d.Strand.Provider)
+	}
+	return unique(ids)
+}

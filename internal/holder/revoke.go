@@ -1,0 +1,148 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Revocations ends grants for good.
+type Revocations struct {
+	device *Device
+	record *record
+	gates  *gates
+	store  *grantStore
+	grants *Grants
+}
+
+// Revoke ends a grant for good, with all its successors, and with the grants before it that an interrupted renewal or move
+// has left in force. It returns those that have ended.
+func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+	ended, failed = rv.revokeLine(ctx, g)
+	for old := g.replaced; old != nil; old = old.replaced {
+		if !old.atGate() {
+			continue
+		}
+		err := rv.revokeOne(ctx, old)
+		if failed = errors.Join(failed, err); err == nil {
+			ended = append(ended, old)
+		}
+	}
+	return ended, failed
+}
+
+// revokeStrays revokes the successors of old in a list that its ending does not name.
+func (rv *Revocations) revokeStrays(ctx context.Context, old *Grant, list []*Grant) (failed error) {
+	byName, successors := old.successorsIn(list)
+	for _, name := range lifecycle.Strays(old.ending(), successors) {
+		_, err := rv.revokeLine(ctx, byName[name])
+		failed = errors.Join(failed, err)
+	}
+	return failed
+}
+
+// revokeLine ends a grant, and all that have succeeded it.
+func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
+		err := rv.revokeOne(ctx, line[0])
+		if err == nil {
+			ended = append(ended, line[0])
+		}
+		next, unfound := rv.successors(ctx, line[0])
+		line, failed = append(line, next...), errors.Join(failed, err, unfound)
+	}
+	return ended, failed
+}
+
+// successors returns the grants that replace g. Another device may have signed one, at a vault that she has left since.
+func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
+	all, err := rv.store.all()
+	end := g.end()
+	named := func(k *Grant) bool { return k.Name == end.Successor && k.Replaces == g.Name }
+	if err == nil && end != nil && end.Event == grant.EventReplaced && !slices.ContainsFunc(all, named) {
+		if all, err = rv.grants.merge(ctx, all, end.Provider); !slices.ContainsFunc(all, named) {
+			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
+				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list it"))))
+		}
+	}
+	return rv.grants.describe(ctx, slices.DeleteFunc(all, func(k *Grant) bool { return k.Replaces != g.Name })), err
+}
+
+// revokeOne ends a grant, and leaves its successors.
+func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
+	var err error
+	if g.end() == nil && !g.dropped || g.atGate() {
+		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
+	}
+	if vault.Temporary(err) {
+		return fact.NotRevoked.Of(fmt.Errorf("%w. Grant %s is NOT revoked", err, g.Name), g.Strands[0])
+	}
+	if err == nil {
+		rv.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
+	}
+	return err
+}
+
+// endAtGate has a gate end a grant, and keeps the receipt. A gate that has lost the grant gets it again first. If it
+// refuses that, the wallet drops the grant: only its holder can deposit it.
+func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.Session) (*grant.Receipt, error)) error {
+	s, err := rv.gates.session(ctx, g.Provider)
+	if err != nil {
+		return err
+	}
+	r, err := end(s)
+	if errors.Is(err, vault.NotFound) {
+		if g.Ended() {
+			return nil
+		}
+		switch err = rv.grants.send(ctx, g); {
+		case err == nil:
+			r, err = end(s)
+		case refusedForGood(err):
+			rv.device.say("%s says that it has lost grant %s, and does not take it again, so there is no receipt of its end: %v",
+				g.Vault, g.Name, err)
+			g.dropped, g.held, g.Status = true, lifecycle.Missing, lifecycle.Dropped
+			return rv.store.write(g)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return rv.grants.answered(ctx, g, string(r.Event), r)
+}
+
+// refusedForGood reports whether a gate has judged a grant, and said no.
+func refusedForGood(err error) bool {
+	reason := grant.ReasonOf(err)
+	return reason != "" && reason != vault.Unauthorised && reason != vault.WrongGate && !vault.Temporary(err)
+}
+
+// OfStrand revokes the grants of the strand in force that pick accepts, if there is one. That comes before the
+// strand is removed, because a recovery that brought it back would bring its grants back too.
+func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosure) bool) error {
+	strands := rv.record.strands()
+	at := slices.IndexFunc(strands, pick)
+	if at < 0 {
+		return nil
+	}
+	grants, err := rv.grants.at(ctx, strands[at].Strand.Provider)
+	if err != nil {
+		return err
+	}
+	for _, g := range grants {
+		if g.names(strands[at].Strand) && g.toRevoke() {
+			if err := rv.revokeOne(ctx, g); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,192 @@
+// Package sheet writes and reads the recovery sheet of a passport (FORMAT.md).
+package sheet
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	bip39 "github.com/blinklabs-io/go-bip39"
+	"rsc.io/qr"
+
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// MaxBytes is the longest sheet that is read, in bytes. One in UTF-16 has about 8,000.
+const MaxBytes = 64 << 10
+
+const (
+	sheetMark  = "dcann-recovery-" // the version follows
+	sheetWords = 24
+)
+
+// Sheet is a recovery sheet (FORMAT.md). Its words are BIP-39 of the Ed25519 seed of the passport's strongest
+// rotation key.
+type Sheet struct {
+	Passport registry.ID
+	Words    []string
+}
+
+// New returns a sheet with a new key, and without a passport.
+func New() (Sheet, jws.PrivateKey, error) {
+	seed := make([]byte, ed25519.SeedSize)
+	rand.Read(seed)
+	words, err := bip39.NewMnemonic(seed)
+	if err != nil {
+		return Sheet{}, jws.PrivateKey{}, err
+	}
+	s := Sheet{Words: strings.Fields(words)}
+	key, err := keyOf(s.Words)
+	return s, key, err
+}
+
+// keyOf fails if the checksum in the words is wrong.
+func keyOf(words []string) (jws.PrivateKey, error) {
+	seed, err := bip39.EntropyFromMnemonic(strings.Join(words, " "))
+	if err != nil {
+		return jws.PrivateKey{}, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(seed))
+	if err != nil {
+		return jws.PrivateKey{}, err
+	}
+	return jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
+}
+
+// line returns the sheet in one line, as its QR code has it.
+func (s Sheet) line() string {
+	return sheetMark + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
+}
+
+// Text returns the sheet for printing. recovery is the command that reads it back.
+func (s Sheet) Text(recovery string) (string, error) {
+	code, err := qr.Encode(s.line(), qr.M)
+	if err != nil {
+		return "", err
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, `%s1
+# The recovery sheet of your data passport. Keep it on paper, in a safe place.
+# Whoever has it can take your passport. Nobody can give it back to you.
+# If your device is lost or stolen, type at once:  %s
+
+%s
+
+`, sheetMark, recovery, s.Passport)
+	for i, word := range s.Words {
+		if i%4 == 3 {
+			fmt.Fprintf(&b, "%2d %s\n", i+1, word)
+		} else {
+			fmt.Fprintf(&b, "%2d %-12s", i+1, word)
+		}
+	}
+	const margin = 4 // modules, as ISO/IEC 18004 demands
+	for y := -margin; y < code.Size+margin; y += 2 {
+		var row []rune
+		for x := -margin; x < code.Size; x++ {
+			row = append(row, halfBlocks[[2]bool{code.Black(x, y), code.Black(x, y+1)}])
+		}
+		b.WriteString(strings.TrimRight(string(row), " ") + "\n")
+	}
+	return b.String(), nil
+}
+
+// halfBlocks has the characters that show two modules of a QR code, one above the other.
+var halfBlocks = map[[2]bool]rune{{false, false}: ' ', {true, false}: '▀', {false, true}: '▄', {true, true}: '█'}
+
+var (
+	sheetNote  = regexp.MustCompile(`#[^\r\n]*`)
+	sheetToken = regexp.MustCompile(sheetMark + `\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+`)
+)
+
+// Parse reads a sheet as it was saved, typed or scanned. It does not check that the words belong
+// together: Key does. The error's kind is Invalid.
+func Parse(text []byte) (s Sheet, err error) {
+	plain, err := input.Text(text, "the sheet")
+	if err != nil {
+		return s, invalid("%v", err)
+	}
+	words, next := map[int]string{}, 1
+	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {
+		switch number, notNumber := strconv.Atoi(token); {
+		case strings.HasPrefix(token, sheetMark) && token != sheetMark+"1":
+			return s, invalid("the sheet says %.30s: this release reads version 1; use a newer release", token)
+		case strings.HasPrefix(token, "did:"):
+			if s.Passport, err = registry.ParseID(token); err != nil {
+				return s, invalid("the identifier on the sheet is mistyped: %v", err)
+			}
+		case token == sheetMark+"1", strings.HasSuffix(token, ":"): // a label
+		case notNumber == nil:
+			next = number
+		case next < 1 || next > sheetWords || words[next] != "":
+			return s, invalid("the sheet has one word too many, as number %d: expected the identifier and %d words, "+
+				"and # before any other text", next, sheetWords)
+		default:
+			if words[next] = listed(token); words[next] == "" {
+				return s, invalid("word %d, %.20q, is not one that a sheet can have: look at it again", next, token)
+			}
+			next++
+		}
+	}
+	if s.Passport == "" {
+		return s, invalid("the sheet has no identifier: expected did:dcann:… and %d words", sheetWords)
+	}
+	for i := 1; i <= sheetWords; i++ {
+		if s.Words = append(s.Words, words[i]); words[i] == "" {
+			return Sheet{}, invalid("the sheet has %d words, and no word %d: expected %d", len(words), i, sheetWords)
+		}
+	}
+	return s, nil
+}
+
+// listed returns the word of the list that was typed, or "". The first four letters are enough.
+func listed(typed string) string {
+	for _, word := range bip39.GetWordList() {
+		if word == typed || len(typed) >= 4 && strings.HasPrefix(word, typed) {
+			return word
+		}
+	}
+	return ""
+}
+
+// Key returns the key of the sheet, which must be one of the passport's keys. If it is not, Key tries all other
+// words in each place, to name the wrong one. The error's kind is Invalid.
+func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
+	fits := func(words []string) bool {
+		key, err := keyOf(words)
+		return err == nil && slices.Contains(among, key.Public().Multikey())
+	}
+	if fits(s.Words) {
+		return keyOf(s.Words)
+	}
+	for i, typed := range s.Words {
+		words := slices.Clone(s.Words)
+		if i > 0 {
+			if words[i-1], words[i] = words[i], words[i-1]; fits(words) {
+				return jws.PrivateKey{}, invalid("words %d and %d are swapped: look at the sheet again", i, i+1)
+			}
+			words[i-1] = s.Words[i-1]
+		}
+		for _, words[i] = range bip39.GetWordList() {
+			if fits(words) {
+				return jws.PrivateKey{}, invalid("word %d, %q, is wrong: look at the sheet again", i+1, typed)
+			}
+		}
+	}
+	if _, err := keyOf(s.Words); err != nil {
+		return jws.PrivateKey{}, invalid("more than one word is wrong, or their order is: compare each with the sheet")
+	}
+	return jws.PrivateKey{}, invalid("the words are not those of %s: are they from another sheet?", s.Passport)
+}
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}

@@ -1,0 +1,127 @@
+package sheet
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// example has the words of the seed of 32 bytes 0x7f.
+var example = Sheet{
+	Passport: registry.NewID("xz", registry.OpIDOf([32]byte{1})),
+	Words: strings.Fields(strings.Repeat("legal winner thank year wave sausage worth useful ", 2) +
+		"legal winner thank year wave sausage worth title"),
+}
+
+func exampleKey(t testing.TB) jws.Multikey {
+	key, err := jws.NewPublicKey(ed25519.NewKeyFromSeed(bytes.Repeat([]byte{0x7f}, 32)).Public())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key.Multikey()
+}
+
+func exampleText(t testing.TB) string {
+	text, err := example.Text("dcann wallet recover")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+func inUTF16(text string, order binary.AppendByteOrder) string {
+	var b []byte
+	for _, unit := range utf16.Encode([]rune(text)) {
+		b = order.AppendUint16(b, unit)
+	}
+	return string(b)
+}
+
+func TestSheetsAsPeopleSaveAndTypeThem(t *testing.T) {
+	t.Parallel()
+	text, id := exampleText(t), string(example.Passport)
+	var columns, short string
+	for i := range 12 {
+		columns += fmt.Sprintf("%d. %s\t%d) %s\n", i+1, example.Words[i], i+13, example.Words[i+12])
+	}
+	for _, word := range example.Words {
+		short += word[:4] + ", "
+	}
+	for name, saved := range map[string]string{
+		"as printed":         text,
+		"scanned":            example.line(),
+		"BOM and CRLF":       "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"),
+		"CR":                 strings.ReplaceAll(text, "\n", "\r"),
+		"UTF-16":             inUTF16("\ufeff"+text, binary.LittleEndian),
+		"UTF-16, big-endian": inUTF16(text, binary.BigEndian),
+		"capitals":           strings.ToUpper(example.line()),
+		"no-break spaces":    strings.ReplaceAll(text, " ", "\u00a0"),
+		"in columns":         columns + id,
+		"labels and quotes":  "Passport: “" + id + "”\nWords: '" + short + "'",
+	} {
+		s, err := Parse([]byte(saved))
+		if err != nil || !reflect.DeepEqual(s, example) {
+			t.Errorf("%s: %v, %v", name, s, err)
+		}
+	}
+	if _, err := example.Key([]jws.Multikey{exampleKey(t)}); err != nil {
+		t.Errorf("the words are not the key's seed: %v", err)
+	}
+}
+
+func TestTheFaultOfASheetIsNamed(t *testing.T) {
+	t.Parallel()
+	text := exampleText(t)
+	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(text) }
+	other, _, err := New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	other.Passport = example.Passport
+	for want, saved := range map[string]string{
+		`word 3, "tanck", is not one`:    with(" 3 thank", " 3 tanck"),
+		`word 3, "tank", is wrong`:       with(" 3 thank", " 3 tank"),
+		"words 1 and 2 are swapped":      with(" 1 legal", " 1 winner", " 2 winner", " 2 legal"),
+		"more than one word is wrong":    with(" 3 thank", " 3 tank", " 5 wave", " 5 wage"),
+		"has 23 words, and no word 5":    with(" 5 wave", ""),
+		"one word too many, as number 2": text + "zoo",
+		"has no identifier":              strings.Join(example.Words, " "),
+		"identifier on the sheet is mis": with(":xz:b", ":xz:"),
+		"dcann-recovery-2: this dcann":   with("recovery-1", "recovery-2"),
+		"it is a PDF":                    "%PDF-1.7\n",
+		"from another sheet":             other.line(),
+	} {
+		s, err := Parse([]byte(saved))
+		if err == nil {
+			_, err = s.Key([]jws.Multikey{exampleKey(t)})
+		}
+		if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sausage") {
+			t.Errorf("%v: expected %q, and no other word of the sheet", err, want)
+		}
+	}
+}
+
+func FuzzParseSheet(f *testing.F) {
+	f.Add([]byte(exampleText(f)))
+	f.Add([]byte(example.line()))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		s, err := Parse(text)
+		if err != nil {
+			return
+		}
+		if again, err := Parse([]byte(s.line())); err != nil || again.Passport != s.Passport ||
+			!slices.Equal(again.Words, s.Words) {
+			t.Errorf("%v is read again as %v, %v", s, again, err)
+		}
+	})
+}

@@ -1,0 +1,130 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Successors replaces grants, for a renewal, a move or a recovery.
+type Successors struct {
+	device      *Device
+	parties     *parties
+	gates       *gates
+	store       *grantStore
+	grants      *Grants
+	revocations *Revocations
+	links       *Links
+	consent     *Consent
+}
+
+// Renew gives a grant a successor from now on, if she agrees. A life of 0 is the one that she gave at first.
+func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
+	if old.end() != nil || old.Status == lifecycle.Dropped {
+		return nil, fact.NoGrant.Of(registry.Errorf(registry.Conflict, "grant %s is %s, which is final", old.Name, old.Status))
+	}
+	s, err := su.gates.active(ctx, old.Provider)
+	if err != nil {
+		return nil, err
+	}
+	c := old.grant.Successor(s.Gate.Now())
+	longest := su.firstLife(old)
+	if life > longest { // the company may not have asked for more
+		return nil, invalid("grant %s was given for %d days: its successor can have fewer, not %d", old.Name, longest, life)
+	}
+	c.Exp, _ = lifecycle.Expiry(&old.grant.Content, c.Iat, int64(cmp.Or(life, longest))*day)
+	if c.Links, err = su.links.presentLinks(ctx, old); err != nil {
+		return nil, err
+	}
+	if err := su.device.agree(append(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words(), c.LinksAlone()),
+		su.parties.shownLines(&c)...),
+		"Do you grant this?"); err != nil {
+		return nil, err
+	}
+	return su.replace(ctx, old, c)
+}
+
+// firstLife returns the life of the earliest known grant that g goes back to. A move shortens that of a successor.
+func (su *Successors) firstLife(g *Grant) registry.Days {
+	kept, _ := su.store.all() // g was found among them
+	for {
+		at := slices.IndexFunc(kept, func(k *Grant) bool { return k.Name == g.Replaces })
+		if at < 0 {
+			return registry.Days(max(1, (g.grant.Exp-g.grant.Iat)/day))
+		}
+		g = kept[at]
+	}
+}
+
+// errOvertaken says that a grant gets no successor, because she has ended it or its successor on another device.
+var errOvertaken = registry.Errorf(registry.Conflict, "it was revoked or renewed elsewhere in the meantime, and that holds")
+
+// succeed gives a grant a successor with the same end, for these paths at a provider.
+func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
+	s, err := su.gates.session(ctx, provider)
+	if err != nil {
+		return nil, err
+	}
+	c, left := old.grant.Successor(s.Gate.Now()), false
+	c.Aud, c.Paths = provider, paths
+	if c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0); !left {
+		return nil, grant.Errorf(grant.Expired, "grant %s to %s gets no successor: it has expired", old.Name, old.Company)
+	}
+	if c.Links, err = su.links.presentLinks(ctx, old); err != nil {
+		return nil, err
+	}
+	return su.replace(ctx, old, c)
+}
+
+// replace takes the steps of lifecycle.Next. If the successor is live and a later step fails, it returns the successor
+// with the error. After errOvertaken, it has left no successor of its own alive.
+func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
+	there, err := su.grants.at(ctx, want.Aud)
+	if err != nil {
+		return nil, err
+	}
+	next := func() (lifecycle.Step, *Grant) {
+		byName, successors := old.successorsIn(there)
+		step, name := lifecycle.Next(old.ending(), &want, successors)
+		return step, byName[name]
+	}
+	step, g := next()
+	if step == lifecycle.Deposit {
+		if g, err = su.consent.sign(want); err == nil {
+			err = su.grants.send(ctx, g)
+		}
+		if err != nil {
+			return nil, err
+		}
+		step, there = lifecycle.Replace, append(there, g)
+	}
+	if step == lifecycle.Replace {
+		err := su.revocations.endAtGate(ctx, old, func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
+		if err != nil {
+			return g, fact.BothLive.Of(fmt.Errorf("grant %s to %s has a live successor, %s, but may not have ended yet: %w",
+				old.Name, old.Company, g.Name, err), old.Name)
+		}
+		if old.end() != nil { // a vault that has lost the old grant signs no ending
+			step, g = next()
+		}
+	}
+	if step == lifecycle.Stop && old.end() == nil {
+		err = su.revocations.revokeOne(ctx, old)
+	}
+	if err := errors.Join(err, su.revocations.revokeStrays(ctx, old, there)); err != nil {
+		return g, err
+	}
+	if step == lifecycle.Stop {
+		return nil, fmt.Errorf("grant %s to %s gets no successor: %w", old.Name, old.Company, errOvertaken)
+	}
+	su.device.say("grant %s to %s has a successor, %s", old.Name, old.Company, g.Name)
+	return g, nil
+}

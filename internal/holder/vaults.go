@@ -1,0 +1,249 @@
+package holder
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Strand is a strand of her passport, as commands show it.
+type Strand struct {
+	registry.Strand
+	Digest registry.Digest `json:"digest"`
+	Vault  string          `json:"vault"` // the provider's name in the registry
+}
+
+// Vaults adds, edits and removes her strands, with their places at providers.
+type Vaults struct {
+	device      *Device
+	record      *record
+	parties     *parties
+	gates       *gates
+	grants      *Grants
+	revocations *Revocations
+}
+
+func (vs *Vaults) view(ctx context.Context, d registry.Disclosure) Strand {
+	return Strand{d.Strand, d.Digest, vs.parties.nameOf(ctx, d.Strand.Provider)}
+}
+
+// Strands returns the strands of her passport.
+func (vs *Vaults) Strands(ctx context.Context) (list []Strand) {
+	for _, d := range vs.record.strands() {
+		list = append(list, vs.view(ctx, d))
+	}
+	return list
+}
+
+// Place returns the path of a strand, and her session at its gate.
+func (vs *Vaults) Place(ctx context.Context, name string) (s *vault.Session, path string, err error) {
+	d, err := vs.record.strand(name)
+	if err != nil {
+		return nil, "", err
+	}
+	s, err = vs.gates.session(ctx, d.Strand.Provider)
+	return s, d.Strand.Path, err
+}
+
+// Add gets a place from a provider, and adds its strand to the passport. The gate chooses the path. Without a
+// provider, it takes the one that all her strands have.
+func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation string) (Strand, error) {
+	if want.Provider == "" {
+		if len(vs.record.providers()) != 1 {
+			return Strand{}, fact.ProviderNeeded.Of(invalid("a new strand needs a vault, and your strands have none or several"))
+		}
+		want.Provider = vs.record.providers()[0]
+	}
+	want.Path = "s"
+	if _, err := registry.NewDisclosure(want); err != nil { // before the gate makes a place
+		return Strand{}, err
+	}
+	if err := vs.checkFree(want); err != nil {
+		return Strand{}, err
+	}
+	s, err := vs.gates.active(ctx, want.Provider)
+	if err != nil {
+		return Strand{}, err
+	}
+	place, err := s.Place(ctx, want.ID, invitation)
+	if err != nil {
+		return Strand{}, err
+	}
+	want.Path = place.Path
+	list, err := vs.setStrands(ctx, want)
+	if err != nil {
+		return Strand{}, err
+	}
+	return list[0], nil
+}
+
+// checkFree refuses a name that another strand has. The same strand may be added again, after an interruption.
+func (vs *Vaults) checkFree(want registry.Strand) error {
+	d, err := vs.record.strand(want.ID)
+	if want.Path = d.Strand.Path; err == nil && !same(want, d.Strand) {
+		return fact.StrandExists.Of(invalid("your passport has another strand %s already: choose another name", want.ID))
+	}
+	return nil
+}
+
+func same(a, b registry.Strand) bool {
+	return a.ID == b.ID && a.Provider == b.Provider && a.Path == b.Path && a.Visibility == b.Visibility &&
+		slices.Equal(unique(a.Class), unique(b.Class)) && slices.Equal(unique(a.Tags), unique(b.Tags))
+}
+
+// Edit changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes.
+func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
+	d, err := vs.record.strand(name)
+	if err != nil {
+		return Strand{}, err
+	}
+	edit(&d.Strand)
+	list, err := vs.setStrands(ctx, d.Strand)
+	if err != nil {
+		return Strand{}, err
+	}
+	grants, err := vs.grants.at(ctx, d.Strand.Provider)
+	for _, g := range grants {
+		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
+			vs.device.say("WARNING: grant %s to %s does not cover the strand as it is now, so it allows nothing with it", g.Name,
+				g.Company)
+		}
+	}
+	return list[0], err
+}
+
+// setStrands puts strands into the passport with one operation, each in the place of the one with its name. A gate
+// gets a new disclosure before the registry does. So it knows the strand in the record at every moment, and no grant
+// stops. setStrands returns when the gates have seen the new record.
+func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) (list []Strand, err error) {
+	err = vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
+		d := wallet.Update(history)
+		placer := inventory.Placer{Inventory: vs.parties.inventory(ctx, history), Client: vs.device.Client, Key: vs.record.keys.rotation, Say: vs.device.say}
+		if vs.device.Attended {
+			placer.Ask = vs.device.Confirm
+		}
+		for _, strand := range want {
+			if err := vs.setStrand(ctx, placer, d, strand); err != nil {
+				return nil, err
+			}
+		}
+		if d.Disclosures == nil {
+			return nil, errDone
+		}
+		return d, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, strand := range want {
+		d, err := vs.record.strand(strand.ID)
+		if err == nil {
+			err = vs.awaitReady(ctx, d)
+		}
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, vs.view(ctx, d))
+	}
+	return list, nil
+}
+
+func (vs *Vaults) setStrand(ctx context.Context, placer inventory.Placer, draft *wallet.Draft, strand registry.Strand) error {
+	if old, err := vs.record.strand(strand.ID); err == nil {
+		if same(old.Strand, strand) {
+			return nil
+		}
+		if err := draft.RemoveStrand(vs.record.keys.rotation, old.Digest); err != nil {
+			return err
+		}
+	}
+	d, err := registry.NewDisclosure(strand)
+	if err != nil {
+		return err
+	}
+	if _, err := vs.disclose(ctx, d); err != nil {
+		return err
+	}
+	return placer.Add(ctx, draft, d)
+}
+
+func (vs *Vaults) disclose(ctx context.Context, d registry.Disclosure) (vault.Place, error) {
+	s, err := vs.gates.session(ctx, d.Strand.Provider)
+	if err != nil {
+		return vault.Place{}, err
+	}
+	return s.Disclose(ctx, d.Strand.ID, d.Text)
+}
+
+// awaitReady repeats a disclosure until the gate has found it in the proved record. The gate may ask a node that lags.
+func (vs *Vaults) awaitReady(ctx context.Context, d registry.Disclosure) error {
+	end := time.Now().Add(vs.device.Patience)
+	for pause := 250 * time.Millisecond; ; pause *= 2 {
+		place, err := vs.disclose(ctx, d)
+		if err != nil || place.State == vault.Ready {
+			return err
+		}
+		if time.Now().Add(pause).After(end) {
+			return registry.Errorf(registry.Unavailable, "strand %s is in your passport, but its vault does not see that yet",
+				d.Strand.ID)
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// Tags returns those of all her strands.
+func (vs *Vaults) Tags() (tags []string) {
+	for _, d := range vs.record.strands() {
+		tags = append(tags, d.Strand.Tags...)
+	}
+	return tags
+}
+
+// Remove revokes the grants of a strand, deletes its place with all files, and takes it out of the passport.
+func (vs *Vaults) Remove(ctx context.Context, name string) error {
+	d, missing := vs.record.strand(name)
+	if missing == nil {
+		if err := vs.removePlace(ctx, d); err != nil {
+			return err
+		}
+	}
+	err := vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
+		d, err := vs.record.strand(name)
+		if err != nil {
+			return nil, errDone
+		}
+		draft := wallet.Update(history)
+		return draft, draft.RemoveStrand(vs.record.keys.rotation, d.Digest)
+	})
+	if err == nil && !slices.ContainsFunc(vs.record.known, func(d registry.Disclosure) bool { return d.Strand.ID == name }) {
+		return missing
+	}
+	return err
+}
+
+func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error {
+	s, err := vs.gates.session(ctx, d.Strand.Provider)
+	if err != nil {
+		return fact.VaultSilent.Of(err, d.Strand.ID)
+	}
+	what := fmt.Sprintf("This deletes all files of %s at %s, and revokes its grants for good.", d.Strand.ID,
+		vs.parties.nameOf(ctx, d.Strand.Provider))
+	if err := vs.device.agree([]string{what}, "Do you want that?"); err != nil {
+		return err
+	}
+	if err := vs.revocations.OfStrand(ctx, func(o registry.Disclosure) bool { return o.Digest == d.Digest }); err != nil {
+		return err
+	}
+	return s.DeletePlace(ctx, d.Strand.ID, d.Strand.Path)
+}

@@ -1,0 +1,50 @@
+// Package wishes keeps what a holder looks for among offers, in her wallet directory.
+package wishes
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/rogpeppe/go-internal/lockedfile"
+
+	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+const wishesFile = "wishes.json"
+
+type keptWishes struct {
+	V      int           `json:"v"`
+	Wishes []offers.Wish `json:"wishes"`
+}
+
+// Read returns the wishes of a wallet directory.
+func Read(dir wallet.Dir) ([]offers.Wish, error) {
+	var kept keptWishes
+	if err := walletfile.Read(walletfile.Path(dir, wishesFile), &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	return kept.Wishes, nil
+}
+
+// Change stores what edit makes of the wishes, and returns that. Commands that run at once take turns.
+func Change(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]offers.Wish, error) {
+	if err := durable.MakeDir(string(dir), 0o700); err != nil {
+		return nil, err
+	}
+	unlock, err := lockedfile.MutexAt(walletfile.Path(dir, "wishes.lock")).Lock()
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	all, err := Read(dir)
+	if err == nil {
+		all, err = edit(all)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return all, walletfile.Write(walletfile.Path(dir, wishesFile), keptWishes{walletfile.Version, all})
+}

@@ -1,0 +1,81 @@
+// Package fact names the situations from which a user needs a way out. A library says what is wrong, and marks its
+// error with a Fact. The program that shows the error adds what to type or click: cmd/dcann/internal/hint does that for
+// the command line.
+package fact
+
+// Fact is a situation. It is an error itself, for errors.Is(err, fact.NoGrant).
+type Fact string
+
+func (f Fact) Error() string { return string(f) }
+
+// The facts. A comment lists the subjects that come with one, in their order.
+const (
+	// The wallet directory.
+	NoPassport      Fact = "no-passport"
+	Unfinished      Fact = "unfinished" // "init" or "recover"
+	DirectoryTaken  Fact = "directory-taken"
+	DirectoryEmpty  Fact = "directory-empty"
+	KeyUnreadable   Fact = "key-unreadable"
+	NoExport        Fact = "no-export"
+	NoUnsignedFile  Fact = "no-unsigned-file"
+	RecoveryPartial Fact = "recovery-partial"
+
+	// The passport.
+	KeyRemoved       Fact = "key-removed"
+	SheetOutdated    Fact = "sheet-outdated"    // passport
+	ChangedElsewhere Fact = "changed-elsewhere" // record
+	ErasedElsewhere  Fact = "erased-elsewhere"
+	ProofUntrusted   Fact = "proof-untrusted"
+	ProofLate        Fact = "proof-late"        // record
+	HistoryRewritten Fact = "history-rewritten" // record
+	Emigrated        Fact = "emigrated"
+	TransferUndone   Fact = "transfer-undone"  // passport
+	TransferPending  Fact = "transfer-pending" // country
+
+	// Strands and vaults.
+	NoStrands       Fact = "no-strands"
+	NoFittingStrand Fact = "no-fitting-strand"
+	StrandExists    Fact = "strand-exists"
+	StrandNotPublic Fact = "strand-not-public" // strand
+	StrandWithheld  Fact = "strand-withheld"
+	ProviderNeeded  Fact = "provider-needed"
+	NoProvider      Fact = "no-provider"
+	VaultSilent     Fact = "vault-silent"    // strand
+	NoVersion       Fact = "no-version"      // strand
+	MoveUnfinished  Fact = "move-unfinished" // strand, provider
+
+	// Grants.
+	NoGrant              Fact = "no-grant"
+	NotRevoked           Fact = "not-revoked"           // strand
+	GrantDisputed        Fact = "grant-disputed"        // grant
+	BothLive             Fact = "both-live"             // grant
+	SuccessorUnconfirmed Fact = "successor-unconfirmed" // grant
+	LinkLapsed           Fact = "link-lapsed"           // grant
+	AnswerUngranted      Fact = "answer-ungranted"
+
+	// Identity links.
+	NoLink         Fact = "no-link"
+	NoFittingLink  Fact = "no-fitting-link"
+	LinkEnds       Fact = "link-ends"        // kind, attestor
+	LinkSuperseded Fact = "link-superseded"  // link
+	LinksHaveClass Fact = "links-have-class" // strand
+	LinksElsewhere Fact = "links-elsewhere"  // strand
+	NoAttestor     Fact = "no-attestor"
+	KindNeeded     Fact = "kind-needed"
+)
+
+// Error is an error that is marked with a fact. It has the text and the kind of Err.
+type Error struct {
+	Fact     Fact
+	Subjects []any
+	Err      error
+}
+
+// Of marks err with f.
+func (f Fact) Of(err error, subjects ...any) error { return &Error{f, subjects, err} }
+
+func (e *Error) Error() string { return e.Err.Error() }
+func (e *Error) Unwrap() error { return e.Err }
+
+// Is reports whether target is the fact of e.
+func (e *Error) Is(target error) bool { return target == error(e.Fact) }
