@@ -98,6 +98,7 @@ func overwriteAll(dir string) error {
 type troubled struct {
 	*person
 	registry, vault, alice string
+	accreditation          string // the key's file
 }
 
 func troubleWorld(t *testing.T) troubled {
@@ -115,7 +116,7 @@ func troubleWorld(t *testing.T) troubled {
 		"--out", p.file("p.json"))
 	p.must("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))
 	p.must("zone", "publish", "--dir", p.file("zone"), "--key", p.file("online.pem"), p.file("p.json"))
-	return troubled{p, address, vault, alice}
+	return troubled{p, address, vault, alice, accreditation}
 }
 
 // program is a command of the real binary that can be started again.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -40,7 +40,7 @@ type gateScene struct {
 
 	cmd       *exec.Cmd
 	env       []string // more for the gate
-	ready     atomic.Pointer[gatecmd.Readiness]
+	ready     atomic.Pointer[server.Readiness]
 	transport http.Transport
 	contract  *gateContract
 }
@@ -103,7 +103,7 @@ func (s *gateScene) start(flags ...string) {
 	s.cmd = exec.Command("dcann", append([]string{"gate", "--config", s.config}, flags...)...)
 	s.cmd.Stderr, s.cmd.Env = log, append(os.Environ(), s.env...)
 	s.check(s.cmd.Start())
-	var r gatecmd.Readiness
+	var r server.Readiness
 	s.until(func() error {
 		text, err := os.ReadFile(s.file("ready"))
 		return errors.Join(err, json.Unmarshal(text, &r))

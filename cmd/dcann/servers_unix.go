@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
-	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/cmd/dcann/internal/watchers"
 	"github.com/dcann/dcann/cmd/dcann/internal/zone"
 )
@@ -35,13 +35,14 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 		gatecmd.NewCommand(s),
 		attestorcmd.NewCommand(s),
 		coalitioncmd.NewCommand(s),
-		watchers.NewWitnessCommand(s, func() ([]byte, string, error) { return proving.TrustText(s) }),
-		watchers.NewAuditCommand(s, func() ([]byte, string, error) { return proving.TrustText(s) }),
-		watchers.NewEvidenceCommand(s, func() ([]byte, string, error) { return proving.TrustText(s) }),
+		watchers.NewWitnessCommand(s),
+		watchers.NewAuditCommand(s),
+		watchers.NewEvidenceCommand(s),
 		zone.NewCommand(s, readNode),
 		operator.NewPolicyCommand(s),
 		serve.NewUnitCommand(s),
-		newConfigCommand(s),
+		server.NewConfigCommand(s, serve.Resolver.Config(), serve.Node(), gatecmd.Kind.Config(), serve.Wallet.Config(),
+			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), watchers.Witness.Config(), watchers.Auditor.Config(), zone.Keeper.Config()),
 		bench.NewCommand(s),
 	}
 }

@@ -187,6 +187,10 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 		return
 	}
 	result, level, args := string(e.Kind), slog.LevelWarn, []any{"country", country, "kind", string(e.Kind)}
+	message := "a country gives no proved answer"
+	if e.Kind == resolver.CacheFailed {
+		message, level = "the cache has failed", slog.LevelError
+	}
 	if e.Lie != nil {
 		result, level = "lie", slog.LevelError
 		args = append(args, "evidence", s.store.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim)))
@@ -194,7 +198,7 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	s.fetches.WithLabelValues(string(country), result).Inc()
 	if s.failing[country] = e.Kind; time.Since(s.told[string(country)+result]) > time.Minute {
 		s.told[string(country)+result] = time.Now()
-		s.log.Log(context.Background(), level, "a country gives no proved answer",
+		s.log.Log(context.Background(), level, message,
 			append(args, "error", identifiers.ReplaceAllString(e.Detail, "a record"))...)
 	}
 }

@@ -36,13 +36,16 @@ const (
 // added to /metrics.
 func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
 	mux, metrics := http.NewServeMux(), prometheus.NewRegistry()
-	metrics.MustRegister(append(more, prometheus.CollectorFunc(w.collect))...)
+	metrics.MustRegister(append(more, w.Metrics())...)
 	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
 	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
 	mux.Handle("GET /{$}", w.handle(w.overview))
 	return mux
 }
+
+// Metrics returns the witness's own metrics, for a caller that serves /metrics itself.
+func (w *Witness) Metrics() prometheus.Collector { return prometheus.CollectorFunc(w.collect) }
 
 func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string, error)) http.HandlerFunc {
 	return func(out http.ResponseWriter, r *http.Request) {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -15,8 +16,10 @@ type unit struct {
 	dirs          []string // that it may write to
 }
 
-// byFlags are the servers that have no configuration file. Their units take more flags from /etc/dcann/NAME.env.
-var byFlags = []struct{ name, what, command, dir string }{
+type flagUnit struct{ name, what, command, dir string }
+
+// byFlags are the servers whose packaged units take their flags from /etc/dcann/NAME.env. Operators have these files.
+var byFlags = []flagUnit{
 	{"witness", "witness", "witness", ""},
 	{"audit", "auditor", "audit", ""},
 	{"zone", "keeper of the root zone", "zone keep --dir /var/lib/dcann-zone-public", "/var/lib/dcann-zone-public"},
@@ -41,7 +44,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 	installed := strings.NewReplacer(program, "/usr/bin/dcann", etc, "/etc/dcann")
 	for _, c := range commands {
 		words := strings.Fields(c.path)[1:]
-		if !strings.HasSuffix(c.path, " systemd-unit") {
+		if !strings.HasSuffix(c.path, " systemd-unit") || slices.ContainsFunc(byFlags, func(s flagUnit) bool { return s.name == words[0] }) {
 			continue
 		}
 		name, config := "dcann-"+words[0], words[0]+".yaml"

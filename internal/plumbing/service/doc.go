@@ -1,6 +1,6 @@
 // Package service is what every server needs around its handler: a locked data directory, a listener that
 // limits connections, a certificate that follows its files, the operator's socket, and a stop in good order.
 //
-// A witness, an auditor, a zone keeper, a resolver and a gate use them together, as a [Service]. A node uses
-// them one by one. Start reading at service.go.
+// A node uses them one by one. All other servers use them together, as a [Service].
+// Start reading at service.go.
 package service

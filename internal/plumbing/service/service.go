@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
 	"time"
 
 	"github.com/dcann/dcann/registry/wire"
@@ -40,6 +41,9 @@ type Config struct {
 
 	// Grace is how long the requests under way may take to end at a stop.
 	Grace time.Duration
+
+	// Reload makes Serve look at the certificate's files at once. It may be nil.
+	Reload <-chan os.Signal
 }
 
 // Validate checks the address and the names of the files for TLS. The error's kind is Invalid.
@@ -127,6 +131,11 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 		select {
 		case <-reload:
 			s.cert.Follow(s.log, reloads)
+		case signal := <-s.config.Reload:
+			s.log.Info("reloading", "signal", signal.String())
+			if s.cert != nil {
+				s.cert.Follow(s.log, reloads)
+			}
 		case err := <-served:
 			return errors.Join(err, server.Close())
 		case <-ctx.Done():

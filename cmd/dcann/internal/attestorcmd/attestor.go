@@ -15,11 +15,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/attestor"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/service"
@@ -29,7 +28,8 @@ import (
 )
 
 // Kind is the server.
-var Kind = orgserver.Kind{Name: "attestor", HTTP: "127.0.0.1:7460", New: func() orgserver.Role { return new(role) }}
+var Kind = server.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
+	New: func() server.Role { return server.Proved(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -65,7 +65,7 @@ Make sure first that it is your customer who asks. What the old passport has got
 expires, so until then the customer has two.`,
 		Example: "  dcann attestor release --config attestor.yaml customer-4711",
 		Args:    cli.Exactly("ACCOUNT|PASSPORT"),
-	}, func(ctx context.Context, o *orgserver.Operator, args []string) error {
+	}, func(ctx context.Context, o *server.Operator, args []string) error {
 		var links []attestor.Link
 		if err := o.Call(ctx, pathRelease+"?"+url.Values{"who": {cli.CleanID(args[0])}}.Encode(), &links); err != nil {
 			return err
@@ -87,8 +87,8 @@ type role struct {
 	days                  int
 }
 
-func (r *role) Add(f *pflag.FlagSet) {
-	p := &r.config.Provider
+func (r *role) Add(s *server.Settings) {
+	f, p := s.Flags, &r.config.Provider
 	f.StringSliceVar(&r.kinds, "kind", nil, "what you confirm: passport, mobile, broadband or bank; several with commas")
 	f.StringVar(&r.assurance, "assurance", string(grant.AssuranceLow), "how well you know who logs in: low, substantial or high")
 	f.IntVar(&r.days, "days", int(grant.MaxAttestationLife), "life of an attestation, at most 90")
@@ -104,7 +104,7 @@ func (r *role) Add(f *pflag.FlagSet) {
 	process.Mark(f, process.IsPath, "oidc-client-secret-file")
 }
 
-func (r *role) Check(*cli.Session) (err error) {
+func (r *role) Check(*server.Settings) (err error) {
 	c := &r.config
 	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
 		return cli.Usagef("expected --kind, --oidc-issuer and --oidc-client-id: see dcann attestor --help")
@@ -146,6 +146,11 @@ func (r *role) checkProvider() error {
 			return cli.Usagef("oidc-claim is %q: expected OURS=THEIRS, where OURS is a claim of a kind in --kind", pair)
 		}
 	}
+	return nil
+}
+
+func (r *role) Load(*server.Settings) error {
+	p := &r.config.Provider
 	if r.secretFile == "" {
 		return nil
 	}
@@ -171,7 +176,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	return u, nil
 }
 
-func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
+func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
 	transport, err := env.Session.Network().Transport()
 	if err != nil {
 		return nil, err
@@ -185,16 +190,16 @@ func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, 
 	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
 	c.Signer, c.Resolver, c.Log, c.Now = env.Signer, env.Resolver, env.Log, time.Now
 	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
-	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Data, accountsFile)); err != nil {
+	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Service.Data, accountsFile)); err != nil {
 		return nil, cli.Usage(err)
 	}
-	server, err := attestor.New(c)
+	handler, err := attestor.New(c)
 	if err != nil {
 		return nil, cmp.Or(c.Accounts.Close(), err)
 	}
-	server.Refresh(ctx) // so a good start logs no warning
+	handler.Refresh(ctx) // so a good start logs no warning
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathRelease, orgserver.Answer(func(call *http.Request) ([]attestor.Link, error) {
+	admin.Handle("POST "+pathRelease, server.Answer(func(call *http.Request) ([]attestor.Link, error) {
 		links, err := c.Accounts.Release(call.FormValue("who"))
 		if err == nil && links == nil {
 			err = fmt.Errorf("%.80q is no account or passport with a link here", call.FormValue("who"))
@@ -202,6 +207,6 @@ func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, 
 		service.NoteCall(call, "released", len(links))
 		return links, err
 	}))
-	return &orgserver.Parts{Public: server, Admin: admin, Run: server.Run, Close: c.Accounts.Close,
-		Ready: func() ([]string, error) { return nil, server.NotReady() }}, nil
+	return &server.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
+		Ready: func() ([]string, error) { return nil, handler.NotReady() }}, nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/protocols/compare"
 )
@@ -52,7 +52,7 @@ func newStatusCommand(a *cli.Session) *cobra.Command {
 noise: whoever gets them can tell when one person joins. Keep them to yourself.`,
 		Example: "  dcann coalition status --config coalition.yaml",
 		Args:    cli.Exactly(),
-	}, func(ctx context.Context, o *orgserver.Operator, _ []string) error {
+	}, func(ctx context.Context, o *server.Operator, _ []string) error {
 		var s coalition.Status
 		if err := o.Call(ctx, pathStatus, &s); err != nil {
 			return err
@@ -98,7 +98,7 @@ func warnIfFew(a *cli.Session, n int) bool {
 }
 
 // askIfFew asks before a period is spent on too few members. It polls first, since many may have joined just now.
-func askIfFew(ctx context.Context, a *cli.Session, o *orgserver.Operator) (asked bool, _ error) {
+func askIfFew(ctx context.Context, a *cli.Session, o *server.Operator) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, pathPoll, &s); err != nil || !warnIfFew(a, membersIn(s)) {
 		return false, err
@@ -124,7 +124,7 @@ If a vault is away, nothing is published and the exit code is 3.`,
 	}
 	partial := c.Flags().Bool("partial", false, "publish without the answers that cannot be read now")
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
-	return Kind.Operating(a, c, func(ctx context.Context, o *orgserver.Operator, _ []string) (err error) {
+	return Kind.Operating(a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
 		var asked bool
 		if a.Interactive() && !*yes {
 			if asked, err = askIfFew(ctx, a, o); err != nil {

@@ -12,11 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/pflag"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/orgserver"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/coalition"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/newer"
@@ -32,7 +30,8 @@ import (
 )
 
 // Kind is the server.
-var Kind = orgserver.Kind{Name: "coalition", HTTP: "127.0.0.1:7470", New: func() orgserver.Role { return new(role) }}
+var Kind = server.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
+	New: func() server.Role { return server.Proved(new(role)) }}
 
 const (
 	rowsFile   = "coalition.db"
@@ -48,7 +47,8 @@ type role struct {
 	private                  bool
 }
 
-func (r *role) Add(f *pflag.FlagSet) {
+func (r *role) Add(s *server.Settings) {
+	f := s.Flags
 	f.StringVar(&r.questions, "questions", "", "JSON file with the questions and their ranges")
 	f.StringVar(&r.purpose, "purpose", "NonCommercialResearch", "purpose in the offer; the record needs it as an accredited use")
 	f.StringSliceVar(&r.classes, "class", nil, "classes of the data that the questions ask for")
@@ -62,7 +62,7 @@ func (r *role) Add(f *pflag.FlagSet) {
 	process.Mark(f, process.IsPath, "questions")
 }
 
-func (r *role) Check(a *cli.Session) (err error) {
+func (r *role) Check(*server.Settings) (err error) {
 	switch {
 	case r.questions == "" || len(r.classes) == 0:
 		return errors.New("expected --questions and --class: see dcann coalition --help")
@@ -90,6 +90,12 @@ func (r *role) Check(a *cli.Session) (err error) {
 		}
 		l.Links = []grant.LinkAsk{{Kind: kind}}
 	}
+	r.config.Listing = l
+	return cmp.Or(server.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
+		server.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
+}
+
+func (r *role) Load(*server.Settings) error {
 	text, err := cli.ReadJSON(r.questions, 4*compare.MaxQuestions)
 	if err == nil {
 		r.config.Questions, err = parseQuestions(text)
@@ -97,9 +103,7 @@ func (r *role) Check(a *cli.Session) (err error) {
 	if err != nil {
 		return fmt.Errorf("--questions %s: %w", r.questions, err)
 	}
-	r.config.Listing = l
-	return cmp.Or(coalition.CheckOffer(l, r.config.Questions), process.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
-		process.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
+	return coalition.CheckOffer(r.config.Listing, r.config.Questions)
 }
 
 // parseQuestions is compare.ParseQuestions with the line of a mistyped member, and what may be meant.
@@ -120,7 +124,7 @@ func term(v input.Vocabulary, prefix, typed string) (string, error) {
 	return prefix + strings.TrimPrefix(name, prefix), err
 }
 
-func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, error) {
+func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
 	transport, err := env.Session.Network().Transport()
 	if !r.private { // package company adds localhost, where both parties are of test countries
 		transport, err = env.Session.Network().GuardedTransport()
@@ -128,13 +132,13 @@ func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, 
 	if err != nil {
 		return nil, err
 	}
-	rows, err := boltdb.Open(filepath.Join(env.Data, rowsFile))
+	rows, err := boltdb.Open(filepath.Join(env.Service.Data, rowsFile))
 	if err != nil {
 		return nil, err
 	}
 	config := r.config
 	config.Signer, config.Resolver, config.Rows, config.Log, config.Now = env.Signer, env.Resolver, rows, env.Log, time.Now
-	config.Marker = filepath.Join(env.Data, markerFile)
+	config.Marker = filepath.Join(env.Service.Data, markerFile)
 	config.Company = company.New(env.Signer, env.Resolver, company.Options{Transport: transport})
 	config.Providers = func(ctx context.Context) ([]registry.ID, error) { return providers(ctx, env.Registries) }
 	c, err := coalition.New(ctx, config)
@@ -143,16 +147,16 @@ func (r *role) Open(ctx context.Context, env *orgserver.Env) (*orgserver.Parts, 
 	}
 	env.Metrics.MustRegister(metrics{c})
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathStatus, orgserver.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
-	admin.Handle("POST "+pathPoll, orgserver.Answer(func(r *http.Request) (coalition.Status, error) {
+	admin.Handle("POST "+pathStatus, server.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
+	admin.Handle("POST "+pathPoll, server.Answer(func(r *http.Request) (coalition.Status, error) {
 		err := c.PollNow(r.Context())
 		return c.Status(), err
 	}))
-	admin.Handle("POST "+pathPublish, orgserver.Answer(func(r *http.Request) (*coalition.Count, error) {
+	admin.Handle("POST "+pathPublish, server.Answer(func(r *http.Request) (*coalition.Count, error) {
 		service.NoteCall(r, "partial", r.FormValue("partial"))
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")
 	}))
-	return &orgserver.Parts{Public: c.Handler(), Admin: admin, Run: c.Run,
+	return &server.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
 		Ready: func() ([]string, error) { return health(c.Status()) },
 		Close: func() error { config.Company.Close(); return rows.Close() }}, nil
 }
@@ -173,7 +177,7 @@ func health(s coalition.Status) (warnings []string, notReady error) {
 }
 
 // providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.
-func providers(ctx context.Context, r *process.Registries) (all []registry.ID, failed error) {
+func providers(ctx context.Context, r *server.Registries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
 		home, err := r.Trust.Registry(ctx, country)
 		for _, node := range home.Nodes {

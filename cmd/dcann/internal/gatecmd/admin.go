@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -53,8 +54,9 @@ type invitation struct {
 	Until time.Time `json:"until"`
 }
 
-// adminHandler adds the provider's calls to mux. Whoever can open the socket may make all of them.
-func adminHandler(g *gate.Gate, mux *http.ServeMux) http.Handler {
+// adminHandler answers the provider's calls. Whoever can open the socket may make all of them.
+func adminHandler(g *gate.Gate) http.Handler {
+	mux := http.NewServeMux()
 	route := func(path string, do func(context.Context, call, io.Writer) error) {
 		mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) { answer(w, r, do) })
 	}
@@ -95,7 +97,7 @@ func adminHandler(g *gate.Gate, mux *http.ServeMux) http.Handler {
 func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, call, io.Writer) error) {
 	var c call
 	if err := json.UnmarshalRead(io.LimitReader(r.Body, 64<<10), &c, json.RejectUnknownMembers(true)); err != nil {
-		text(w, http.StatusBadRequest, "the gate does not understand this call: use the dcann that runs it: "+err.Error())
+		server.Text(w, http.StatusBadRequest, "the gate does not understand this call: use the dcann that runs it: "+err.Error())
 		return
 	}
 	logged := c
@@ -121,7 +123,7 @@ func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, cal
 		w.Header().Set(trailerError, strings.Join(strings.Fields(err.Error()), " "))
 		return
 	}
-	text(w, vault.StatusOf(cmp.Or(reason, vault.Internal)), err.Error())
+	server.Text(w, vault.StatusOf(cmp.Or(reason, vault.Internal)), err.Error())
 }
 
 // answerWriter gives each write its own deadline.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/resolver/gate"
 )
@@ -99,24 +100,25 @@ file that is missing, all grants are paused until their holders confirm them.`,
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
 		Args: cli.Exactly("BACKUP"),
 	}
-	s := newSettings(c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
+	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
+	r := s.Role.(*role)
 	replay := c.Flags().StringArray("replay", nil, "another gate's file of revocations; can be repeated")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := cmp.Or(s.read(a), s.stores.check()); err != nil {
+		if err := cmp.Or(s.Configure(), r.stores.check()); err != nil {
 			return err
 		}
-		if s.service.Data == "" {
+		if s.Service.Data == "" {
 			return cli.Usagef("expected --config or --data: where the gate will run")
 		}
-		done, err := s.restore(c.Context(), a, args[0], *replay)
+		done, err := r.restore(c.Context(), s, args[0], *replay)
 		if err != nil {
 			return cli.ConfigError(err)
 		}
 		if done.Paused > 0 {
 			a.Say("WARNING: a file of revocations is missing, so %d grants are paused until their holders confirm them", done.Paused)
 		}
-		if !done.Files && s.stores.upstream == "" {
+		if !done.Files && r.stores.upstream == "" {
 			a.Say("WARNING: the gate can serve files only if its bucket or its directory of files still has them")
 		}
 		return a.Did(done, "restored the %s; later revocations replayed: %d", describe(done), done.Revoked)
@@ -125,14 +127,17 @@ file that is missing, all grants are paused until their holders confirm them.`,
 }
 
 // restore opens all that a restore reads, and only then the stores.
-func (s *settings) restore(ctx context.Context, a *cli.Session, path string, replay []string) (_ gate.Restored, err error) {
-	if _, err := os.Stat(s.revocationsPath()); !errors.Is(err, fs.ErrNotExist) {
-		replay = append(replay, s.revocationsPath())
+func (r *role) restore(ctx context.Context, s *server.Settings, path string, replay []string) (_ gate.Restored, err error) {
+	if err := r.stores.loadUpstream(); err != nil {
+		return gate.Restored{}, err
+	}
+	if _, err := os.Stat(r.revocationsPath(s)); !errors.Is(err, fs.ErrNotExist) {
+		replay = append(replay, r.revocationsPath(s))
 	}
 	var inputs []io.Reader // the backup, and then the revocations
 	for i, name := range append([]string{path}, replay...) {
 		if i == 0 && name == "-" {
-			inputs = append(inputs, a.Stdin)
+			inputs = append(inputs, s.Session.Stdin)
 			continue
 		}
 		f, err := os.Open(name)
@@ -142,12 +147,12 @@ func (s *settings) restore(ctx context.Context, a *cli.Session, path string, rep
 		defer f.Close()
 		inputs = append(inputs, f)
 	}
-	lock, err := service.LockDir(s.service.Data, slog.New(slog.NewTextHandler(a.Stderr, nil)))
+	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
 	if err != nil {
 		return gate.Restored{}, err
 	}
 	defer lock.Release()
-	to, err := s.stores.open(ctx, s.service.Data)
+	to, err := r.stores.open(ctx, s.Service.Data)
 	if err != nil {
 		return gate.Restored{}, err
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -25,23 +24,6 @@ const retryPause = 200 * time.Millisecond
 type operator struct {
 	*cli.Session
 	socket string
-}
-
-// operator returns the client of the gate that the settings name.
-func (s *settings) operator(a *cli.Session) (*operator, error) {
-	if err := s.read(a); err != nil {
-		return nil, err
-	}
-	if s.admin == "" && s.service.Data == "" {
-		return nil, cli.Usagef("expected --config, --data or --admin, as the gate was started with")
-	}
-	if err := process.CheckAdmin(s.admin, s.service.Data); err != nil {
-		return nil, err
-	}
-	if s.socket() == "" {
-		return nil, cli.Usagef("admin is off: expected a gate that has an operator's socket")
-	}
-	return &operator{a, s.socket()}, nil
 }
 
 // dial connects to the socket. While no gate listens, it tries again for as long as --retry says.

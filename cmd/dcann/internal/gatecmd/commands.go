@@ -19,13 +19,13 @@ import (
 
 // atGate completes a command that calls a running gate.
 func atGate(a *cli.Session, c *cobra.Command, run func(ctx context.Context, o *operator, args []string) error) *cobra.Command {
-	s := newSettings(c, "config", "data", "admin")
+	s := Kind.Share(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		o, err := s.operator(a)
+		socket, err := s.Socket()
 		if err != nil {
 			return err
 		}
-		return run(c.Context(), o, args)
+		return run(c.Context(), &operator{a, socket}, args)
 	}
 	return c
 }

@@ -35,6 +35,8 @@ type storeSettings struct {
 	store, bucket          string
 	bucketOptions          bucket.Options
 	upstream, upstreamAuth string
+
+	vault *upstream.Vault // set by loadUpstream
 }
 
 func (s *storeSettings) add(f *pflag.FlagSet) {
@@ -73,7 +75,7 @@ type stores struct {
 	upstream *upstream.Vault
 }
 
-// open opens the stores. The caller has locked data.
+// open opens the stores. The caller has locked data, and called loadUpstream.
 func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) {
 	open := new(stores)
 	err := s.openFiles(ctx, data, open)
@@ -101,18 +103,27 @@ func (s *storeSettings) openRows(ctx context.Context, data string) (storage.Rows
 	return rows, nil
 }
 
-func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores) (err error) {
+// loadUpstream reads the settings of --upstream, if there is one. It makes no request.
+func (s *storeSettings) loadUpstream() (err error) {
+	if s.upstream == "" {
+		return nil
+	}
+	var credential []byte
+	if s.upstreamAuth != "" {
+		if credential, err = cli.ReadText(s.upstreamAuth, maxCredential); err != nil {
+			return fmt.Errorf("--upstream-auth-file: %w", err)
+		}
+	}
+	if s.vault, err = upstream.New(s.upstream, upstream.Options{Authorization: string(credential)}); err != nil {
+		return cli.Usagef("--upstream: %v", err)
+	}
+	return nil
+}
+
+func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores) error {
 	switch {
 	case s.upstream != "":
-		var credential []byte
-		if s.upstreamAuth != "" {
-			if credential, err = cli.ReadText(s.upstreamAuth, maxCredential); err != nil {
-				return fmt.Errorf("--upstream-auth-file: %w", err)
-			}
-		}
-		if open.upstream, err = upstream.New(s.upstream, upstream.Options{Authorization: string(credential)}); err != nil {
-			return cli.Usagef("--upstream: %v", err)
-		}
+		open.upstream = s.vault
 	case s.bucket != "":
 		blobs, err := bucket.Open(ctx, s.bucket, s.bucketOptions)
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -41,3 +42,13 @@ func (noBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
 	return nil, storage.ErrNotFound
 }
 func (noBlobs) Delete(context.Context, string) error { return nil }
+
+// ShowBackup verifies a gate's backup, and says what it holds.
+func ShowBackup(ctx context.Context, a *cli.Session, backup io.Reader) error {
+	got, err := verify(ctx, backup)
+	if err != nil {
+		return err
+	}
+	return a.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files},
+		func(w io.Writer) { _ = cli.PrintLine(w, "a gate's %s, verified", describe(got)) })
+}

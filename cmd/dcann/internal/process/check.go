@@ -3,6 +3,7 @@ package process
 import (
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -42,22 +43,13 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 		return result
 	}
 	var check func() []error
-	best := -2
+	best := math.MinInt
 	for _, kind := range kinds {
 		// The file alone counts, and its settings must not reach the next file.
 		flags, own := kind.New(&cli.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output,
 			PassphraseFile: a.PassphraseFile, Env: map[string]string{cli.PassphraseVariable: a.Env[cli.PassphraseVariable]}})
 		_ = flags.Set("config", path) // any text is valid
-		fit := 0
-		for name := range values {
-			if flags.Lookup(name) != nil {
-				fit += 2
-			}
-		}
-		if kind.Needs != nil && !slices.ContainsFunc(kind.Needs, func(name string) bool { _, ok := values[name]; return ok }) {
-			fit--
-		}
-		if fit > best {
+		if fit := fitOf(kind, flags, values); fit > best {
 			best, result.Server, check = fit, kind.Name, own
 		}
 	}
@@ -67,6 +59,25 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 		}
 	}
 	return result
+}
+
+// fitOf rates how well a file fits a kind. What counts most is how many of the settings it has, and then Kind.Needs.
+// The last is whether it has a setting under the usual name, with the short variable: a file with "http" is rather a
+// node's than a resolver's.
+func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]setting) (fit int) {
+	for name := range values {
+		switch f := flags.Lookup(name); {
+		case f == nil:
+		case slices.Contains(cli.VariablesOf(f), cli.Variable(name)):
+			fit += 100
+		default:
+			fit += 99
+		}
+	}
+	if kind.Needs != nil && !slices.ContainsFunc(kind.Needs, func(name string) bool { _, ok := values[name]; return ok }) {
+		fit -= 50
+	}
+	return fit
 }
 
 func readFile(path string) (map[string]setting, error) {

@@ -1,3 +1,3 @@
-// Package process has what the commands that run a server share: settings from flags, environment and a file,
-// a log that never blocks, messages to the service manager, and systemd units.
+// Package process has what a node shares with the servers of package server: settings from flags, environment and
+// a file, a log that never blocks, the ready file, messages to the service manager, and systemd units.
 package process

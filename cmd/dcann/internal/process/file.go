@@ -16,7 +16,7 @@ import (
 )
 
 // Configure sets the flags that the command line did not set: first from the environment, then from the YAML
-// file of --config or DCANN_CONFIG. An unknown name in the file is an error. An unknown DCANN_ variable is
+// file of --config. An unknown name in the file is an error. An unknown DCANN_ variable is
 // only a warning, because other programs may use that prefix.
 func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 	var err error
@@ -56,10 +56,13 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		f, value, line := flags.Lookup(name), values[name].text, values[name].line
+		f, value, line := lookUp(flags, name), values[name].text, values[name].line
 		if f == nil || isNoSetting(name) {
 			return cli.Usagef("%s: there is no setting %q (line %d): the names are those of the command's flags%s",
 				path, name, line, input.DidYouMean(name, slices.DeleteFunc(cli.FlagNames(flags), isNoSetting)))
+		}
+		if other, both := values[f.Name]; both && f.Name != name {
+			return cli.Usagef("%s: %s (line %d) is another name of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
 		}
 		if f.Changed {
 			continue
@@ -124,15 +127,18 @@ func pathFrom(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// warnOfUnknown warns of DCANN_ variables that no command reads, and suggests a similar name.
+// warnOfUnknown warns of DCANN_ variables that no command reads, and suggests a similar name. A server that does not
+// read DCANN_CONFIG looks only at the variables with its own prefix.
 func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
 	known := []string{cli.PassphraseVariable}
-	flags.VisitAll(func(f *pflag.Flag) { known = append(known, cli.Variable(f.Name)) })
+	flags.VisitAll(func(f *pflag.Flag) { known = append(known, cli.VariablesOf(f)...) })
+	ofConfig := cli.VariablesOf(flags.Lookup("config"))
+	prefix := strings.TrimSuffix(ofConfig[len(ofConfig)-1], "CONFIG")
 	for _, name := range cli.SharedFlags() {
 		known = append(known, cli.Variable(name))
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Env)) {
-		if !strings.HasPrefix(name, cli.VariablePrefix) || slices.Contains(known, name) || slices.Contains(a.Variables, name) {
+		if !strings.HasPrefix(name, prefix) || slices.Contains(known, name) || slices.Contains(a.Variables, name) {
 			continue
 		}
 		var short []string // the prefix would make all names look alike

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// Flags are the flags that a node, a resolver and a gate have.
+// Flags are the flags that every server has.
 type Flags struct {
 	file                string // --config
 	proxies             []string
@@ -17,7 +17,7 @@ type Flags struct {
 
 // Add adds the flags to f.
 func (s *Flags) Add(f *pflag.FlagSet) {
-	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and DCANN_* win over it")
+	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and variables win over it")
 	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
 	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
@@ -40,3 +40,31 @@ func AddPassphrase(f *pflag.FlagSet) {
 	f.String("passphrase-file", "", cli.PassphraseUsage)
 	Mark(f, IsPath, "passphrase-file")
 }
+
+const aliasAnnotation = "dcann_alias_of"
+
+// Alias gives a setting a second name, for the command line and for files. The second name has no variable.
+func Alias(flags *pflag.FlagSet, alias, name string) {
+	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "another name of --"+name)
+	cli.SetVariables(f)
+	f.Annotations[aliasAnnotation] = []string{name}
+}
+
+// lookUp returns the flag that a name or an alias stands for, or nil.
+func lookUp(flags *pflag.FlagSet, name string) *pflag.Flag {
+	f := flags.Lookup(name)
+	if f != nil && f.Annotations[aliasAnnotation] != nil {
+		return flags.Lookup(f.Annotations[aliasAnnotation][0])
+	}
+	return f
+}
+
+type aliasValue struct{ of *pflag.Flag }
+
+func (v aliasValue) Set(text string) error {
+	v.of.Changed = true
+	return cli.Set(v.of, text)
+}
+
+func (aliasValue) String() string { return "" }
+func (aliasValue) Type() string   { return "string" }

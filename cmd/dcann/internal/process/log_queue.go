@@ -152,14 +152,7 @@ func QueueLog(a *cli.Session) *LogQueue {
 	return q
 }
 
-// Logger returns the logger of another server than a node, in the format of --output. As with a node, nothing
-// that is written to stderr waits for its reader from now on.
-func Logger(a *cli.Session) *slog.Logger {
-	log, _ := (&Flags{logLevel: "info", logFormat: a.Output}).Logger(QueueLog(a)) // both values are valid
-	return log
-}
-
-// Logger makes the logger of a node, with the level and format that the flags name. It writes to a queue.
+// Logger makes the logger of a server, with the level and format that the flags name. It writes to a queue.
 func (s *Flags) Logger(to *LogQueue) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(s.logLevel)); err != nil {

@@ -3,9 +3,12 @@ package process
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -26,15 +29,27 @@ func unannounced(path string) string {
 	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".new")
 }
 
-// TryAnnounce checks that the ready file can be written. It runs before the server is opened.
-func TryAnnounce(path string) error {
+// ClearReadyFile removes the ready file of an earlier run, and checks that a new one can be written.
+func ClearReadyFile(path string) error {
 	if path == "" {
 		return nil
 	}
-	if err := os.WriteFile(unannounced(path), nil, 0o644); err != nil {
-		return err
+	err := errors.Join(Unannounce(path), os.WriteFile(unannounced(path), nil, 0o644))
+	if err == nil {
+		err = os.Remove(unannounced(path))
 	}
-	return os.Remove(unannounced(path))
+	return ReadyFileError(err)
+}
+
+// ReadyFileError returns a usage error, unless the disk is full or err is nil.
+func ReadyFileError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, syscall.ENOSPC):
+		return cli.ConfigError(fmt.Errorf("--ready-file: %w", err))
+	}
+	return cli.Usagef("--ready-file: %w", err)
 }
 
 // Announce writes the ready file, completely or not at all, so that a waiting program never reads a part of

@@ -1,71 +1,137 @@
 package process
 
 import (
+	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"text/template"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// serviceUnit is the template of a unit for another server than a node.
-var serviceUnit = template.Must(template.New("unit").Parse(`# A DCANN {{.What}}. Before its first start:
-` + UnitSetup + `#   systemctl daemon-reload && systemctl enable --now NAME-OF-THIS-FILE
-[Unit]
-Description=DCANN, {{.What}}
-` + UnitOrder + `
-[Service]
-Type=exec
-User={{.User}}
-ExecStart={{.Command}}
-Restart=always
-RestartSec=10
-RestartPreventExitStatus={{.Usage}}
-` + UnitLimits))
+// Unit describes the systemd unit of a server.
+type Unit struct {
+	Needs
+	Name, Description string
+	Arguments         string // of the program, quoted for a unit
 
-// WriteServiceUnit writes a unit that runs this program with args, as the user dcann.
-func WriteServiceUnit(w io.Writer, what string, n Needs, args ...string) error {
+	// Watchdog is set for a server that reports to systemd: how long it may go without a sign of life.
+	Watchdog time.Duration
+	Grace    time.Duration // how long its requests may take to end at a stop
+	Waits    bool          // it reports its start only when other servers answer
+	Secrets  string        // a file with variables, or ""
+}
+
+// NewUnitCommand returns the command systemd-unit of a server. words are the command that runs the server, without
+// "dcann". describe reads the server's file, whose path is absolute. The environment does not count: a unit has none.
+func NewUnitCommand(a *cli.Session, server, words string, describe func(file string) (Unit, error)) *cobra.Command {
+	first, _, _ := strings.Cut(words, " ")
+	name, parent := "dcann-"+first, "dcann "+words
+	if server == "node" {
+		name, parent = "dcann", "dcann"
+	}
+	c := &cobra.Command{
+		Use:   "systemd-unit --config FILE",
+		Short: "print a systemd unit that keeps the " + server + " running",
+		Long: "Prints a unit that runs dcann " + words + ` with this file, and restarts it when it ends.
+The settings decide where it may write, and whether it may listen on a port below 1024. Print the
+unit again when they change.`,
+		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
+			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
+		Args: cli.Exactly(),
+	}
+	config := c.Flags().String("config", "", "file for dcann "+words+" --config")
+	user := c.Flags().String("user", "dcann", "user that the "+server+" runs as")
+	c.RunE = func(*cobra.Command, []string) error {
+		a.Env = nil
+		file, err := filepath.Abs(*config)
+		if err != nil {
+			return cli.Usage(err)
+		}
+		u, err := describe(file)
+		if err != nil {
+			return err
+		}
+		u.Name, u.User, u.Reads = name, *user, append([]string{file}, u.Reads...)
+		u.Arguments = CommandQuote(append(strings.Fields(words), "--config", file)...)
+		if u.Watchdog > 0 { // scripts match the form that each unit has had
+			u.Arguments = words + " --config " + CommandQuote(file)
+		}
+		return u.Write(a.Stdout)
+	}
+	cli.Required(c, "config")
+	return c
+}
+
+// Write writes a unit that runs this program.
+func (u Unit) Write(w io.Writer) error {
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	command := UnitQuote(program)
-	for _, arg := range args {
-		command += " " + CommandQuote(arg)
+	if u.Watchdog > 0 {
+		u.Reads = append([]string{program}, u.Reads...)
+	} else {
+		u.Reads = append(u.Reads, program)
 	}
-	n.User, n.Reads = "dcann", append(n.Reads, program)
-	return writeServiceUnit(w, what, command, n)
+	values := u.values()
+	maps.Copy(values, map[string]any{
+		"Unit": u, "Program": unitQuote(program), "Secrets": strings.ReplaceAll(u.Secrets, "%", "%%"),
+		"Temporary": unitQuote("TMPDIR=" + u.Data), // for backups, if /tmp is read-only
+		"Watchdog":  int(u.Watchdog / time.Second), "Stop": int(u.Grace/time.Second) + 30,
+	})
+	return unitFile.Execute(w, values)
 }
 
-func writeServiceUnit(w io.Writer, what, command string, n Needs) error {
-	values := n.Values()
-	values["What"], values["Command"] = what, command
-	return serviceUnit.Execute(w, values)
-}
-
-// UnitSetup has the instructions at the top of all units. time-sync.target waits for nothing unless a service that
-// waits for the clock is enabled (systemd.special(7)). The unit does not want one itself: it would keep the server
-// from starting on a machine that has another client for the time.
-const UnitSetup = `#   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
+// unitFile limits a server to what it needs: it can write only to its own directories and a private /tmp, and use only
+// IP and Unix sockets.
+//
+// time-sync.target waits for nothing unless a service that waits for the clock is enabled (systemd.special(7)). The
+// unit does not want one itself: that would keep the server from starting on a machine with another time client.
+var unitFile = template.Must(template.New("unit").Parse(`# {{.Unit.Name}}.service: {{.Unit.Description}}. Before its first start:
+#   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
 {{range .Setup}}#   {{.}}
 {{end}}#   ({{.User}} must be able to read {{.Reads}})
 #   systemctl enable systemd-time-wait-sync   # with chrony: chrony-wait. Without one, the start does not wait for the clock
-`
-
-// UnitOrder ends the section [Unit] of all units.
-const UnitOrder = `After=network-online.target time-sync.target
+#   systemctl daemon-reload && systemctl enable --now --no-block {{.Unit.Name}}
+[Unit]
+Description={{.Unit.Description}}
+After=network-online.target time-sync.target
 Wants=network-online.target
 # A file on a disk that is mounted late would look like a mistake in the configuration.
 RequiresMountsFor={{.Writes}}
 RequiresMountsFor={{.Reads}}
 # A server that is restarted for long, because its disk is full or its database is away, must come back by itself.
 StartLimitIntervalSec=0
-`
 
-// UnitLimits is how all units end.
-const UnitLimits = `# Go ends with status 2 after a panic or the watchdog's SIGABRT, which would forbid a restart.
+[Service]
+Type={{if .Watchdog}}notify{{else}}exec{{end}}
+{{if .Unit.Waits}}# The first nodes of a registry wait for each other.
+TimeoutStartSec=infinity
+{{end}}User={{.User}}
+{{if .Secrets}}# For secrets such as PGPASSWORD and AWS_SECRET_ACCESS_KEY. Only root needs to read it.
+EnvironmentFile=-{{.Secrets}}
+{{if eq .PrivateTmp "no"}}Environment={{.Temporary}}
+{{end}}{{end}}ExecStart={{.Program}} {{.Unit.Arguments}}
+# Loads renewed certificates.
+ExecReload=/bin/kill -HUP $MAINPID
+Restart=always
+RestartSec={{if .Watchdog}}1{{else}}10{{end}}
+# A mistake in the configuration does not go away by itself.
+RestartPreventExitStatus={{.Usage}}
+{{if .Watchdog}}# The server gives signs of life while its storage answers.
+WatchdogSec={{.Watchdog}}
+TimeoutStopSec={{.Stop}}
+{{end}}# Go ends with status 2 after a panic or the watchdog's SIGABRT, which would forbid a restart.
 # With this setting it ends by the signal. A core dump would hold the keys.
 Environment=GOTRACEBACK=crash
 LimitCORE=0
@@ -102,7 +168,7 @@ SystemCallErrorNumber=EPERM
 
 [Install]
 WantedBy=multi-user.target
-`
+`))
 
 // privileged reports whether a server listens on a port below 1024, for which it needs a capability.
 func privileged(addresses []string) bool {
@@ -116,11 +182,17 @@ func privileged(addresses []string) bool {
 	})
 }
 
-// UnitQuote quotes text as one word of a unit file, where % is special.
-func UnitQuote(text string) string {
+// unitQuote quotes text as one word of a unit file, where % is special.
+func unitQuote(text string) string {
 	return strings.ReplaceAll(strconv.Quote(text), "%", "%%")
 }
 
-// CommandQuote quotes text as one word of a command line in a unit file, where $ is special too. In the path
-// of the program it is not: use UnitQuote for that.
-func CommandQuote(text string) string { return strings.ReplaceAll(UnitQuote(text), "$", "$$") }
+// CommandQuote quotes the arguments of a command line in a unit file, where $ is special too. In the path of the
+// program it is not.
+func CommandQuote(arguments ...string) string {
+	var words []string
+	for _, argument := range arguments {
+		words = append(words, strings.ReplaceAll(unitQuote(argument), "$", "$$"))
+	}
+	return strings.Join(words, " ")
+}

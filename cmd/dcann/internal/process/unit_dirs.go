@@ -16,12 +16,12 @@ type Needs struct {
 	User      string
 	Data      string   // the directory that is the server's alone
 	Writes    []string // other directories that it writes to, and that others may use too
-	Reads     []string // the program, and the files that its command line and its configuration name
+	Reads     []string // the files that its command line and its configuration name
 	Addresses []string // that it listens on
 }
 
-// Values returns the values for UnitSetup, UnitOrder and UnitLimits.
-func (n Needs) Values() map[string]any {
+// values returns the values of unitFile that depend on the machine.
+func (n Needs) values() map[string]any {
 	values := map[string]any{"User": n.User, "Usage": cli.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
 	if privileged(n.Addresses) {
 		values["Capability"] = "CAP_NET_BIND_SERVICE"
@@ -31,9 +31,9 @@ func (n Needs) Values() map[string]any {
 		if dir = filepath.Clean(dir); slices.Contains(dirs, dir) {
 			continue
 		}
-		dirs, writes = append(dirs, dir), append(writes, UnitQuote(dir))
+		dirs, writes = append(dirs, dir), append(writes, unitQuote(dir))
 		if name, ok := belowRun(dir); ok && !isShared(dir) {
-			runtime = append(runtime, UnitQuote(name))
+			runtime = append(runtime, unitQuote(name))
 		} else {
 			setup = append(setup, n.setUp(dir))
 		}
@@ -45,7 +45,7 @@ func (n Needs) Values() map[string]any {
 	var reads []string
 	for _, path := range n.Reads {
 		if !slices.Contains(dirs, path) {
-			reads = append(reads, UnitQuote(path))
+			reads = append(reads, unitQuote(path))
 		}
 	}
 	values["Reads"] = strings.Join(reads, " ")

@@ -26,7 +26,7 @@ func TestAUnitGivesAwayNoDirectoryOfOthers(t *testing.T) {
 	} {
 		var unit strings.Builder
 		c.needs.User = "dcann"
-		if err := writeServiceUnit(&unit, "resolver", "dcann", c.needs); err != nil {
+		if err := (Unit{Needs: c.needs}).Write(&unit); err != nil {
 			t.Fatal(err)
 		}
 		matches := func(pattern string) bool { return regexp.MustCompile("(?m)" + pattern).MatchString(unit.String()) }

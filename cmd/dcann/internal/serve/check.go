@@ -1,13 +1,10 @@
 package serve
 
 import (
-	"fmt"
-
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/federation"
 )
 
 // Node describes the file of dcann serve, for dcann config check.
@@ -30,37 +27,4 @@ func Node() process.Kind {
 			return append(c.CheckFiles(), key, s.CheckLog(), process.CheckCertificate(c.TLSCert, c.TLSKey, a.Now()))
 		}
 	}}
-}
-
-// Resolver describes the file of dcann resolver, for dcann config check.
-func Resolver() process.Kind {
-	return process.Kind{Name: "resolver", Needs: []string{"zone", "trust"}, New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
-		s, flags := new(resolverSettings), pflag.NewFlagSet("", pflag.ContinueOnError)
-		s.add(flags, a)
-		return flags, func() []error { return s.check(a, s.read(a, flags)) }
-	}}
-}
-
-// Wallet describes the file of dcann wallet serve, for dcann config check.
-func Wallet() process.Kind {
-	return process.Kind{Name: "wallet", Needs: []string{"zone", "trust"}, New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
-		s := new(walletSettings)
-		flags := s.flags(a)
-		return flags, func() []error { return s.check(a, s.read(a, flags)) }
-	}}
-}
-
-// check returns what is wrong with settings that were read with this result.
-func (s *resolverSettings) check(a *cli.Session, read error) []error {
-	if read != nil {
-		return []error{read}
-	}
-	if err := s.service.Validate(); err != nil {
-		return []error{err}
-	}
-	errs := []error{s.CheckLog(), process.CheckCertificate(s.service.TLSCert, s.service.TLSKey, a.Now())}
-	if _, err := federation.NewFollower(s.server.Zone); err != nil && s.server.Zone.Root != nil {
-		errs = append(errs, fmt.Errorf("zone-root: %w", err))
-	}
-	return errs
 }

@@ -1,4 +1,3 @@
-// Package serve is dcann serve: it runs a node as a process. It reads the node's settings from flags, the
-// environment and a file (read.go, file.go), writes the log without ever waiting for its reader
-// (log_queue.go), and speaks with the service manager (notify.go, systemd_unit.go).
+// Package serve is dcann serve, which runs a node with a life cycle of its own (serve.go). It also has the roles of
+// dcann resolver and dcann wallet serve in the frame of package server.
 package serve

@@ -157,7 +157,7 @@ func configReference(docs []fieldDoc) ([]byte, error) {
 		write(list, d.text)
 	}
 	flags.VisitAll(func(f *pflag.Flag) {
-		if !covered[f.Name] {
+		if !covered[f.Name] && cli.VariablesOf(f) != nil { // an alias has none
 			write([]*pflag.Flag{f}, "")
 		}
 	})

@@ -68,6 +68,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	process.Mark(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
 		"node-ca", "ca", "ready-file")
 	process.Mark(f, process.IsSocket, "admin")
+	process.Alias(f, "listen", "http")
 }
 
 func NewCommand(a *cli.Session) *cobra.Command {
@@ -165,11 +166,8 @@ func (s *serveFlags) nodeConfig() (node.Config, error) {
 // run runs a node until ctx is done. When the node can answer, run writes the ready file and tells the
 // service manager.
 func run(ctx context.Context, a *cli.Session, config node.Config, readyFile string, log *slog.Logger) (err error) {
-	switch err := errors.Join(process.Unannounce(readyFile), process.TryAnnounce(readyFile)); {
-	case errors.Is(err, syscall.ENOSPC):
-		return cli.ConfigError(err)
-	case err != nil:
-		return cli.Usage(fmt.Errorf("--ready-file: %w", err))
+	if err := process.ClearReadyFile(readyFile); err != nil {
+		return err
 	}
 	manager, err := process.NewNotifier(a)
 	if err != nil {

@@ -1,72 +1,66 @@
 package serve
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
-	"net/http"
 	"net/url"
-	"os/signal"
-	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/webwallet"
 	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
 )
 
-// walletSettings are the flags of dcann wallet serve: those of its resolver, and its own.
-type walletSettings struct {
-	resolverSettings
-	name, readyFile string
-	offersRefresh   time.Duration
+// Wallet is the server of dcann wallet serve.
+var Wallet = server.Kind{Name: "wallet", Title: "DCANN, wallet for browsers", Words: "wallet serve", HTTP: "127.0.0.1:7440", Listen: true,
+	Grace: api.DefaultDeadline, Needs: []string{"zone", "trust"},
+	Short: func(setting string) bool { return setting != "shutdown-grace" },
+	New:   func() server.Role { return new(walletRole) }}
+
+// walletRole has the settings of the wallet's host: those of its resolver, and its own.
+type walletRole struct {
+	resolverRole
+	name          string
+	offersRefresh time.Duration
 }
 
-func (s *walletSettings) flags(a *cli.Session) *pflag.FlagSet {
-	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	s.add(f, a)
-	s.service.HTTP = "127.0.0.1:7440"
-	f.Lookup("listen").DefValue = s.service.HTTP
-	f.StringVar(&s.name, "host-name", webwallet.LocalName, "name in the wallet's URL; passkeys belong to it, so never change it")
-	f.StringVar(&s.readyFile, "ready-file", "", "file that has the wallet's URL, as JSON, while it listens")
-	f.DurationVar(&s.offersRefresh, "offers-refresh", offers.DefaultRefresh,
+func (r *walletRole) Add(s *server.Settings) {
+	r.resolverRole.Add(s)
+	s.Flags.StringVar(&r.name, "host-name", webwallet.LocalName, "name in the wallet's URL; passkeys belong to it, so never change it")
+	s.Flags.DurationVar(&r.offersRefresh, "offers-refresh", offers.DefaultRefresh,
 		"how often each company is asked for its offers: 1s to 24h; 0: never")
-	process.Mark(f, process.IsPath, "ready-file")
-	return f
 }
 
 // domainName matches the names that passkeys can belong to. An address is none.
 var domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$`)
 
-func (s *walletSettings) read(a *cli.Session, f *pflag.FlagSet) error {
-	if err := s.resolverSettings.read(a, f); err != nil {
+func (r *walletRole) Check(s *server.Settings) error {
+	if err := r.resolverRole.Check(s); err != nil {
 		return err
 	}
-	if d := s.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
+	if d := r.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
 		return cli.Usagef("offers-refresh is %s: expected 1s to 24h, or 0 for no offers", d)
 	}
-	if s.name = strings.ToLower(strings.TrimSpace(s.name)); !domainName.MatchString(s.name) {
-		return cli.Usagef("host-name is %q: expected a domain name such as wallet.example, without scheme or port", s.name)
+	if r.name = strings.ToLower(strings.TrimSpace(r.name)); !domainName.MatchString(r.name) {
+		return cli.Usagef("host-name is %q: expected a domain name such as wallet.example, without scheme or port", r.name)
 	}
 	return nil
 }
 
 // NewWalletCommand returns dcann wallet serve.
 func NewWalletCommand(a *cli.Session) *cobra.Command {
-	var s walletSettings
-	c := &cobra.Command{
+	return Wallet.Command(a, &cobra.Command{
 		Use:   "serve (--zone URL --zone-root FILE | --trust FILE) --data DIR",
 		Short: "serve the wallet for browsers",
 		Long: `Serves the wallet as a web page, until it is interrupted. In it a person gets a passport with a
@@ -77,87 +71,46 @@ It also collects the offers of accredited companies from their domains, for /v1/
 Whoever serves the page can use its holders' keys: run it yourself, or use a host that you
 trust. On your own machine, open http://dcann-wallet.localhost:7440/. For others, give
 --host-name and a certificate. Requests for any other name are refused; plain localhost works
-only if all countries are test countries.
-
-Settings come from flags, then from DCANN_* variables, then from the YAML file of --config.`,
+only if all countries are test countries.`,
 		Example: `  dcann wallet serve --zone https://zone.example --zone-root 1.root.json --data ./host
   dcann wallet serve --config wallet.yaml --host-name wallet.example --listen :443`,
-		Args: cli.Exactly(),
-	}
-	own := s.flags(a)
-	c.Flags().AddFlagSet(own)
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := s.read(a, own); err != nil {
-			return err
-		}
-		return s.serve(c.Context(), a)
-	}
-	c.AddCommand(newWalletUnitCommand(a))
-	return c
+	})
 }
 
-func (s *walletSettings) serve(ctx context.Context, a *cli.Session) error {
-	signal.Ignore(syscall.SIGHUP) // operators send it after a new certificate, which the server notices by itself
-	var host *webwallet.Host
-	guarded, err := a.Network().GuardedTransport()
+func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, error) {
+	guarded, err := env.Session.Network().GuardedTransport()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if s.offersRefresh > 0 {
-		s.beside = func(ctx context.Context, log *slog.Logger) { host.CollectOffers(ctx, guarded, s.offersRefresh, log) }
+	resolver, err := resolving.Open(r.config, env.Log)
+	if err != nil {
+		return nil, err
 	}
-	err = s.run(ctx, a, func(server *resolving.Server, listener string) (_ http.Handler, err error) {
-		if host, err = webwallet.New(s.name, server); err != nil {
-			return nil, err
+	host, err := webwallet.New(r.name, resolver)
+	if err != nil {
+		return nil, errors.Join(err, resolver.Close())
+	}
+	parts, address := partsOf(resolver), r.url(env.Listener.URL())
+	parts.Public, parts.Describe = host, func(ready *server.Readiness) { ready.Wallet = address }
+	parts.Run = server.Runs(func(ctx context.Context) {
+		var work sync.WaitGroup
+		defer work.Wait()
+		if r.offersRefresh > 0 {
+			work.Go(func() { host.CollectOffers(ctx, guarded, r.offersRefresh, env.Log) })
 		}
-		ready := map[string]string{"http": listener, "wallet": s.url(listener)}
-		if err := process.Announce(ready, s.readyFile); err != nil {
-			return nil, cli.Usagef("--ready-file: %w", err)
-		}
-		a.Say("the wallet is at %s", ready["wallet"])
-		return host, nil
+		resolver.Run(ctx)
 	})
-	if host == nil { // the ready file may be that of a server that runs
-		return err
-	}
-	return errors.Join(err, process.Unannounce(s.readyFile))
+	env.Session.Say("the wallet is at %s", address)
+	return parts, nil
 }
 
 // url returns the address for browsers. A public name without a certificate is behind a proxy, which has one.
-func (s *walletSettings) url(listener string) string {
+func (r *walletRole) url(listener string) string {
 	u, err := url.Parse(listener)
-	if err != nil || u.Port() == "443" || u.Scheme == "http" && !strings.HasSuffix(s.name, ".localhost") {
-		return "https://" + s.name + "/"
+	if err != nil || u.Port() == "443" || u.Scheme == "http" && !strings.HasSuffix(r.name, ".localhost") {
+		return "https://" + r.name + "/"
 	}
-	return u.Scheme + "://" + net.JoinHostPort(s.name, u.Port()) + "/"
-}
-
-func newWalletUnitCommand(a *cli.Session) *cobra.Command {
-	c := &cobra.Command{
-		Use:     "systemd-unit --config FILE",
-		Short:   "print a systemd unit that serves the wallet",
-		Long:    "Prints a unit that runs dcann wallet serve with this file, and lets it write only where the file says.",
-		Example: "  dcann wallet serve systemd-unit --config /etc/dcann/wallet.yaml > /etc/systemd/system/dcann-wallet.service",
-		Args:    cli.Exactly(),
-	}
-	file := c.Flags().String("config", "", "file for dcann wallet serve --config")
-	c.RunE = func(*cobra.Command, []string) error {
-		var s walletSettings
-		f := s.flags(a)
-		a.Env = nil // the unit has none
-		path, err := filepath.Abs(*file)
-		if err = cmp.Or(err, f.Set("config", path), s.read(a, f)); err != nil {
-			return err
-		}
-		needs := process.Needs{Data: s.service.Data, Reads: append([]string{path}, process.Reads(f)...),
-			Addresses: []string{s.service.HTTP}}
-		if s.readyFile != "" {
-			needs.Writes = []string{filepath.Dir(s.readyFile)}
-		}
-		return process.WriteServiceUnit(a.Stdout, "wallet for browsers", needs, "wallet", "serve", "--config", path)
-	}
-	cli.Required(c, "config")
-	return c
+	return u.Scheme + "://" + net.JoinHostPort(r.name, u.Port()) + "/"
 }
 
 // NewWalletFilesCommand returns dcann wallet files.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
@@ -22,10 +23,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// Auditor is the server of dcann audit.
+var Auditor = server.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420", Quiet: true, Needs: []string{"key", "url"},
+	Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(auditorRole) }}
+
 // NewAuditCommand returns dcann audit.
-func NewAuditCommand(s *cli.Session, read ReadTrust) *cobra.Command {
-	a := auditing{post: &post{Session: s}}
-	c := &cobra.Command{
+func NewAuditCommand(s *cli.Session) *cobra.Command {
+	return Auditor.Command(s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",
 		Short: "replay the log of a registry, and hold it to the rules",
 		Long: `Follows the log at URL from where it left off, until it is interrupted. The trust file (--trust)
@@ -47,40 +51,82 @@ then needs a key, audits every country, and goes on with the others when one has
 		Example: `  dcann audit --trust trust.txt --data ./a --once http://127.0.0.1:7400
   dcann audit --trust trust.txt --data ./a --key auditor.pem --name example.org/auditor https://registry.example`,
 		Args: cobra.ArbitraryArgs,
+	})
+}
+
+type auditorRole struct {
+	cosigning
+	urls string // of the nodes of one registry; empty under a root zone
+	once bool
+}
+
+func (r *auditorRole) Add(s *server.Settings) {
+	r.cosigning.Add(s)
+	s.Flags.StringVar(&r.urls, "url", "", "the argument `URL`, as a setting for --config")
+	s.Flags.BoolVar(&r.once, "once", false, "end when the published log is audited, or at the first error")
+}
+
+var errWhatToAudit = cli.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
+
+func (r *auditorRole) Check(s *server.Settings) error {
+	if len(s.Args) == 1 {
+		r.urls = s.Args[0]
 	}
-	a.addFlags(c.Flags(), "127.0.0.1:7420")
-	c.Flags().BoolVar(&a.once, "once", false, "end when the published log is audited, or at the first error")
-	var zone cli.ZoneFlags
-	zone.Add(c.Flags())
-	c.RunE = func(c *cobra.Command, args []string) error {
-		switch {
-		case (a.key == "") != (a.name == "") || a.key == "" && (c.Flags().Changed("http") || a.service.TLSCert != ""):
-			return cli.Usagef("to cosign, dcann audit needs both --key and --name")
-		case a.once && a.key != "":
-			return cli.Usagef("--once ends at once, and --key waits for the registry to ask: leave one of them out")
-		}
-		if len(args) != 1 {
-			config, err := zone.Config(s)
-			if len(args) > 1 || a.key == "" || errors.Is(err, cli.ErrNoZone) {
-				return cli.Usagef("dcann audit expects one URL, or else --zone, --zone-root and --key: see dcann audit --help")
-			} else if err != nil {
-				return err
-			}
-			return a.auditCountries(c.Context(), config)
-		}
-		trust, err := read.parse(proof.ParseTrust)
-		if err != nil {
-			return err
-		}
-		return a.run(c.Context(), trust, args[0])
+	address := s.Flags.Lookup("http")
+	listens := address.Changed || s.Service.HTTP != address.DefValue || s.Service.TLSCert != ""
+	switch {
+	case (r.key == "") != (r.name == "") || r.key == "" && listens:
+		return cli.Usagef("to cosign, dcann audit needs both --key and --name")
+	case r.once && r.key != "":
+		return cli.Usagef("--once ends at once, and --key waits for the registry to ask: leave one of them out")
+	case len(s.Args) > 1 || r.urls == "" && (r.key == "" || len(s.Args) == 1):
+		return errWhatToAudit
+	case r.key == "":
+		s.Service.HTTP = ""
 	}
-	cli.Required(c, "data")
-	return c
+	return nil
+}
+
+func (r *auditorRole) Load(s *server.Settings) (err error) {
+	if r.urls != "" {
+		r.trust, err = readTrust(s.Session, proof.ParseTrust)
+	} else if err = r.loadZone(s); errors.Is(err, cli.ErrNoZone) {
+		err = errWhatToAudit
+	}
+	if err != nil || r.key == "" {
+		return err
+	}
+	return r.loadKey(s.Session)
+}
+
+func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+	r.Env = env
+	if r.urls == "" {
+		return r.auditCountries(ctx)
+	}
+	transport, err := env.Session.Network().Transport()
+	if err != nil {
+		return nil, err
+	}
+	a := &auditing{cosigning: &r.cosigning, once: r.once}
+	nodes, err := a.nodes(r.urls, transport)
+	if err != nil {
+		return nil, err
+	}
+	a.auditor = auditor.New(auditor.Config{Data: env.Service.Data, Trust: r.trust, Nodes: nodes, Now: env.Session.Now})
+	parts := new(server.Parts)
+	if r.cosigner != nil {
+		if _, parts, err = r.open(witness.Config{Trust: r.trust, Approve: a.auditor.Audit}); err != nil {
+			return nil, err
+		}
+	}
+	parts.Run, parts.Close = a.run, a.auditor.Close
+	return parts, nil
 }
 
 // auditing is the audit of one registry.
 type auditing struct {
-	*post
+	*cosigning
 	country registry.Country // if the zone has named it
 	once    bool
 	auditor *auditor.Auditor
@@ -95,12 +141,12 @@ const (
 // nodes returns a client for each of the URLs, which have commas between them.
 func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
 	// A long log takes more requests than a node allows in a second.
-	o := client.Options{Transport: transport, Timeout: a.Timeout, Retry: 1500 * time.Millisecond}
+	o := client.Options{Transport: transport, Timeout: a.Session.Timeout, Retry: 1500 * time.Millisecond}
 	if a.key == "" { // a cosigner must not wait for a node that waits for its first cosignature
-		o.Retry = max(o.Retry, a.Retry)
+		o.Retry = max(o.Retry, a.Session.Retry)
 	}
 	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
-		o.Timeout = min(a.Timeout, 3*time.Second)
+		o.Timeout = min(a.Session.Timeout, 3*time.Second)
 	}
 	for url := range strings.SplitSeq(urls, ",") {
 		node, err := client.New(url, o)
@@ -112,35 +158,21 @@ func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*cli
 	return nodes, nil
 }
 
-func (a *auditing) run(parent context.Context, trust *proof.Trust, urls string) error {
-	transport, err := a.Network().Transport()
-	if err != nil {
-		return err
-	}
-	nodes, err := a.nodes(urls, transport)
-	if err != nil {
-		return err
-	}
-	a.auditor = auditor.New(auditor.Config{Data: a.service.Data, Trust: trust, Nodes: nodes, Now: a.Now})
-	service, w, err := a.open(witness.Config{Trust: trust, Approve: a.auditor.Audit})
-	if err != nil {
-		return err
-	}
-	ctx, end := context.WithCancelCause(parent)
+// run audits until ctx is done or trying again cannot help, and shows how far it has come.
+func (a *auditing) run(ctx context.Context) error {
+	reporting, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
-	if w != nil {
-		work.Go(func() { end(service.Serve(ctx, a.handler(service, w, nil))) })
-	}
-	work.Go(func() { end(a.follow(ctx)) })
-	a.reportRegularly(ctx)
+	work.Go(func() { a.reportRegularly(reporting) })
+	err := a.follow(ctx)
+	end()
 	work.Wait()
-	switch err = context.Cause(ctx); {
-	case parent.Err() != nil && a.once:
-		err = registry.Errorf(registry.Unavailable, "interrupted: %s", a.report())
-	case parent.Err() != nil || err == context.Canceled:
-		err = a.Show(a.auditor.Progress(), func(w io.Writer) { _ = cli.PrintLine(w, "%s", a.report()) })
+	switch {
+	case ctx.Err() != nil && a.once:
+		return registry.Errorf(registry.Unavailable, "interrupted: %s", a.report())
+	case ctx.Err() == nil && err != nil:
+		return err
 	}
-	return errors.Join(err, a.auditor.Close(), service.Close())
+	return a.Session.Show(a.auditor.Progress(), func(w io.Writer) { _ = cli.PrintLine(w, "%s", a.report()) })
 }
 
 // follow audits each published checkpoint. It returns when trying again cannot help.
@@ -161,7 +193,7 @@ func (a *auditing) follow(ctx context.Context) error {
 			trouble = new(err.Error())
 		}
 		if before := a.trouble.Swap(trouble); first || (before == nil) != (trouble == nil) {
-			a.Say("%s", a.report())
+			a.Session.Say("%s", a.report())
 		}
 		select {
 		case <-time.After(pollEvery):
@@ -175,7 +207,7 @@ func (a *auditing) reportRegularly(ctx context.Context) {
 	for tick := time.Tick(reportEvery); ctx.Err() == nil; {
 		select {
 		case <-tick:
-			a.Say("%s", a.report())
+			a.Session.Say("%s", a.report())
 		case <-ctx.Done():
 		}
 	}

@@ -10,30 +10,26 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/node/auditor"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // assignment returns the logs that are to be cosigned under the present zone, as a file for proof.ParseLogs.
 // key is the cosigner's own. What it starts runs in work, until ctx is done.
 type assignment func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error)
 
-// witnessCountries runs the witness of a country.
-func (p *post) witnessCountries(ctx context.Context, config federation.Config) error {
-	return p.underZone(ctx, config, witness.Config{},
-		func(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error) {
-			return zone.Zone().Witnessed(key), nil
-		})
+// witnessed is the assignment of a country's witness.
+func witnessed(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error) {
+	return zone.Zone().Witnessed(key), nil
 }
 
-// auditCountries runs an auditor of all countries that have not left.
-func (p *post) auditCountries(ctx context.Context, config federation.Config) error {
-	var all sync.Map                                                                        // *auditing by country
-	defer all.Range(func(_, a any) bool { _ = a.(*auditing).auditor.Close(); return true }) // all was synced
+// auditCountries opens an auditor of all countries that have not left.
+func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
+	var all sync.Map // *auditing by country
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
@@ -46,13 +42,13 @@ func (p *post) auditCountries(ctx context.Context, config federation.Config) err
 			if c.Status.Status == federation.Left {
 				continue
 			}
-			a := &auditing{post: p, country: c.Code}
+			a := &auditing{cosigning: p, country: c.Code}
 			trust, err := z.Signers(&c)
 			nodes, other := a.nodes(strings.Join(c.Endpoints, ","), zone.Transport())
 			if err = cmp.Or(err, other); err != nil {
 				return nil, err
 			}
-			a.auditor = auditor.New(auditor.Config{Data: p.service.Data, Trust: trust, Nodes: nodes, Now: p.Now})
+			a.auditor = auditor.New(auditor.Config{Data: p.Service.Data, Trust: trust, Nodes: nodes, Now: p.Session.Now})
 			if running, ok := all.LoadOrStore(c.Code, a); ok {
 				running.(*auditing).auditor.SetRegistry(trust, nodes)
 			} else {
@@ -63,67 +59,117 @@ func (p *post) auditCountries(ctx context.Context, config federation.Config) err
 		}
 		return logs, nil
 	}
-	return p.underZone(ctx, config, witness.Config{Approve: approve}, assign)
+	parts, err := p.underZone(ctx, witness.Config{Approve: approve}, assign)
+	if err == nil {
+		parts.Close = func() error {
+			all.Range(func(_, a any) bool { _ = a.(*auditing).auditor.Close(); return true }) // its files are synced
+			return nil
+		}
+	}
+	return parts, err
 }
 
-// underZone runs a witness whose logs come from the root zone. It ends if it cannot take them up.
-func (p *post) underZone(parent context.Context, config federation.Config, c witness.Config, assign assignment) error {
-	config.Dir = federation.Dir(filepath.Join(p.service.Data, "zone"))
-	zone, err := federation.NewFollower(config)
-	if err != nil {
-		return cli.Usagef("--zone-root: %w", err)
+var errNoZone = errors.New("this witness has no root zone yet: its log says why")
+
+// zoneWitness is a witness whose logs come from the root zone.
+type zoneWitness struct {
+	*cosigning
+	witness  *witness.Witness
+	follower *federation.Follower
+	assign   assignment
+	assigned atomic.Pointer[federation.Zone] // nil until the first zone is taken up
+	work     sync.WaitGroup                  // what assign has started
+}
+
+// underZone opens a witness whose logs come from the root zone. It ends if it cannot take them up.
+func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assignment) (parts *server.Parts, err error) {
+	z := &zoneWitness{cosigning: p, assign: assign}
+	p.zone.Dir = federation.Dir(filepath.Join(p.Service.Data, "zone"))
+	if z.follower, err = federation.NewFollower(p.zone); err != nil {
+		return nil, err
 	}
-	defer zone.Close()
-	c.Trust, c.Untrusted = new(proof.Trust), zone.Hurry
-	service, w, err := p.open(c)
-	if err != nil {
-		return err
+	c.Trust, c.Untrusted = new(proof.Trust), z.follower.Hurry
+	if z.witness, parts, err = p.open(c); err != nil {
+		z.follower.Close()
+		return nil, err
 	}
-	ctx, end := context.WithCancelCause(parent)
-	var work sync.WaitGroup
-	var assigned atomic.Pointer[federation.Zone]
-	failed := false
+	p.Metrics.MustRegister(zonewatch.Metrics(z.follower))
+	parts.Public, parts.Ready, parts.Run = z.onceAssigned(parts.Public), z.ready, z.start(ctx)
+	return parts, nil
+}
+
+// start takes up the stored zone before the first request comes. It returns the function that follows the zone.
+func (z *zoneWitness) start(parent context.Context) (run func(context.Context) error) {
+	ctx, end := context.WithCancel(parent)
+	var failure error
+	warned := false
 	update := func(err error) {
-		if err != nil && !failed {
-			p.log.Warn("the root zone cannot be refreshed", "error", err)
+		if err != nil && !warned {
+			z.Log.Warn("the root zone cannot be refreshed", "error", err)
 		}
-		z, before := zone.Zone(), assigned.Load()
-		if failed = err != nil; z == nil || before != nil && before.Version == z.Version {
-			return
+		warned = err != nil
+		if err := z.takeUp(ctx); err != nil {
+			failure = err
+			end()
 		}
-		logs, err := assign(ctx, &work, zone, w.Key())
-		if err = cmp.Or(err, p.cosign(w, logs)); err != nil {
-			end(err)
-			return
-		}
-		assigned.Store(z)
 	}
-	update(zone.Load())
-	work.Go(func() { zone.Run(ctx, federation.DefaultRefresh, update) })
-	handler := p.handler(service, w, zone)
-	end(service.Serve(ctx, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		// 404 would tell a log that nothing of it was cosigned.
-		if assigned.Load() == nil && r.URL.Path != wire.PathMetrics && r.URL.Path != wire.PathLive {
-			http.Error(out, "not ready: "+errNoZone.Error(), http.StatusServiceUnavailable)
+	update(z.follower.Load())
+	return func(context.Context) error {
+		defer z.follower.Close()
+		z.follower.Run(ctx, federation.DefaultRefresh, update)
+		end()
+		z.work.Wait()
+		return failure
+	}
+}
+
+// takeUp makes the witness cosign the logs of the present zone, if that is new.
+func (z *zoneWitness) takeUp(ctx context.Context) error {
+	zone, before := z.follower.Zone(), z.assigned.Load()
+	if zone == nil || before != nil && before.Version == zone.Version {
+		return nil
+	}
+	logs, err := z.assign(ctx, &z.work, z.follower, z.witness.Key())
+	if err == nil {
+		err = z.cosign(z.witness, logs)
+	}
+	if err == nil {
+		z.assigned.Store(zone)
+	}
+	return err
+}
+
+// onceAssigned answers 503 until there is a zone. 404 would tell a log that nothing of it was cosigned.
+func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if z.assigned.Load() == nil {
+			server.Text(w, http.StatusServiceUnavailable, "not ready: "+errNoZone.Error())
 			return
 		}
-		handler.ServeHTTP(out, r)
-	})))
-	if work.Wait(); parent.Err() == nil {
-		err = cli.ConfigError(context.Cause(ctx))
+		next.ServeHTTP(w, r)
+	})
+}
+
+func (z *zoneWitness) ready() (warnings []string, notReady error) {
+	if z.assigned.Load() == nil {
+		return nil, errNoZone
 	}
-	return errors.Join(err, service.Close())
+	warnings, notReady = z.cosigning.ready()
+	if warning := zonewatch.Warning(z.follower); warning != "" {
+		warnings = append(warnings, warning)
+	}
+	return warnings, notReady
 }
 
 // cosign has a witness cosign these logs from now on.
-func (p *post) cosign(w *witness.Witness, logs []byte) (err error) {
+func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
 	trust := new(proof.Trust)
 	if logs == nil {
-		p.log.Warn("the root zone has no log that this key is to cosign")
+		p.Log.Warn("the root zone has no log that this key is to cosign")
 	} else if trust, err = proof.ParseLogs(logs); err != nil {
 		return err
 	} else {
-		p.log.Info("cosigning for the root zone", "logs", len(trust.Logs()))
+		p.Log.Info("cosigning for the root zone", "logs", len(trust.Logs()))
 	}
 	if err = w.SetTrust(trust); err == nil {
 		p.readiness.setLogs(trust)

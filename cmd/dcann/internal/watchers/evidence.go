@@ -15,7 +15,7 @@ import (
 )
 
 // NewEvidenceCommand returns dcann evidence.
-func NewEvidenceCommand(s *cli.Session, read ReadTrust) *cobra.Command {
+func NewEvidenceCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "evidence FILE",
 		Short: "check offline that a log has lied",
@@ -30,7 +30,7 @@ The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
 		Example: `  dcann evidence --trust trust.txt fork.evidence`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			trust, err := read.parse(proof.ParseLogs)
+			trust, err := readTrust(s, proof.ParseLogs)
 			if err != nil {
 				return err
 			}

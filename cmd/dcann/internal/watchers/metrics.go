@@ -2,45 +2,13 @@ package watchers
 
 import (
 	"errors"
-	"net/http"
-	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/federation"
-	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/plumbing/zonewatch"
-	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 )
-
-// handler returns the routes of a witness, with its health and its metrics. zone can be nil.
-func (p *post) handler(s *service.Service, w *witness.Witness, zone *federation.Follower) http.Handler {
-	ready := func() (string, error) {
-		if zone != nil && zone.Zone() == nil {
-			return "", errNoZone
-		}
-		warnings, err := p.ready()
-		if zone != nil && zonewatch.Warning(zone) != "" {
-			warnings = append(warnings, zonewatch.Warning(zone))
-		}
-		return strings.Join(warnings, ", but "), err
-	}
-	metrics := prometheus.NewRegistry()
-	process.Monitor(metrics, p.Session, s, ready)
-	metrics.MustRegister(&p.readiness)
-	if zone != nil {
-		metrics.MustRegister(zonewatch.Metrics(zone))
-	}
-	mux := http.NewServeMux()
-	mux.Handle("/", w.Handler(metrics))
-	process.Probes(mux, ready)
-	return mux
-}
-
-var errNoZone = errors.New("this witness has no root zone yet: its log says why")
 
 // The label country is empty for an auditor of one registry.
 var (
@@ -84,7 +52,7 @@ func (r *readiness) Collect(ch chan<- prometheus.Metric) {
 	for country, a := range r.lastAudits() {
 		ch <- prometheus.MustNewConstMetric(auditedMetric, prometheus.GaugeValue, float64(a.leaves), string(country))
 		for _, cause := range []string{unreachable, brokenRules, laterRelease, ownFiles} {
-			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, process.OneIf(a.cause == cause), string(country), cause)
+			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, server.OneIf(a.cause == cause), string(country), cause)
 		}
 	}
 }

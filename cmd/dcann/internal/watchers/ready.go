@@ -58,17 +58,17 @@ func (r *readiness) lastAudits() map[registry.Country]lastAudit {
 	return maps.Clone(r.audits)
 }
 
-func (p *post) ready() (warnings []string, _ error) {
+func (p *cosigning) ready() (warnings []string, _ error) {
 	r := &p.readiness
 	r.mu.Lock()
 	logs, audits := r.logs, maps.Clone(r.audits)
 	r.mu.Unlock()
-	dirs := []witness.Dir{witness.Dir(p.service.Data)}
+	dirs := []witness.Dir{witness.Dir(p.Service.Data)}
 	if len(logs) == 0 {
 		warnings = append(warnings, "the root zone has no log that this key is to cosign")
 	}
 	for _, log := range logs {
-		dir := witness.Dir(filepath.Join(p.service.Data, wire.OriginHash(log.Origin)))
+		dir := witness.Dir(filepath.Join(p.Service.Data, wire.OriginHash(log.Origin)))
 		if _, forked := dir.Evidence(audit.Fork); forked {
 			warnings = append(warnings, "the log "+log.Origin+" has forked, and the evidence is kept")
 		}
@@ -97,7 +97,7 @@ func (p *post) ready() (warnings []string, _ error) {
 }
 
 // probe writes a file into each directory, unless it has just done so. It logs the first failure of a series.
-func (p *post) probe(dirs []witness.Dir) error {
+func (p *cosigning) probe(dirs []witness.Dir) error {
 	r := &p.readiness
 	r.probing.Lock()
 	defer r.probing.Unlock()
@@ -113,7 +113,7 @@ func (p *post) probe(dirs []witness.Dir) error {
 		}
 	}
 	if err != nil && r.disk == nil {
-		p.log.Error("the data directory cannot be written", "error", err)
+		p.Log.Error("the data directory cannot be written", "error", err)
 	}
 	r.probed, r.disk = time.Now(), err
 	return err

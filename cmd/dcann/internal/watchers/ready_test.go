@@ -2,41 +2,32 @@ package watchers
 
 import (
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 func TestAnAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	for _, c := range []struct {
 		failure error
-		status  int
+		ready   bool
 		says    string
 	}{
-		{registry.Unavailable, http.StatusOK, "does not serve its log now"},
-		{registry.Unverifiable, http.StatusOK, "fails the audit"},
-		{audit.ErrUnknownType, http.StatusOK, "upgrade the auditor"},
-		{os.ErrPermission, http.StatusServiceUnavailable, "cannot use its files"},
+		{registry.Unavailable, true, "does not serve its log now"},
+		{registry.Unverifiable, true, "fails the audit"},
+		{audit.ErrUnknownType, true, "upgrade the auditor"},
+		{os.ErrPermission, false, "cannot use its files"},
 	} {
-		p := &post{service: service.Config{Data: t.TempDir()}}
+		p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
 		p.readiness.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
-		answer := httptest.NewRecorder()
-		mux := http.NewServeMux()
-		process.Probes(mux, func() (string, error) {
-			warnings, err := p.ready()
-			return strings.Join(warnings, "; "), err
-		})
-		mux.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, wire.PathReady, nil))
-		if answer.Code != c.status || !strings.Contains(answer.Body.String(), c.says) {
-			t.Errorf("%v: %d %s: expected %d and %q", c.failure, answer.Code, answer.Body, c.status, c.says)
+		warnings, err := p.ready()
+		if said := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(said, c.says) {
+			t.Errorf("%v: %s: expected ready to be %t, and %q", c.failure, said, c.ready, c.says)
 		}
 	}
 }

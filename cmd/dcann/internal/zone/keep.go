@@ -12,29 +12,32 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
-	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// keeper is one run of dcann zone keep.
-type keeper struct {
-	*cli.Session
-	service    service.Config
-	dir, key   string
-	once, unit bool
+// Keeper is the server of dcann zone keep.
+var Keeper = server.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", Words: "zone keep", Quiet: true,
+	Needs: []string{"dir"}, Short: server.OnlyShared, LogAsOutput: true, New: func() server.Role { return new(keeper) }}
 
-	memory  *federation.Follower
+// keeper is the role of dcann zone keep.
+type keeper struct {
+	dir, keyName string
+	once         bool
+
+	key  cli.Signer // set by Load
+	root []byte     // the same
+
+	now     func() time.Time
+	memory  *federation.Follower  // its own copy of the zone
 	failure atomic.Pointer[error] // of the last signing
 }
 
@@ -43,9 +46,11 @@ const (
 	lookEvery = 5 * time.Second // for what was published, and after a failure
 )
 
+// followedDir is the keeper's copy of the zone, below its data.
+const followedDir = "followed"
+
 func newKeepCommand(s *cli.Session) *cobra.Command {
-	k := keeper{Session: s}
-	c := &cobra.Command{
+	c := Keeper.Command(s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
 		Short: "keep the zone from expiring",
 		Long: `Signs snapshot and timestamp at its start and every hour, until it is interrupted. The online
@@ -56,80 +61,119 @@ It keeps a copy of the zone under --data, best on another disk. If --dir is put 
 older backup, it signs nothing, and says so. With --http it serves the zone at /zone/, and
 /metrics and /readyz, which warn when half of a file's validity is over.`,
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
-  dcann zone keep … --systemd-unit > /etc/systemd/system/dcann-zone.service`,
-		Args: cli.Exactly(),
+  dcann zone keep --config /etc/dcann/keeper.yaml`,
+	})
+	unit, run := c.Flags().Bool("systemd-unit", false, "print a unit that runs this command as the user dcann, and end"), c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if *unit {
+			return printUnit(s, c)
+		}
+		return run(c, args)
 	}
-	f := c.Flags()
-	f.StringVar(&k.dir, "dir", "", "the zone's directory")
-	f.StringVar(&k.service.Data, "data", "", "another directory, for the keeper's own copy; one process at a time")
-	f.StringVar(&k.key, "key", "", "the online key")
-	f.StringVar(&k.service.HTTP, "http", "", "address to serve at, host:port (default: none)")
-	f.BoolVar(&k.once, "once", false, "sign once, and end")
-	f.BoolVar(&k.unit, "systemd-unit", false, "print a unit that runs this command as the user dcann, and end")
-	c.RunE = func(c *cobra.Command, _ []string) error { return cli.ConfigError(k.run(c.Context())) }
-	cli.Required(c, "dir", "data", "key")
 	return c
 }
 
-func (k *keeper) run(ctx context.Context) error {
-	key, err := k.Keyring().Key(k.key)
-	for _, path := range []*string{&k.dir, &k.service.Data, &key.File} {
+// printUnit prints a unit that has the keeper's flags on its command line.
+func printUnit(s *cli.Session, c *cobra.Command) (err error) {
+	value := func(name string) string { return c.Flag(name).Value.String() }
+	for _, name := range []string{"config", "tls-cert", "tls-key", "ready-file", "log-format", "log-level", "shutdown-grace", "trusted-proxies"} {
+		if c.Flag(name).Changed {
+			return cli.Usagef("--systemd-unit would leave out --%s: put the settings in a file, for dcann zone keep systemd-unit --config", name)
+		}
+	}
+	dir, data, address := value("dir"), value("data"), value("http")
+	if dir == "" || data == "" || value("key") == "" {
+		return cli.Usagef("--systemd-unit needs --dir, --data and --key: see dcann zone keep --help")
+	}
+	s.PassphraseFile = value("passphrase-file")
+	key, err := s.Keyring().Key(value("key"))
+	for _, path := range []*string{&dir, &data, &key.File} {
 		if err == nil {
 			*path, err = filepath.Abs(*path)
 		}
 	}
-	switch {
-	case err != nil:
-		return err
-	case k.unit:
-		needs := process.Needs{Data: k.service.Data, Writes: []string{k.dir}, Reads: []string{key.File},
-			Addresses: []string{k.service.HTTP}}
-		return process.WriteServiceUnit(k.Stdout, "keeper of the root zone", needs,
-			"zone", "keep", "--dir", k.dir, "--data", k.service.Data, "--key", key.File, "--http="+k.service.HTTP)
-	}
-	if err := k.remember(ctx); err != nil {
-		return err
-	}
-	log := process.Logger(k.Session)
-	service, err := service.Open(k.service, log)
 	if err != nil {
 		return err
 	}
-	defer service.Close()
-	if err := k.sign(ctx, key, log); k.once || errors.Is(err, registry.Forbidden) {
+	return process.Unit{Name: "dcann-zone", Description: Keeper.Title,
+		Arguments: process.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
+		Needs:     process.Needs{User: "dcann", Data: data, Writes: []string{dir}, Reads: []string{key.File}, Addresses: []string{address}},
+	}.Write(s.Stdout)
+}
+
+func (k *keeper) Add(s *server.Settings) {
+	f := s.Flags
+	process.AddPassphrase(f)
+	f.StringVar(&k.dir, "dir", "", "the zone's directory")
+	f.StringVar(&k.keyName, "key", "", "the online key")
+	f.BoolVar(&k.once, "once", false, "sign once, and end")
+	process.Mark(f, process.IsPath, "dir", "key")
+}
+
+func (k *keeper) Check(s *server.Settings) (err error) {
+	if err := s.Require("dir", "key"); err != nil {
 		return err
 	}
-	served := make(chan error, 1)
-	if k.service.HTTP == "" {
-		defer context.AfterFunc(ctx, func() { served <- nil })()
-	} else {
-		log.Info("ready", "zone", service.URL()+wire.PathZone)
-		go func() { served <- service.Serve(ctx, k.handler(service)) }()
+	for _, path := range []*string{&k.dir, &s.Service.Data} {
+		if *path, err = filepath.Abs(*path); err != nil {
+			return err
+		}
 	}
+	if strings.HasPrefix(filepath.Join(s.Service.Data, followedDir)+"/", k.dir+"/") {
+		return cli.Usagef("--data %s is in --dir: expected a directory that is not restored together with it", s.Service.Data)
+	}
+	if k.once {
+		s.Service.HTTP = ""
+	}
+	return nil
+}
+
+func (k *keeper) Writes(*server.Settings) []string { return []string{k.dir} }
+
+func (k *keeper) Load(s *server.Settings) (err error) {
+	if k.key, err = s.Session.Keyring().Key(k.keyName); err != nil {
+		return err
+	}
+	if k.root, err = federation.Read(context.Background(), federation.Dir(k.dir), federation.RoleFile("root", 1)); err != nil {
+		return cli.Usagef("--dir: %v: expected what dcann zone publish has written", err)
+	}
+	return nil
+}
+
+// Open signs for the first time. A key that is not the online key ends the keeper. Other failures are tried again.
+func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err error) {
+	k.now = env.Session.Now
+	copied := federation.Dir(filepath.Join(env.Service.Data, followedDir))
+	if k.memory, err = federation.NewFollower(federation.Config{Root: k.root, Dir: copied, Now: k.now}); err != nil {
+		return nil, err
+	}
+	switch err := k.sign(ctx, env.Log); {
+	case k.once:
+		return &server.Parts{Run: func(context.Context) error { return err }}, nil
+	case errors.Is(err, registry.Forbidden):
+		return nil, err
+	}
+	env.Metrics.MustRegister(zonewatch.Metrics(k.memory))
+	return &server.Parts{Public: k.handler(), Ready: k.ready, Run: func(ctx context.Context) error { return k.run(ctx, env.Log) },
+		Describe: func(ready *server.Readiness) {
+			if ready.HTTP != "" {
+				ready.Zone = ready.HTTP + wire.PathZone
+			}
+		}}, nil
+}
+
+// run signs whenever it is time, until ctx is done.
+func (k *keeper) run(ctx context.Context, log *slog.Logger) error {
 	for look := time.Tick(lookEvery); ; {
 		select {
-		case err := <-served:
-			return err
+		case <-ctx.Done():
+			return nil
 		case <-look:
 			if k.due(ctx) {
-				_ = k.sign(ctx, key, log) // it is logged, and tried again
+				_ = k.sign(ctx, log) // it is logged, and tried again
 			}
 		}
 	}
-}
-
-// remember opens the keeper's own copy of the zone.
-func (k *keeper) remember(ctx context.Context) error {
-	copied := filepath.Join(k.service.Data, "followed")
-	if strings.HasPrefix(copied+"/", k.dir+"/") {
-		return cli.Usagef("--data %s is in --dir: expected a directory that is not put back together with it", k.service.Data)
-	}
-	root, err := federation.Read(ctx, federation.Dir(k.dir), federation.RoleFile("root", 1))
-	if err != nil {
-		return cli.Usagef("--dir: %v: expected what dcann zone publish has written", err)
-	}
-	k.memory, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(copied), Now: k.Now})
-	return err
 }
 
 // due takes up what was published, and reports whether it is time to sign.
@@ -137,15 +181,15 @@ func (k *keeper) due(ctx context.Context) bool {
 	if k.memory.RefreshFrom(ctx, federation.Dir(k.dir)) != nil || *k.failure.Load() != nil {
 		return true
 	}
-	return k.memory.Zone().Timestamp().Expires.Sub(k.Now()) <= federation.TimestampValidity-keepEvery
+	return k.memory.Zone().Timestamp().Expires.Sub(k.now()) <= federation.TimestampValidity-keepEvery
 }
 
-func (k *keeper) sign(ctx context.Context, key jws.Signer, log *slog.Logger) error {
-	err := board.Keep(ctx, federation.Dir(k.dir), k.memory, key, k.Now())
+func (k *keeper) sign(ctx context.Context, log *slog.Logger) error {
+	err := board.Keep(ctx, federation.Dir(k.dir), k.memory, k.key, k.now())
 	switch before := k.failure.Swap(&err); {
 	case err == nil:
 		log.Info("signed", "valid_until", k.memory.Zone().Timestamp().Expires)
-		for _, warning := range k.memory.Zone().Warnings(k.Now()) {
+		for _, warning := range k.memory.Zone().Warnings(k.now()) {
 			log.Warn("root zone", "what", warning)
 		}
 	case !k.once && (before == nil || *before == nil):
@@ -154,20 +198,15 @@ func (k *keeper) sign(ctx context.Context, key jws.Signer, log *slog.Logger) err
 	return err
 }
 
-// ready returns what /readyz says: a warning or "", and why the keeper is not ready.
-func (k *keeper) ready() (string, error) {
+func (k *keeper) ready() (warnings []string, notReady error) {
 	if *k.failure.Load() != nil {
-		return "", errors.New("the zone cannot be signed: the keeper's log says why")
+		return nil, errors.New("the zone cannot be signed: the keeper's log says why")
 	}
-	return strings.Join(k.memory.Zone().Warnings(k.Now()), ", but "), nil
+	return k.memory.Zone().Warnings(k.now()), nil
 }
 
-func (k *keeper) handler(s *service.Service) http.Handler {
-	mux, metrics := http.NewServeMux(), prometheus.NewRegistry()
-	metrics.MustRegister(zonewatch.Metrics(k.memory))
-	process.Monitor(metrics, k.Session, s, k.ready)
-	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
-	process.Probes(mux, k.ready)
+func (k *keeper) handler() http.Handler {
+	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+wire.PathZone+"{file}", func(w http.ResponseWriter, r *http.Request) {
 		switch f, err := federation.Dir(k.dir).Open(r.Context(), r.PathValue("file")); {
 		case errors.Is(err, fs.ErrNotExist):

@@ -1,4 +1,4 @@
-package orgserver
+package server
 
 import "github.com/dcann/dcann/resolver"
 

@@ -1,4 +1,4 @@
-package orgserver
+package server
 
 import (
 	"context"
@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
 )
@@ -26,25 +25,31 @@ type Operator struct {
 
 // Operating completes a command that calls a running server.
 func (k Kind) Operating(a *cli.Session, c *cobra.Command, run func(context.Context, *Operator, []string) error) *cobra.Command {
-	s := k.newSettings()
-	for _, name := range []string{"config", "data", "admin"} {
-		c.Flags().AddFlag(s.flags.Lookup(name))
-	}
+	s := k.Share(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := process.Configure(a, s.flags); err != nil {
+		socket, err := s.Socket()
+		if err != nil {
 			return err
 		}
-		switch err := process.CheckAdmin(s.admin, s.service.Data); {
-		case s.admin == "" && s.service.Data == "":
-			return cli.Usagef("expected --config, --data or --admin, as the %s was started with", k.Name)
-		case err != nil:
-			return err
-		case s.socket() == "":
-			return cli.Usagef("admin is off: expected a server that has an operator's socket")
-		}
-		return run(c.Context(), &Operator{a.Retry, k.Name, s.socket()}, args)
+		return run(c.Context(), &Operator{a.Retry, k.Name, socket}, args)
 	}
 	return c
+}
+
+// Socket completes the settings, and returns the path of the running server's socket. The error is a usage error.
+func (s *Settings) Socket() (string, error) {
+	if err := s.Configure(); err != nil {
+		return "", err
+	}
+	switch err := s.checkSocket(); {
+	case s.org.admin == "" && s.Service.Data == "":
+		return "", cli.Usagef("expected --config, --data or --admin, as the %s was started with", s.kind.Name)
+	case err != nil:
+		return "", err
+	case s.socket() == "":
+		return "", cli.Usagef("admin is off: expected a server that has an operator's socket")
+	}
+	return s.socket(), nil
 }
 
 // Call posts to a path, which may have a query, and decodes the answer into out. It repeats a call that ends as
@@ -96,9 +101,9 @@ func Answer[T any](do func(*http.Request) (T, error)) http.HandlerFunc {
 		service.NoteFailure(r, err)
 		switch {
 		case errors.Is(err, registry.Unavailable):
-			text(w, http.StatusServiceUnavailable, err.Error())
+			Text(w, http.StatusServiceUnavailable, err.Error())
 		case err != nil:
-			text(w, http.StatusConflict, err.Error())
+			Text(w, http.StatusConflict, err.Error())
 		default:
 			_ = json.MarshalWrite(w, result) // an error means that the operator has gone
 		}

@@ -1,4 +1,4 @@
-package process
+package server
 
 import (
 	"cmp"
@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/registry"
@@ -29,8 +31,10 @@ const (
 	zoneDir     = "zone"
 )
 
-// RegistrySettings say which registries the server of an organisation believes.
-type RegistrySettings struct {
+const caUsage = "PEM `file` with the authorities that sign the certificates of the servers that it asks (default: the system's)"
+
+// registrySettings say which registries the server of an organisation believes.
+type registrySettings struct {
 	trust, ca            string
 	proxyAll             bool
 	nodes                []string
@@ -38,31 +42,22 @@ type RegistrySettings struct {
 	zoneRefresh, refresh time.Duration
 }
 
-// Add adds the flags to f.
-func (s *RegistrySettings) Add(f *pflag.FlagSet) {
+func (s *registrySettings) add(f *pflag.FlagSet) {
 	f.StringVar(&s.trust, "trust", "",
 		"trust file with the logs to believe; with --zone, its witnesses are demanded instead of the zone's")
 	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
-	f.StringVar(&s.ca, "ca", "", "PEM file with the authorities that sign the certificates of all that it asks (default: the system's)")
+	f.StringVar(&s.ca, "ca", "", caUsage)
 	f.BoolVar(&s.proxyAll, "proxy-all", false, cli.ProxyAllUsage)
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
 	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a proved record is used without asking again: 1s to 5m")
-	Mark(f, IsPath, "trust", "ca", "zone-root")
+	process.Mark(f, process.IsPath, "trust", "ca", "zone-root")
 }
 
-// Check checks the settings, and opens no file. The error is a usage error.
-func (s *RegistrySettings) Check() error {
+// check checks the settings, and opens no file. The error is a usage error.
+func (s *registrySettings) check() error {
 	return cmp.Or(Between("zone-refresh", s.zoneRefresh, time.Second, time.Hour),
 		Between("refresh", s.refresh, time.Second, proof.MaxAge))
-}
-
-// Between returns a usage error if the setting with this name is out of its range.
-func Between(name string, d, least, most time.Duration) error {
-	if d < least || d > most {
-		return cli.Usagef("%s is %s: expected %s to %s", name, d, least, most)
-	}
-	return nil
 }
 
 // Registries has the settings of a server's resolver, and the root zone that it follows.
@@ -73,12 +68,16 @@ type Registries struct {
 	signers *proof.Trust         // of the trust file
 	zone    *federation.Follower // nil with a trust file alone
 	refresh time.Duration        // of the zone
+
+	cache   resolver.Dir
+	damaged atomic.Pointer[error] // the result of the last checkCache
 }
 
-// Open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
-func (s *RegistrySettings) Open(a *cli.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
+// open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
+func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
 	a.CA, a.ProxyAll = cmp.Or(s.ca, a.CA), s.proxyAll || a.ProxyAll
-	r := &Registries{refresh: s.zoneRefresh}
+	r := &Registries{refresh: s.zoneRefresh, cache: resolver.Dir(filepath.Join(data, resolverDir))}
+	r.damaged.Store(new(error))
 	trust, err := s.openTrust(a, data, r)
 	if err != nil {
 		return nil, err
@@ -99,7 +98,7 @@ func (s *RegistrySettings) Open(a *cli.Session, data string, metrics prometheus.
 		metrics.MustRegister(zonewatch.Metrics(r.zone))
 	}
 	r.Trust, r.Options = trust, resolver.Options{
-		Cache: resolver.Dir(filepath.Join(data, resolverDir)), Refresh: s.refresh, Transport: transport,
+		Cache: r.cache, Refresh: s.refresh, Transport: transport,
 		OnFetch: func(c registry.Country, e *resolver.Error) { fetches.WithLabelValues(string(c), resultOf(e)).Inc() },
 	}
 	return r, nil
@@ -116,7 +115,7 @@ func resultOf(e *resolver.Error) string {
 }
 
 // openTrust returns whom to believe. With a root zone, it sets r.zone.
-func (s *RegistrySettings) openTrust(a *cli.Session, data string, r *Registries) (resolver.Trust, error) {
+func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries) (resolver.Trust, error) {
 	var text []byte
 	signers := new(proof.Trust)
 	if s.trust != "" {
@@ -153,23 +152,29 @@ func (s *RegistrySettings) openTrust(a *cli.Session, data string, r *Registries)
 	return resolver.Demanding(r.zone, signers), r.zone.Load()
 }
 
-// Follow refreshes the root zone, if there is one, until ctx is done.
-func (r *Registries) Follow(ctx context.Context, log *slog.Logger) {
+// follow refreshes the root zone, if there is one, until ctx is done.
+func (r *Registries) follow(ctx context.Context, log *slog.Logger) {
 	if r.zone != nil {
 		r.zone.Run(ctx, r.refresh, zonewatch.Reporter(r.zone, log))
 	}
 }
 
-// Warning returns what is wrong with the root zone, or "".
-func (r *Registries) Warning() string {
+// warning returns what is wrong with the root zone, or "".
+func (r *Registries) warning() string {
 	if r.zone == nil {
 		return ""
 	}
 	return zonewatch.Warning(r.zone)
 }
 
-// Close releases the root zone.
-func (r *Registries) Close() {
+// checkCache looks for a damaged file that fails every look-up in a country.
+func (r *Registries) checkCache() { r.damaged.Store(new(r.cache.Check())) }
+
+// damage returns what checkCache has found last.
+func (r *Registries) damage() error { return *r.damaged.Load() }
+
+// close releases the root zone.
+func (r *Registries) close() {
 	if r.zone != nil {
 		r.zone.Close()
 	}
@@ -190,17 +195,31 @@ func (r *Registries) Countries() (all []registry.Country) {
 	return slices.Compact(all)
 }
 
-// Try reads whom the server believes, with an empty directory in place of its own. It is for dcann config check.
-func (s *RegistrySettings) Try(a *cli.Session) error {
+// try reads whom the server believes, with an empty directory in place of its own. It is for dcann config check.
+func (s *registrySettings) try(a *cli.Session) error {
 	data, err := os.MkdirTemp("", "dcann-check-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(data)
 	a.Registry = "http://127.0.0.1:7400" // the default of --registry, for a trust file without addresses
-	r, err := s.Open(a, data, prometheus.NewRegistry())
+	r, err := s.open(a, data, prometheus.NewRegistry())
 	if err == nil {
-		r.Close()
+		r.close()
 	}
 	return err
+}
+
+// LoadZone is ZoneFlags.Config, and also checks that the root can be used.
+func LoadZone(a *cli.Session, flags *cli.ZoneFlags) (federation.Config, error) {
+	config, err := flags.Config(a)
+	if err != nil {
+		return config, err
+	}
+	zone, err := federation.NewFollower(config)
+	if err != nil {
+		return config, cli.Usagef("--zone-root: %w", err)
+	}
+	zone.Close()
+	return config, nil
 }

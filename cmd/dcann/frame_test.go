@@ -1,0 +1,248 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/pemtest"
+)
+
+// framed is a row of TestEveryServer.
+type framed struct {
+	name, command string
+	settings      string // of its role, in YAML; paths are from a directory below the world's
+	alias         string // the other name of its address
+	ignored       string // short variables that it must not read
+	probes        string // the path above livez and readyz
+	organisation  string
+	takenFor      string // by dcann config check, if the file is as good for another server
+
+	dir string
+}
+
+// TestEveryServer holds each server in the frame to what docs/configuration.md says that all of them share.
+func TestEveryServer(t *testing.T) {
+	t.Parallel()
+	w := troubleWorld(t)
+	organisation := func(name string, flags ...string) string {
+		id := w.must(append([]string{"org", "create", "--rotation", w.file("vault.pem"), "--sign-key", w.file("sign.pem"),
+			"--name", name, "--domain", name + ".example", "--role"}, flags...)...)
+		w.must("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
+		return id
+	}
+	attestor, club := organisation("attestor", "attestor"), organisation("club", "recipient", "--use", "NonCommercialResearch:AgeRange")
+	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in
+		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
+	}))
+	t.Cleanup(oidc.Close)
+	writeText(t, w.file("questions.json"), `{"v": 1, "id": "age", "every": "quarter", "by": {"age": [18, 50]}, "edges": [0, 10],
+		"texts": {"en": {"title": "Ages", "age": "Age", "value": "Years at work"}}}`)
+	const allShort = "CONFIG DATA HTTP LISTEN KEY NAME DIR URL ONCE TLS_CERT LOG_LEVEL READY_FILE SHUTDOWN_GRACE TRUSTED_PROXIES"
+	resolves := "trust: ../trust.txt\nregistry: " + w.registry + "\n"
+	signs := resolves + "sign-key: ../sign.pem\nadmin: off\nmonitor: 127.0.0.1:0\n"
+	cosigns := "trust: ../trust.txt\nkey: ../sign.pem\nname: cosigner.example\n"
+	for _, s := range []framed{
+		{name: "gate", command: "gate", alias: "listen", ignored: "LISTEN", probes: "/dcann", organisation: w.vault,
+			settings: signs + "min-free: 1MiB\nprovider: " + w.vault},
+		{name: "attestor", command: "attestor", alias: "listen", ignored: "LISTEN", organisation: attestor,
+			settings: signs + "kind: mobile\noidc-client-id: a\noidc-issuer: " + oidc.URL + "\nattestor: " + attestor},
+		{name: "coalition", command: "coalition", alias: "listen", ignored: "LISTEN", organisation: club,
+			settings: signs + "questions: ../questions.json\nclass: AgeRange\ncoalition: " + club},
+		{name: "resolver", command: "resolver", alias: "http", ignored: "HTTP READY_FILE SHUTDOWN_GRACE", takenFor: "wallet",
+			settings: resolves + "min-free: 1MiB"},
+		{name: "wallet", command: "wallet serve", alias: "http", ignored: "HTTP SHUTDOWN_GRACE",
+			settings: resolves + "min-free: 1MiB\noffers-refresh: 0s"},
+		{name: "witness", command: "witness", alias: "listen", ignored: allShort, settings: cosigns},
+		{name: "auditor", command: "audit", alias: "listen", ignored: allShort, settings: cosigns + "url: " + w.registry},
+		{name: "keeper", command: "zone keep", alias: "listen", ignored: allShort, settings: "dir: ../zone\nkey: ../online.pem"},
+	} {
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+			s.dir = w.file(s.name + "-server")
+			if err := os.Mkdir(s.dir, 0o700); err != nil {
+				t.Fatal(err)
+			}
+			pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 1)
+			writeText(t, s.file("server.yaml"), s.settings+"\n"+s.alias+": 127.0.0.1:0\n"+
+				"data: of-file\nready-file: of-file.json\ntls-cert: cert.pem\ntls-key: key.pem\nlog-format: json\n")
+			s.checkSettings(t)
+			s.checkUnit(t)
+			s.checkProcess(t)
+		})
+	}
+}
+
+func (s framed) file(name string) string { return filepath.Join(s.dir, name) }
+
+func writeText(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// expectOutput runs a command in this process, and matches each pattern against its output.
+func expectOutput(t *testing.T, env []string, line string, code int, patterns ...string) {
+	t.Helper()
+	var stdout, stderr strings.Builder
+	got := run(t.Context(), strings.Fields(line), nil, &stdout, &stderr, env)
+	for _, pattern := range patterns {
+		if said := stdout.String() + stderr.String(); got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(said) {
+			t.Errorf("dcann %s: exit code %d, %s: expected %d and %s", line, got, said, code, pattern)
+		}
+	}
+}
+
+func (s framed) checkSettings(t *testing.T) {
+	line := s.command + " --config " + s.file("server.yaml")
+	expectOutput(t, nil, "config check "+s.file("server.yaml"), cli.ExitOK, "good for an? "+cmp.Or(s.takenFor, s.name)+"$")
+	expectOutput(t, nil, "config check --server "+s.name+" "+s.file("server.yaml"), cli.ExitOK, "good for an? "+s.name+"$")
+	for _, name := range []string{"http", "listen"} {
+		expectOutput(t, nil, line+" --"+name+" nowhere", cli.ExitUsage, `"nowhere": expected host:port`)
+		expectOutput(t, []string{cli.Variable(s.name+"-"+name) + "=nowhere"}, line, cli.ExitUsage, `"nowhere": expected host:port`)
+	}
+	writeText(t, s.file("both.yaml"), "http: :1\nlisten: :2\n")
+	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), cli.ExitUsage, "is another name of")
+}
+
+func (s framed) checkUnit(t *testing.T) {
+	words := `"?` + strings.ReplaceAll(s.command, " ", `"? "?`) + `"?`
+	expectOutput(t, []string{cli.Variable(s.name+"-data") + "=/of-variable"},
+		s.command+" systemd-unit --user anna --config "+s.file("server.yaml"), cli.ExitOK,
+		`^ExecStart=\S+ `+words+` "?--config"? "`+regexp.QuoteMeta(s.file("server.yaml"))+`"$`, `^User=anna$`,
+		`^ReadWritePaths="`+regexp.QuoteMeta(s.file("of-file"))+`" `, `^RequiresMountsFor=.*/cert.pem"`, `^ExecReload=.*HUP`)
+}
+
+// checkProcess takes a server through its life. Each source of settings wins over the one below it.
+func (s framed) checkProcess(t *testing.T) {
+	log, err := os.Create(s.file("log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	logged := func() string { text, _ := os.ReadFile(log.Name()); return string(text) }
+	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
+	own := func(setting string) string { return cli.Variable(s.name+"-"+setting) + "=" }
+	cmd.Dir, cmd.Stderr = s.dir, log
+	cmd.Env = []string{own("config") + "server.yaml", own("data") + "of-variable", own("ready-file") + "of-variable.json",
+		"DCANN_DATA=of-short-variable"}
+	for name := range strings.FieldsSeq(s.ignored) {
+		cmd.Env = append(cmd.Env, "DCANN_"+name+"=/wrong")
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan struct{})
+	go func() { _ = cmd.Wait(); close(ended) }()
+	defer func() {
+		_ = cmd.Process.Kill()
+		if <-ended; t.Failed() {
+			t.Log(logged())
+		}
+	}()
+	await := func(try func() error) {
+		t.Helper()
+		testkit.Until(t, func() error {
+			select {
+			case <-ended:
+				t.Fatalf("the server has ended: %s", cmd.ProcessState)
+			default:
+			}
+			return try()
+		})
+	}
+	var ready server.Readiness
+	await(func() error {
+		text, err := os.ReadFile(s.file("of-flag.json"))
+		return errors.Join(err, json.Unmarshal(text, &ready))
+	})
+	if made, _ := filepath.Glob(s.file("of-*")); fmt.Sprint(made) != fmt.Sprint([]string{s.file("of-flag.json"), s.file("of-variable")}) {
+		t.Errorf("the server has made %q: expected the flag's ready file and the variable's directory", made)
+	}
+	await(func() error { return s.probe(ready, 1) })
+
+	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
+	_ = cmd.Process.Signal(syscall.SIGHUP) // await notices if it has ended
+	await(testkit.Condition("the log has the signal", func() bool { return strings.Contains(logged(), `"msg":"reloading"`) }))
+	await(func() error { return s.probe(ready, 2) })
+
+	if s.organisation != "" { // a damaged cache fails every look-up
+		damaged := s.file("of-variable/resolver/logs/" + strings.Repeat("0", 64))
+		writeText(t, damaged, "x")
+		await(func() error {
+			return expectAnswer(ready.Monitor+"/readyz", `^503 not ready: .*`+filepath.Base(damaged), 0)
+		})
+		await(func() error { return expectAnswer(ready.HTTP+s.probes+"/readyz", `^503 not ready\n$`, 2) })
+	}
+
+	_ = cmd.Process.Signal(syscall.SIGTERM)
+	testkit.Eventually(t, "the server ends", func() bool {
+		select {
+		case <-ended:
+			return true
+		default:
+			return false
+		}
+	})
+	if _, err := os.Stat(s.file("of-flag.json")); cmd.ProcessState.ExitCode() != 0 || err == nil {
+		t.Errorf("after SIGTERM: %s, %v: expected exit code 0, and no ready file", cmd.ProcessState, err)
+	}
+}
+
+// probe asks all that monitors ask, and expects the certificate with this serial number.
+func (s framed) probe(ready server.Readiness, serial int64) error {
+	patterns := map[string]string{ready.HTTP + s.probes + "/livez": `^200 ok\n$`, ready.HTTP + s.probes + "/readyz": `^200 ok\n$`,
+		ready.HTTP + "/metrics": `(?s)^200 .*\ndcann_certificate_expiry_timestamp_seconds.*\ndcann_ready 1\n`}
+	if s.organisation != "" {
+		patterns[ready.Monitor+"/metrics"], patterns[ready.HTTP+"/metrics"] = patterns[ready.HTTP+"/metrics"], `^4`
+		patterns[ready.Monitor+"/readyz"] = `^200 ok\n`
+		patterns[ready.HTTP+"/.well-known/dcann-organisation"] = `^200 ` + s.organisation + `\n$`
+	}
+	for url, pattern := range patterns {
+		if err := expectAnswer(url, pattern, serial); err != nil {
+			return err
+		}
+	}
+	if !strings.HasPrefix(ready.HTTP, "https://") {
+		return fmt.Errorf("the address is %s: expected https", ready.HTTP)
+	}
+	return nil
+}
+
+// expectAnswer matches the status and the body of an answer. Over HTTPS, it also compares the certificate's serial number.
+func expectAnswer(url, pattern string, serial int64) error {
+	client := &http.Client{Timeout: testkit.Patience, Transport: &http.Transport{DisableKeepAlives: true,
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+	answer, err := client.Get(url)
+	if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	if said := fmt.Sprintf("%d %s", answer.StatusCode, body); err != nil || !regexp.MustCompile(pattern).MatchString(said) {
+		return fmt.Errorf("%s answers %.300q, %v: expected %s", url, said, err, pattern)
+	}
+	if answer.TLS != nil && answer.TLS.PeerCertificates[0].SerialNumber.Int64() != serial {
+		return fmt.Errorf("%s does not show certificate %d", url, serial)
+	}
+	return nil
+}

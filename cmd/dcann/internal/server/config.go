@@ -1,0 +1,115 @@
+package server
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+)
+
+// Config describes the server's file, for dcann config check.
+func (k Kind) Config() process.Kind {
+	needs := k.Needs
+	if k.Organisation != "" {
+		needs = []string{k.Organisation}
+	}
+	return process.Kind{Name: k.Name, Needs: needs, New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
+		s := k.newSettings(a)
+		return s.Flags, s.problems
+	}}
+}
+
+// problems reads the settings and the files that they name, and returns all that is wrong. It may include nil.
+func (s *Settings) problems() []error {
+	if err := s.read(); err != nil {
+		return []error{err}
+	}
+	var key, registries error
+	if s.kind.Organisation != "" {
+		_, key = s.org.signer(s.Session)
+		registries = s.org.registries.try(s.Session)
+	}
+	return []error{key, s.Role.Load(s), s.common.CheckLog(), registries,
+		process.CheckCertificate(s.Service.TLSCert, s.Service.TLSKey, s.Session.Now())}
+}
+
+// NewConfigCommand returns dcann config. A file that fits several kinds equally is taken for the first.
+func NewConfigCommand(a *cli.Session, kinds ...process.Kind) *cobra.Command {
+	var name string
+	var flagged, names []string
+	for _, k := range kinds {
+		names = append(names, k.Name)
+	}
+	c := &cobra.Command{
+		Use:   "check FILE…",
+		Short: "check the file of a server, and the files that it names",
+		Long: `Reads each file as its server would at a start, and the keys, certificates, policy, trust file and
+root that it names. Run it on the server's machine and as its user, before a restart. The server may
+be running. The exit code is 2 if anything is wrong.
+
+It changes nothing and asks nobody, so it does not try addresses, the data, or a gate's database and
+bucket. DCANN_* variables do not count. The names of the settings tell whose file it is.`,
+		Example: `  dcann config check D/*/node.yaml
+  dcann config check --server gate /etc/dcann/gate.yaml`,
+		Args: func(c *cobra.Command, files []string) error { return cli.AtLeast("FILE")(c, append(files, flagged...)) },
+	}
+	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
+	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")
+	cli.Choices(c, "server", names...)
+	c.RunE = func(_ *cobra.Command, files []string) error {
+		if i := slices.Index(names, name); i >= 0 {
+			kinds = kinds[i : i+1]
+		} else if name != "" {
+			return cli.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
+		}
+		return checkFiles(a, kinds, append(files, flagged...))
+	}
+	return cli.Group("config", "the configuration files of servers", "", c)
+}
+
+func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
+	var all []process.Checked
+	wrong := 0
+	for _, file := range files {
+		checked := process.Check(a, kinds, file)
+		if all = append(all, checked); len(checked.Problems) > 0 {
+			wrong++
+		}
+	}
+	err := a.Show(map[string]any{"files": all}, func(w io.Writer) {
+		for _, c := range all {
+			verdict := "good"
+			if len(c.Problems) > 0 {
+				verdict = "WRONG"
+			}
+			_ = cli.PrintLine(w, "%s: %s%s", c.File, verdict, forKind(c.Server))
+			for _, problem := range c.Problems {
+				fmt.Fprintln(w, " ", cli.Visible(problem))
+			}
+		}
+	})
+	switch {
+	case err != nil || wrong == 0:
+		return err
+	case wrong == 1:
+		return cli.Usagef("1 file is wrong")
+	}
+	return cli.Usagef("%d files are wrong", wrong)
+}
+
+// forKind returns " for a gate" and the like, or "" for no name.
+func forKind(name string) string {
+	switch {
+	case name == "":
+		return ""
+	case strings.ContainsAny(name[:1], "aeiou"):
+		return " for an " + name
+	}
+	return " for a " + name
+}

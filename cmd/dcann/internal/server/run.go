@@ -1,0 +1,270 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/service"
+)
+
+// Readiness is the content of a server's ready file.
+type Readiness struct {
+	HTTP    string `json:"http"`             // URL of the listener; empty without one
+	Issuer  string `json:"issuer,omitzero"`  // of a gate: the URL in the provider's record
+	Wallet  string `json:"wallet,omitzero"`  // of the wallet's host: the URL for browsers
+	Key     string `json:"key,omitzero"`     // of a witness or an auditor, for trust files
+	Zone    string `json:"zone,omitzero"`    // of the keeper: the URL of the root zone
+	Admin   string `json:"admin,omitzero"`   // unix:PATH
+	Monitor string `json:"monitor,omitzero"` // URL
+}
+
+// frame is a server whose role is open.
+type frame struct {
+	*Env
+	parts   *Parts
+	metrics *prometheus.Registry
+	manager *process.Notifier // nil without Kind.Watchdog, or outside systemd
+
+	ready     Readiness
+	announced bool // whether the ready file was written
+}
+
+// run opens the server, and serves until parent is done or a part ends. It closes the parts in the opposite order, so
+// the directory is unlocked last.
+func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
+	f := &frame{metrics: prometheus.NewRegistry()}
+	f.Env = &Env{Settings: s, Log: log, Metrics: f.metrics, Health: f.health}
+	if err := f.load(); err != nil {
+		return err
+	}
+	defer f.manager.Close()
+	if f.Listener, err = service.Open(s.Service, log); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.Listener.Close()) }()
+	if err := process.ClearReadyFile(s.readyFile); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, process.Unannounce(s.readyFile)) }()
+	if s.kind.Organisation != "" {
+		if f.Registries, err = s.org.registries.open(s.Session, s.Service.Data, f.metrics); err != nil {
+			return err
+		}
+		defer f.Registries.close()
+	}
+	ctx, stop := context.WithCancel(parent)
+	defer stop()
+	switch f.parts, err = s.Role.Open(ctx, f.Env); {
+	case err != nil && parent.Err() != nil:
+		return nil // stopped before it was open
+	case err != nil:
+		return err
+	}
+	work := &group{stop: stop}
+	if err := f.start(ctx, work); err != nil {
+		work.end(err)
+	}
+	<-ctx.Done()
+	if parent.Err() != nil {
+		log.Info("stopping")
+	}
+	f.manager.Send("STOPPING=1")
+	if err = work.wait(); f.parts.Close != nil {
+		err = errors.Join(err, f.parts.Close())
+	}
+	return err
+}
+
+// load does what can fail before anything is written.
+func (f *frame) load() (err error) {
+	if err := f.Role.Load(f.Settings); err != nil {
+		return err
+	}
+	if f.kind.Organisation != "" {
+		if f.Signer, err = f.org.signer(f.Session); err != nil {
+			return err
+		}
+	}
+	if f.kind.Watchdog > 0 {
+		if f.manager, err = process.NewNotifier(f.Session); err != nil {
+			return cli.Usage(err)
+		}
+	}
+	return nil
+}
+
+// start starts all that runs until ctx is done.
+func (f *frame) start(ctx context.Context, work *group) error {
+	if f.Service.HTTP != "" {
+		f.ready.HTTP = f.Listener.URL()
+		f.monitor(cmp.Or(f.parts.OwnProbes, f.Metrics))
+		work.run(func() error { return f.Listener.Serve(ctx, f.public()) })
+	}
+	if f.parts.Run != nil {
+		work.run(func() error { return f.parts.Run(ctx) })
+	}
+	if f.kind.Organisation == "" {
+		return f.announce() // as soon as it listens
+	}
+	if err := f.listenPrivately(ctx, work); err != nil {
+		return err
+	}
+	f.Log.Info("listening", "http", f.ready.HTTP, f.kind.Organisation, f.org.id)
+	f.manager.Send("READY=1\nSTATUS=answering at " + f.ready.HTTP)
+	work.Go(func() { f.manager.Live(ctx, func(context.Context) error { return f.parts.Alive() }) })
+	work.Go(func() { f.Registries.follow(ctx, f.Log) })
+	work.run(func() error { return f.watch(ctx) })
+	return nil
+}
+
+func (f *frame) health() (warnings []string, notReady error) {
+	if f.parts.Ready != nil {
+		warnings, notReady = f.parts.Ready()
+	}
+	if f.Registries == nil {
+		return warnings, notReady
+	}
+	if zone := f.Registries.warning(); zone != "" {
+		warnings = append(slices.Clip(warnings), zone) // the role may share its slice
+	}
+	return warnings, cmp.Or(f.Registries.damage(), notReady)
+}
+
+// public returns the handler of the public address. An organisation has no metrics there: they would tell strangers when
+// its customers are active.
+func (f *frame) public() http.Handler {
+	h := f.parts.Public
+	switch {
+	case f.kind.Organisation != "":
+		h = f.org.confirmDomain(probes{style: brief, below: f.parts.ProbesAt, health: f.health, next: h})
+	case f.parts.OwnProbes == nil:
+		h = probes{style: oneLine, health: f.health, metrics: promhttp.HandlerFor(f.metrics, promhttp.HandlerOpts{}), next: h}
+	}
+	if f.parts.Front != nil {
+		h = f.parts.Front(h)
+	}
+	return h
+}
+
+// listenPrivately serves the operator's socket and the address of --monitor.
+func (f *frame) listenPrivately(ctx context.Context, work *group) error {
+	metrics := promhttp.HandlerFor(f.metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
+	serve := func(l net.Listener, next http.Handler) {
+		if next == nil {
+			next = http.NotFoundHandler()
+		}
+		h := probes{style: lines, health: f.health, metrics: metrics, next: next}
+		work.run(func() error { return servePrivate(ctx, l, h, f.Log) })
+	}
+	if path := f.socket(); path != "" {
+		f.ready.Admin = "unix:" + path
+		l, err := service.ListenAdmin(f.ready.Admin)
+		if err != nil {
+			return err
+		}
+		serve(l, f.parts.Admin)
+	}
+	if address := f.org.monitor; address != "" {
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			return service.Unopened("monitor "+address, err)
+		}
+		f.ready.Monitor = "http://" + l.Addr().String()
+		serve(l, nil)
+	}
+	return nil
+}
+
+// servePrivate answers at l until ctx is done. It then cuts off the calls under way, and waits for their handlers.
+func servePrivate(ctx context.Context, l net.Listener, handler http.Handler, log *slog.Logger) error {
+	var running service.Handlers
+	defer running.End()
+	s := service.HTTPServer(running.Guard(handler), log)
+	if l.Addr().Network() == "unix" { // the other one is for monitors
+		service.LogCalls(s, log)
+	}
+	defer s.Close()
+	defer context.AfterFunc(ctx, func() { _ = s.Close() })()
+	return service.Serve(s, l)
+}
+
+// watch logs each change of readiness until ctx is done, and announces the server whenever it has become ready.
+func (f *frame) watch(ctx context.Context) error {
+	said, ready := "", false
+	for pause := 10 * time.Millisecond; ctx.Err() == nil; pause = min(pause*5/4, time.Second) {
+		f.Registries.checkCache()
+		switch _, err := f.health(); {
+		case err == nil && !ready:
+			said, ready = "", true
+			if err := f.announce(); err != nil {
+				return err // nobody would learn that the server is ready
+			}
+		case err != nil && !errors.Is(err, ErrStarting) && err.Error() != said:
+			said, ready = err.Error(), false
+			f.Log.Warn("not ready", "why", err)
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+// announce logs the line "ready", and writes the ready file the first time.
+func (f *frame) announce() error {
+	r := f.ready
+	if f.parts.Describe != nil {
+		f.parts.Describe(&r)
+	}
+	if r.HTTP != "" {
+		line := []any{"http", r.HTTP}
+		for _, fact := range [][2]string{{"key", r.Key}, {"zone", r.Zone}, {"issuer", r.Issuer}} {
+			if fact[1] != "" {
+				line = append(line, fact[0], fact[1])
+			}
+		}
+		f.Log.Info("ready", line...)
+	}
+	if f.announced {
+		return nil
+	}
+	f.announced = true
+	return process.ReadyFileError(process.Announce(r, f.readyFile))
+}
+
+// group runs the parts of a server. The first one that returns stops the others.
+type group struct {
+	sync.WaitGroup
+	stop func()
+
+	mu  sync.Mutex
+	err error
+}
+
+func (g *group) run(part func() error) { g.Go(func() { g.end(part()) }) }
+
+func (g *group) end(err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.err = errors.Join(g.err, err)
+	g.stop()
+}
+
+// wait returns the errors of all parts.
+func (g *group) wait() error {
+	g.Wait()
+	return g.err
+}

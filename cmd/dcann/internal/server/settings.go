@@ -1,0 +1,145 @@
+package server
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/service"
+)
+
+// Settings are the flags of a server: the frame's and its role's.
+type Settings struct {
+	Session *cli.Session
+	Flags   *pflag.FlagSet
+	Args    []string // of the command line
+	Role    Role
+
+	// Service has the data directory and the public address. Role.Check may clear HTTP: the server then does not listen.
+	Service service.Config
+
+	kind      Kind
+	common    process.Flags
+	org       organisation // zero without Kind.Organisation
+	readyFile string
+}
+
+func (k Kind) newSettings(a *cli.Session) *Settings {
+	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), Role: k.New(), kind: k}
+	f, c := s.Flags, &s.Service
+	address, alias := k.addressNames()
+	s.common.Add(f)
+	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s own directory; one process at a time")
+	f.StringVar(&c.HTTP, address, k.HTTP, "address to answer at, host:port; port 0 picks a free one")
+	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
+	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
+	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long requests may take to end at a stop")
+	f.StringVar(&s.readyFile, "ready-file", "", "file that has the server's addresses as JSON, once it has started")
+	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
+	if c.Public = !k.Quiet; k.Organisation != "" {
+		s.org.add(s)
+	}
+	s.Role.Add(s)
+	f.VisitAll(func(flag *pflag.Flag) {
+		names := []string{s.variable(flag.Name)}
+		if flag.Name == address {
+			names = append(names, s.variable(alias))
+		}
+		if k.Short == nil || k.Short(flag.Name) {
+			names = append(names, cli.Variable(flag.Name))
+		}
+		cli.SetVariables(flag, names...)
+	})
+	process.Alias(f, alias, address)
+	return s
+}
+
+func (k Kind) addressNames() (name, alias string) {
+	if k.Listen {
+		return "listen", "http"
+	}
+	return "http", "listen"
+}
+
+// variable returns the server's own variable for a setting.
+func (s *Settings) variable(setting string) string { return cli.Variable(s.kind.Name + "-" + setting) }
+
+// OnlyShared is a Kind.Short for a server that reads only the short variables that clients read too.
+func OnlyShared(setting string) bool {
+	return setting == "zone" || setting == "zone-root" || slices.Contains(cli.SharedFlags(), setting)
+}
+
+// Share gives some of the server's flags to a command below it. After Configure, the result has the values that the
+// server has with the same environment and file.
+func (k Kind) Share(a *cli.Session, c *cobra.Command, names ...string) *Settings {
+	s := k.newSettings(a)
+	for _, name := range names {
+		c.Flags().AddFlag(s.Flags.Lookup(name))
+	}
+	return s
+}
+
+// Configure completes the settings from the environment and the file. The error is a usage error.
+func (s *Settings) Configure() error { return process.Configure(s.Session, s.Flags) }
+
+// AddNetwork makes the shared flags --ca and --proxy-all settings of the server. An organisation's has them anyway.
+func (s *Settings) AddNetwork() {
+	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
+	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, cli.ProxyAllUsage+" (DCANN_PROXY_ALL)")
+	process.Mark(s.Flags, process.IsPath, "ca")
+}
+
+// Require returns a usage error if one of these settings is empty.
+func (s *Settings) Require(names ...string) error {
+	for _, name := range names {
+		if f := s.Flags.Lookup(name); f.Value.String() == "" {
+			return cli.Usagef("expected --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
+		}
+	}
+	return nil
+}
+
+// read completes the settings and checks them. It opens no file that they name. The error is a usage error.
+func (s *Settings) read() (err error) {
+	k := s.kind
+	if format := s.Flags.Lookup("log-format"); k.LogAsOutput && !format.Changed && s.Session.Output == "json" {
+		_ = format.Value.Set("json") // the environment and the file still win
+	}
+	if err := s.Configure(); err != nil {
+		return err
+	}
+	if k.Organisation != "" {
+		if err := s.org.check(s); err != nil {
+			return err
+		}
+	}
+	required := []string{"data"}
+	if address, _ := k.addressNames(); k.HTTP != "" {
+		required = append(required, address)
+	}
+	if s.Service.TrustedProxies, err = s.common.TrustedProxies(); err != nil {
+		return err
+	}
+	err = cmp.Or(s.Require(required...), cli.ConfigError(s.Service.Validate()),
+		Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
+	if err != nil {
+		return err
+	}
+	if err := s.Role.Check(s); err != nil {
+		return cli.Usage(err)
+	}
+	return nil
+}
+
+// Between returns a usage error if the setting with this name is out of its range.
+func Between(name string, d, least, most time.Duration) error {
+	if d < least || d > most {
+		return cli.Usagef("%s is %s: expected %s to %s", name, d, least, most)
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package watchers
+
+import (
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// cosigning is what the roles of a witness and an auditor share: a key with its name, and the logs to cosign.
+type cosigning struct {
+	key, name string
+	zoneFlags cli.ZoneFlags
+
+	// Load sets these. With a trust file, zone is unused. Without a key, cosigner is nil.
+	cosigner *witness.Cosigner
+	trust    *proof.Trust
+	zone     federation.Config
+
+	*server.Env // set by Open
+	readiness   readiness
+}
+
+func (p *cosigning) Add(s *server.Settings) {
+	f := s.Flags
+	s.AddNetwork()
+	process.AddPassphrase(f)
+	p.zoneFlags.Add(f)
+	f.StringVar(&p.key, "key", "", "Ed25519 key that cosigns, and does nothing else (dcann key new)")
+	f.StringVar(&p.name, "name", "", "name of the key: your host name and perhaps a path, such as example.org/witness")
+	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: trust.txt in your wallet directory)")
+	process.Mark(f, process.IsPath, "key", "trust", "zone-root")
+}
+
+func (p *cosigning) loadKey(a *cli.Session) error {
+	key, err := a.Keyring().Key(p.key)
+	if err == nil {
+		p.cosigner, err = witness.NewCosigner(p.name, key)
+	}
+	return cli.ConfigError(err)
+}
+
+// loadZone returns cli.ErrNoZone if the settings name no root zone.
+func (p *cosigning) loadZone(s *server.Settings) (err error) {
+	p.zone, err = server.LoadZone(s.Session, &p.zoneFlags)
+	return err
+}
+
+// readTrust reads the file of --trust, or else the wallet's.
+func readTrust(a *cli.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
+	text, path, err := proving.TrustText(a)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := parse(text)
+	if err != nil {
+		return nil, cli.Usagef("%s: %w", path, err)
+	}
+	return trust, nil
+}
+
+// open opens the witness. c needs only Trust, Approve and Untrusted.
+func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
+	c.Data, c.Now, c.Log, c.Cosigner = p.Service.Data, p.Session.Now, p.Log, p.cosigner
+	w, err := witness.Open(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	p.readiness.setLogs(c.Trust)
+	p.Metrics.MustRegister(w.Metrics(), &p.readiness)
+	return w, &server.Parts{Public: w.Handler(), Ready: p.ready, Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
+}
