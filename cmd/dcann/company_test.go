@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -138,5 +139,25 @@ func TestMistakesOfAShop(t *testing.T) {
 	for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
 		m.check(os.WriteFile(shop.file("grant"), []byte(content), 0o600))
 		shop.fails(cli.ExitUsage, text, m.fetch("ls", shop.file("grant"))...)
+	}
+}
+
+func TestARefusedAddressNamesTheFlag(t *testing.T) {
+	t.Parallel()
+	site := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))
+	defer site.Close()
+	for command, hint := range map[string]bool{"fetch get": true, "token": true, "offer check": true, "bench members": false} {
+		s := new(cli.Session)
+		s.Command, _, _ = newRootCommand(s).Find(strings.Fields(command))
+		transport, err := s.Network().VaultTransport(false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, address := range []string{site.URL, strings.Replace(site.URL, "https", "http", 1)} {
+			_, err := (&http.Client{Transport: transport}).Get(address)
+			if err == nil || strings.Contains(err.Error(), "--allow-private") != hint {
+				t.Errorf("%s, %s: %v", command, address, err)
+			}
+		}
 	}
 }

@@ -2,9 +2,6 @@ package companycmd
 
 import (
 	"context"
-	"errors"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 
@@ -12,42 +9,46 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// asCompany is a command that acts for a company, with the flags that all of them have.
-type asCompany struct {
+// companyOptions are the options of every command that acts for a company.
+type companyOptions struct {
 	session *cli.Session
 	keyFile string
 	private bool
 }
 
-func newAsCompany(s *cli.Session, c *cobra.Command) *asCompany {
-	as := &asCompany{session: s}
-	c.Flags().StringVar(&as.keyFile, "key", "", "key file of a sign key that the company's record lists")
-	s.Zone.Add(c.Flags())
-	return as
+func (a *companyOptions) addKeyFlags(c *cobra.Command) {
+	c.Flags().StringVar(&a.keyFile, "key", "", "key file of a sign key that the company's record lists")
+	a.session.Zone.Add(c.Flags())
 }
 
-// atVault is newAsCompany for a command that reaches a vault.
-func atVault(s *cli.Session, c *cobra.Command, run func(context.Context, *asCompany, []string) error) *cobra.Command {
-	as := newAsCompany(s, c)
-	c.Flags().BoolVar(&as.private, "allow-private", false, "reach a vault at a private or loopback address (DCANN_ALLOW_PRIVATE)")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := s.FromEnv(c.Flags().Lookup("allow-private")); err != nil {
-			return err
-		}
-		return run(c.Context(), as, args)
-	}
+// addVaultFlags completes a command that reaches a vault. c must have its RunE.
+func (a *companyOptions) addVaultFlags(c *cobra.Command) *cobra.Command {
+	a.addKeyFlags(c)
+	c.Flags().BoolVar(&a.private, "allow-private", false, "reach a vault at a private or loopback address (DCANN_ALLOW_PRIVATE)")
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.session.FromEnv(c.Flags().Lookup("allow-private")) }
 	cli.Required(c, "key")
 	return c
 }
 
-// with calls run with the company id. replaced is company.Options.OnReplaced.
-func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
+// grantOptions are the options of every command that uses a grant.
+type grantOptions struct {
+	companyOptions
+	grantFile string
+}
+
+func newGrantOptions(s *cli.Session) grantOptions {
+	return grantOptions{companyOptions: companyOptions{session: s}}
+}
+
+// withCompany calls run with a client that signs as the company id. replaced is its Options.OnReplaced, and can be nil.
+func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
 	run func(*company.Company) error) error {
 	key, err := a.session.Keyring().Key(a.keyFile)
 	if err != nil {
@@ -75,8 +76,10 @@ func (a *asCompany) with(ctx context.Context, id registry.ID, replaced func(_, _
 	return run(c)
 }
 
-// withGrant calls run with the newest grant in a file, and its grantee. A successor is added to the file.
-func (a *asCompany) withGrant(ctx context.Context, file string, run func(*company.Company, *grant.Grant) error) error {
+// withGrant calls run with the newest grant in the file, and with a client of its grantee. If the grant is replaced
+// meanwhile, its successor is added to the file.
+func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
+	file := a.grantFile
 	saved, err := cli.ReadText(file, 1<<20)
 	if err != nil {
 		return err
@@ -96,16 +99,16 @@ func (a *asCompany) withGrant(ctx context.Context, file string, run func(*compan
 	replaced := func(_, successor *grant.Grant) {
 		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
 		a.session.Say("the grant was replaced by %s at %s", successor.Name, successor.Aud)
-		if err := rewrite(file, text); err != nil {
+		if err := input.Rewrite(file, text); err != nil {
 			a.session.Say("WARNING: %v. Keep this successor in its place, since the old vault may close: %s", err, successor.Text())
 		}
 	}
-	return a.with(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })
+	return a.withCompany(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })
 }
 
 // withAccess is withGrant for a grant that must not have ended.
-func (a *asCompany) withAccess(ctx context.Context, file string, run func(*company.Access) error) error {
-	return a.withGrant(ctx, file, func(c *company.Company, g *grant.Grant) error {
+func (a *grantOptions) withAccess(ctx context.Context, run func(*company.Access) error) error {
+	return a.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
 		access, err := c.Resume(ctx, g)
 		if err != nil {
 			return err
@@ -117,17 +120,15 @@ func (a *asCompany) withAccess(ctx context.Context, file string, run func(*compa
 // signedText finds a compact JWS, also in quotes or in the output of -o json.
 var signedText = regexp.MustCompile(`[\w-]{20,}\.[\w-]{20,}\.[\w-]*`)
 
-// rewrite replaces the content of a regular file.
-func rewrite(file, text string) error {
-	info, err := os.Stat(file)
+func provedCompany(ctx context.Context, s *cli.Session, id registry.ID) (grant.Party, error) {
+	p, err := proving.New(ctx, s)
 	if err != nil {
-		return err
+		return grant.Party{}, err
 	}
-	if !info.Mode().IsRegular() {
-		return errors.New(file + " is not a regular file")
+	defer p.Resolver.Close()
+	proved, err := p.Resolve(ctx, id, s.Retry)
+	if err != nil {
+		return grant.Party{}, err
 	}
-	if file, err = filepath.EvalSymlinks(file); err != nil {
-		return err
-	}
-	return durable.WriteFile(file, []byte(text), info.Mode().Perm())
+	return resolver.Party(proved, nil), nil
 }

@@ -31,7 +31,7 @@ func TestSlipsInPromises(t *testing.T) {
 		}
 	}
 	for _, typed := range []string{"15", "15%", "15 %"} {
-		var r requestFlags
+		var r askFlags
 		f := pflag.NewFlagSet("", pflag.ContinueOnError)
 		r.add(f)
 		if err := cli.Set(f.Lookup("discount"), typed); err != nil || r.discount != 15 {

@@ -21,6 +21,12 @@ type termView struct {
 	Special bool             `json:"special"`
 }
 
+type vocabularyOptions struct {
+	session *cli.Session
+	words   []string
+}
+
+// NewVocabularyCommand returns dcann vocabulary.
 func NewVocabularyCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "vocabulary [WORD…]",
@@ -32,22 +38,27 @@ If no term is found, the exit code is 1.`,
 		Example: `  dcann vocabulary health
   dcann vocabulary -o json`,
 		RunE: func(_ *cobra.Command, words []string) error {
-			var found []termView
-			var names []string
-			for _, v := range []input.Vocabulary{input.Classes, input.Purposes} {
-				for _, t := range v.Search(strings.Fields(strings.Join(words, " "))...) {
-					found = append(found, termView{v, input.Name(t.IRI), t.IRI, t.Label, t.Broader, t.Special})
-				}
-				for _, t := range v.Terms() {
-					names = append(names, input.Name(t.IRI))
-				}
-			}
-			if typed := strings.Join(words, " "); found == nil {
-				return registry.Errorf(registry.NotFound, "no class and no purpose has %q%s", typed, input.DidYouMean(typed, names))
-			}
-			return s.Show(found, func(w io.Writer) { printTerms(w, found) })
+			return runVocabulary(&vocabularyOptions{session: s, words: words})
 		},
 	}
+}
+
+func runVocabulary(opts *vocabularyOptions) error {
+	s, typed := opts.session, strings.Join(opts.words, " ")
+	var found []termView
+	var names []string
+	for _, v := range []input.Vocabulary{input.Classes, input.Purposes} {
+		for _, t := range v.Search(strings.Fields(typed)...) {
+			found = append(found, termView{v, input.Name(t.IRI), t.IRI, t.Label, t.Broader, t.Special})
+		}
+		for _, t := range v.Terms() {
+			names = append(names, input.Name(t.IRI))
+		}
+	}
+	if found == nil {
+		return registry.Errorf(registry.NotFound, "no class and no purpose has %q%s", typed, input.DidYouMean(typed, names))
+	}
+	return s.Show(found, func(w io.Writer) { printTerms(w, found) })
 }
 
 func printTerms(w io.Writer, terms []termView) {

@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 func newPolicyShowCommand(a *cli.Session) *cobra.Command {
@@ -90,19 +88,3 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 }
 
 // newPolicySubmitCommand is dcann cluster policy under a second name, beside the commands that make policies.
-func newPolicySubmitCommand(a *cli.Session) *cobra.Command {
-	c := newClusterPolicyCommand(a)
-	c.Use = "submit --config FILE POLICY"
-	c.Example = `  dcann policy submit --config /etc/dcann/node.yaml fr-2.jwt
-  dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`
-	return c
-}
-
-// submitPolicy sends a signed policy to a node at its operator's address.
-func submitPolicy(ctx context.Context, a *cli.Session, address nodeAddress, text []byte) error {
-	if err := dial(a, address, a.Timeout).post(ctx, wire.PathPolicy, text); err != nil {
-		return err
-	}
-	a.Say("the policy is in force")
-	return nil
-}

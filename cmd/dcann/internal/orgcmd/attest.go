@@ -19,10 +19,20 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+type attestOptions struct {
+	session                     *cli.Session
+	content                     grant.Attested // kind and assurance
+	attestor, passport, keyFile string
+	claims                      []string
+	days                        int
+}
+
+// NewAttestCommand returns dcann attest.
 func NewAttestCommand(s *cli.Session) *cobra.Command {
+	opts := &attestOptions{session: s}
 	c := &cobra.Command{
 		Use:   "attest --attestor DID --sign-key FILE --kind KIND --claim NAME=VALUE… PASSPORT",
-		Short: "confirm a person whom you have checked at a desk; prints her link",
+		Short: "confirm a person whose identity you have checked; prints her link",
 		Long: `Signs that PASSPORT belongs to the person with these claims. Give her the output as a file. She
 keeps it with dcann link add, or in her browser. Nothing is stored, so note in your own records
 which passport a customer has: she should have one at a time.
@@ -35,39 +45,42 @@ which passport a customer has: she should have one at a time.
       --claim given_name=Alice --claim family_name=Martin --claim birthdate=1990-12-31 did:dcann:xz:b… > passport.sd-jwt`,
 		Args: cli.Exactly("PASSPORT"),
 	}
-	var content grant.Attested
-	var attestor, keyFile string
-	var claims []string
 	f := c.Flags()
-	f.StringVar(&attestor, "attestor", "", "identifier of your organisation")
-	f.StringVar(&keyFile, "sign-key", "", "key file of a sign key in its record")
-	f.StringVar((*string)(&content.Kind), "kind", "", "passport, mobile, broadband or bank")
-	f.StringVar((*string)(&content.Assurance), "assurance", cli.AssuranceLevels[0],
+	f.StringVar(&opts.attestor, "attestor", "", "identifier of your organisation")
+	f.StringVar(&opts.keyFile, "sign-key", "", "key file of a sign key in its record")
+	f.StringVar((*string)(&opts.content.Kind), "kind", "", "passport, mobile, broadband or bank")
+	f.StringVar((*string)(&opts.content.Assurance), "assurance", cli.AssuranceLevels[0],
 		"how well you have checked her: low, substantial or high")
-	f.StringArrayVar(&claims, "claim", nil, "`NAME=VALUE` that you have checked; once for each claim")
-	days := f.Int("days", int(grant.MaxAttestationLife), "life of the link, at most 90")
+	f.StringArrayVar(&opts.claims, "claim", nil, "`NAME=VALUE` that you have checked; once for each claim")
+	f.IntVar(&opts.days, "days", int(grant.MaxAttestationLife), "life of the link, at most 90")
 	s.Zone.Add(f)
 	cli.Required(c, "attestor", "sign-key", "kind", "claim")
 	cli.Choices(c, "kind", cli.LinkKinds...)
 	cli.Choices(c, "assurance", cli.AssuranceLevels...)
-	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if *days < 1 || *days > int(grant.MaxAttestationLife) {
-			return cli.Usagef("--days %d: expected 1 to 90", *days)
-		}
-		if content.Iss, err = cli.ParseID(attestor); err != nil {
-			return err
-		}
-		if content.Sub, err = cli.ParseID(args[0]); err != nil {
-			return err
-		}
-		now := s.Now()
-		if content.Claims, err = readClaims(content.Kind, claims, now); err != nil {
-			return cli.Usage(err)
-		}
-		content.Iat, content.Exp = now.Unix(), now.Unix()+int64(*days)*24*60*60
-		return signAttestation(c.Context(), s, content, keyFile)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.passport = args[0]
+		return runAttest(c.Context(), opts)
 	}
 	return c
+}
+
+func runAttest(ctx context.Context, opts *attestOptions) (err error) {
+	s, content := opts.session, opts.content
+	if opts.days < 1 || opts.days > int(grant.MaxAttestationLife) {
+		return cli.Usagef("--days %d: expected 1 to 90", opts.days)
+	}
+	if content.Iss, err = cli.ParseID(opts.attestor); err != nil {
+		return err
+	}
+	if content.Sub, err = cli.ParseID(opts.passport); err != nil {
+		return err
+	}
+	now := s.Now()
+	if content.Claims, err = readClaims(content.Kind, opts.claims, now); err != nil {
+		return cli.Usage(err)
+	}
+	content.Iat, content.Exp = now.Unix(), now.Unix()+int64(opts.days)*24*60*60
+	return signAttestation(ctx, s, content, opts.keyFile)
 }
 
 // readClaims reads the values of --claim.
@@ -100,7 +113,7 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 	return attest.Claims(kind, known, now)
 }
 
-// stillPending says whom to ask if an organisation waits for its accreditation.
+// stillPending returns an error with advice if an organisation is not accredited yet.
 func stillPending(id registry.ID, p grant.Party) error {
 	if p.Standing != registry.OrgPending {
 		return nil

@@ -2,10 +2,13 @@ package orgcmd
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"unicode/utf16"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -45,5 +48,29 @@ func TestSlipsOfPendingAttestors(t *testing.T) {
 		if got := fmt.Sprint(stillPending(id, grant.Party{Standing: standing})); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s", standing, got)
 		}
+	}
+}
+
+func TestSlipsInTheTimeOfATheft(t *testing.T) {
+	for _, typed := range []string{"sign-1=yesterday", "sign-1=1969-01-01T00:00:00Z"} {
+		if _, err := (&updateOptions{stolen: []string{typed}}).keyChange(); !strings.Contains(fmt.Sprint(err), "expected ID=TIME") {
+			t.Errorf("%s: got %v", typed, err)
+		}
+	}
+}
+
+func TestADomainAtAPrivateAddress(t *testing.T) {
+	t.Parallel()
+	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
+	site := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, id) }))
+	defer site.Close()
+	config := site.Client().Transport.(*http.Transport).TLSClientConfig
+	opts := &accreditOptions{statusOptions: statusOptions{session: new(cli.Session)}}
+	if _, err := fetchDomainFile(t.Context(), opts, id, site.URL, config); !strings.Contains(fmt.Sprint(err), "add --allow-private") {
+		t.Errorf("without the flag: %v", err)
+	}
+	opts.private = true
+	if saved, err := fetchDomainFile(t.Context(), opts, id, site.URL, config); err != nil || string(saved) != string(id) {
+		t.Errorf("with the flag: %q, %v", saved, err)
 	}
 }

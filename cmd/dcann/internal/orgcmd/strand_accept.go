@@ -3,10 +3,7 @@ package orgcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,9 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
-	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // findStrand finds a strand of the record in force by its id: a public one in the verified history, a granted
@@ -51,12 +46,13 @@ func findStrand(s *cli.Session, history *registry.Replay, w strands.Which) (regi
 		cmp.Or(input.DidYouMean(w.ID, names), ": name a granted one by its digest, --strand"))
 }
 
+// NewStrandAcceptCommand returns dcann strand accept.
 func NewStrandAcceptCommand(s *cli.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "accept --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
 		Short: "confirm, as its provider, that a strand is with you",
 		Long: `Signs, with a key that the provider's record lists, that the provider holds this strand.
-From then on whoever resolves the passport is led to the provider's endpoint.
+From then on, the strand resolves to the provider's endpoint. dcann gate does this by itself.
 
 If the passport lives in another country than the provider, --registry may be that of either.
 The statement goes to the passport's, with the proof of the provider's record.
@@ -68,6 +64,7 @@ The statement goes to the passport's, with the proof of the provider's record.
 	}, true)
 }
 
+// NewStrandWithdrawCommand returns dcann strand withdraw.
 func NewStrandWithdrawCommand(s *cli.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "withdraw --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
@@ -80,89 +77,98 @@ func NewStrandWithdrawCommand(s *cli.Session) *cobra.Command {
 	}, false)
 }
 
-// acceptance is a provider's statement about a strand, as the flags give it.
-type acceptance struct {
+// acceptOptions are the options of dcann strand accept and withdraw.
+type acceptOptions struct {
+	session *cli.Session
+	args    []string // identifiers and lists
+	list    lists.Flags
 	strands.Which
-	kid, provider string
-	accepted      bool
+	keyFile, kid, provider, strandColumn string
+	accepted                             bool // false for withdraw
 }
 
-func (s acceptance) word() string {
-	if s.accepted {
+func (o *acceptOptions) word() string {
+	if o.accepted {
 		return "accepted"
 	}
 	return "withdrawn"
 }
 
 func acceptanceCommand(s *cli.Session, c *cobra.Command, accepted bool) *cobra.Command {
-	var keyFile, strandColumn string
-	var flags lists.Flags
-	said := acceptance{accepted: accepted}
+	opts := &acceptOptions{session: s, accepted: accepted}
 	f := c.Flags()
-	f.StringVar(&keyFile, "key", "", "key file of a sign key of the provider")
-	f.StringVar(&said.kid, "kid", "", "id of that key in the provider's record (default: found there)")
-	f.StringVar(&said.provider, "provider", "", "identifier of the provider (default: the one the strand names)")
-	said.Add(f)
-	flags.Add(f)
-	f.StringVar(&strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
+	f.StringVar(&opts.keyFile, "key", "", "key file of a sign key of the provider")
+	f.StringVar(&opts.kid, "kid", "", "id of that key in the provider's record (default: found there)")
+	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: the one the strand names)")
+	opts.Which.Add(f)
+	opts.list.Add(f)
+	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
 	c.Args, c.Annotations = cli.AtLeast("DID"), map[string]string{cli.PrintsCSV: "yes"}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if !lists.IsOne(s, args, flags) {
-			return acceptMany(c.Context(), s, args, flags, said, keyFile, strandColumn)
-		}
-		if err := said.Check(); err != nil {
-			return err
-		}
-		passport, err := cli.ParseID(args[0])
-		if err != nil {
-			return err
-		}
-		key, err := s.Keyring().Key(keyFile)
-		if err != nil {
-			return err
-		}
-		sign := func(ctx context.Context, at signing.Context) (wallet.Letter, error) {
-			return said.sign(ctx, s, at, passport)
-		}
-		sent, result, err := signing.Write(c.Context(), s, signing.Submission{Key: key, About: passport, Sign: sign, Submit: new(acceptanceSender).submit})
-		if err != nil {
-			return err
-		}
-		s.Say("%s: strand %s of %s", said.word(), sent.Strand, passport)
-		return signing.ShowResult(s, result, string(result.Op))
+		opts.args = args
+		return runAccept(c.Context(), opts)
 	}
 	cli.Required(c, "key")
 	return c
 }
 
+func runAccept(ctx context.Context, opts *acceptOptions) error {
+	s := opts.session
+	if !lists.IsOne(s, opts.args, opts.list) {
+		return acceptMany(ctx, opts)
+	}
+	if err := opts.Check(); err != nil {
+		return err
+	}
+	passport, err := cli.ParseID(opts.args[0])
+	if err != nil {
+		return err
+	}
+	key, err := s.Keyring().Key(opts.keyFile)
+	if err != nil {
+		return err
+	}
+	sign := func(ctx context.Context, at signing.Context) (wallet.Letter, error) {
+		return opts.sign(ctx, at, passport)
+	}
+	sent, result, err := signing.Write(ctx, s,
+		signing.Submission{Key: key, About: passport, Sign: sign, Submit: new(acceptanceSender).submit})
+	if err != nil {
+		return err
+	}
+	s.Say("%s: strand %s of %s", opts.word(), sent.Strand, passport)
+	return signing.ShowResult(s, result, string(result.Op))
+}
+
 // sign signs the acceptance for the provider that the flags name, or else for the provider that the strand
 // names.
-func (s acceptance) sign(ctx context.Context, session *cli.Session, at signing.Context, passport registry.ID) (wallet.Letter, error) {
+func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport registry.ID) (wallet.Letter, error) {
 	history, err := replayAnywhere(ctx, at.Client, passport)
 	if err != nil {
 		return wallet.Letter{}, err
 	}
-	strand, err := findStrand(session, history, s.Which)
+	strand, err := findStrand(o.session, history, o.Which)
 	if err != nil {
 		return wallet.Letter{}, err
 	}
 	provider := strand.Strand.Provider
-	if s.provider != "" {
-		if provider, err = cli.ParseID(s.provider); err != nil {
+	if o.provider != "" {
+		if provider, err = cli.ParseID(o.provider); err != nil {
 			return wallet.Letter{}, err
 		}
 	}
 	if provider == "" {
-		return wallet.Letter{}, cli.Usagef("--strand needs --provider: a digest does not say whose the strand is")
+		return wallet.Letter{}, cli.Usagef("--strand needs --provider: a digest does not name its provider")
 	}
-	if s.kid == "" {
-		if s.kid, err = keyIDOf(ctx, at.Client, provider, at.Key.Public().Multikey()); err != nil {
+	kid := o.kid
+	if kid == "" {
+		if kid, err = keyIDOf(ctx, at.Client, provider, at.Key.Public().Multikey()); err != nil {
 			return wallet.Letter{}, err
 		}
 	}
 	return signAcceptance(registry.AcceptanceContent{
-		Iss: provider, Sub: passport, Strand: strand.Digest, Accepted: &s.accepted, Iat: at.IssuedAt,
-	}, at.Key, s.kid)
+		Iss: provider, Sub: passport, Strand: strand.Digest, Accepted: &o.accepted, Iat: at.IssuedAt,
+	}, at.Key, kid)
 }
 
 func signAcceptance(c registry.AcceptanceContent, key jws.PrivateKey, kid string) (wallet.Letter, error) {
@@ -191,47 +197,4 @@ func replayAnywhere(ctx context.Context, c *client.Client, id registry.ID) (*reg
 		return replayAnywhere(ctx, next, id)
 	}
 	return history, err
-}
-
-// acceptanceSender sends statements to the registries of their passports. It is safe for concurrent use.
-type acceptanceSender struct {
-	bundles sync.Map // providerBundle, by provider and the registry that needs it
-}
-
-// providerBundle is the proof of a provider's record, for the registries of other countries.
-type providerBundle struct {
-	pages   []byte
-	fetched time.Time
-}
-
-// bundleLife is for how long the statements of a list share a bundle. A registry takes one of up to proof.MaxAge.
-const bundleLife = 30 * time.Second
-
-// submit sends a statement. If the registry does not know the provider, it gets the provider's bundle too (DESIGN 14).
-func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
-	result, refusal := c.Submit(ctx, statement)
-	if next := c.Follow(refusal); next != nil {
-		return s.submit(next, ctx, statement)
-	}
-	said, err := registry.ParseAcceptance(statement)
-	if err != nil || !errors.Is(refusal, registry.NotFound) {
-		return result, refusal
-	}
-	key := string(said.Iss) + " " + c.Base()
-	kept, _ := s.bundles.Load(key)
-	bundle, _ := kept.(providerBundle)
-	if time.Since(bundle.fetched) > bundleLife {
-		home, err := c.Home(ctx, said.Iss)
-		if home == c && !errors.Is(err, registry.Unavailable) && !errors.Is(err, registry.Quota) {
-			return result, refusal
-		}
-		if err != nil && home == c {
-			return result, err
-		}
-		if _, bundle.pages, err = home.Bundle(ctx, said.Iss, proof.Query{}, true); err != nil {
-			return result, err
-		}
-		s.bundles.Store(key, providerBundle{bundle.pages, time.Now()})
-	}
-	return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), bundle.pages)
 }

@@ -39,7 +39,7 @@ const (
 // accepting signs and sends the statements for a list. It is safe for concurrent use.
 type accepting struct {
 	session   *cli.Session
-	said      acceptance
+	opts      *acceptOptions
 	provider  registry.ID // empty: the one that each strand names
 	column    int         // that names the strands; -1 if --id does
 	key       jws.PrivateKey
@@ -49,16 +49,17 @@ type accepting struct {
 	keyIDs    sync.Map      // by provider
 }
 
-func acceptMany(ctx context.Context, session *cli.Session, args []string, flags lists.Flags, said acceptance, keyFile, column string) error {
-	if said.Digest != "" || said.ID != "" && column != "" {
+func acceptMany(ctx context.Context, opts *acceptOptions) error {
+	session, column := opts.session, opts.strandColumn
+	if opts.Digest != "" || opts.ID != "" && column != "" {
 		return cli.Usagef("for a list, name the strands either by --id or in a column; --strand is the digest of one strand")
 	}
-	key, err := session.Keyring().Key(keyFile)
+	key, err := session.Keyring().Key(opts.keyFile)
 	if err != nil {
 		return err
 	}
-	s := &accepting{session: session, said: said, column: -1, key: key.PrivateKey, histories: make(chan struct{}, historiesAtOnce)}
-	l, err := lists.Open(session, args, flags)
+	s := &accepting{session: session, opts: opts, column: -1, key: key.PrivateKey, histories: make(chan struct{}, historiesAtOnce)}
+	l, err := lists.Open(session, opts.args, opts.list)
 	if err != nil {
 		return err
 	}
@@ -70,31 +71,31 @@ func acceptMany(ctx context.Context, session *cli.Session, args []string, flags 
 		return err
 	}
 	defer s.client.Close()
-	if said.provider != "" {
-		if s.provider, err = cli.ParseID(said.provider); err != nil {
+	if opts.provider != "" {
+		if s.provider, err = cli.ParseID(opts.provider); err != nil {
 			return err
 		}
 		if _, err := s.keyID(ctx, s.provider); err != nil { // a wrong key would fail in every row
 			return err
 		}
 	}
-	return lists.Run(ctx, session, l, flags.Out, lists.Job{
+	return lists.Run(ctx, session, l, opts.list.Out, lists.Job{
 		Answer: func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 			return lists.InOrder(ctx, items, acceptingAtOnce, s.answer, report)
 		},
-		Task: fmt.Sprintf("%q %q %d", said.ID, s.provider, s.column), Outcome: said.word(),
+		Task: fmt.Sprintf("%q %q %d", opts.ID, s.provider, s.column), Outcome: opts.word(),
 		Columns: []string{"dcann_strand", "dcann_statement"},
 		Cells: func(found lists.Answer) []string {
-			return []string{said.word(), string(found.Strand), string(found.Op), ""}
+			return []string{opts.word(), string(found.Strand), string(found.Op), ""}
 		},
 		Lines: func(found lists.Answer) []string {
-			return []string{fmt.Sprintf("%s  %s %s", found.ID, said.word(), found.Strand)}
+			return []string{fmt.Sprintf("%s  %s %s", found.ID, opts.word(), found.Strand)}
 		},
 	})
 }
 
 func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
-	if s.said.ID != "" {
+	if s.opts.ID != "" {
 		return nil
 	}
 	if l.Table == nil || len(l.Args) > 0 {
@@ -117,10 +118,10 @@ var errNoProvider = cli.Usagef("a digest does not say whose the strand is: add -
 
 // answer makes the statement for one item. Its error ends the list: a refusal is an answer.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {
-	sent, err := s.sendPatiently(ctx, it, true)
+	sent, err := s.sendWithRetry(ctx, it, true)
 	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
 		// The strand may have changed since the last seal, or a second row for it has overtaken this one.
-		sent, err = s.sendPatiently(ctx, it, false)
+		sent, err = s.sendWithRetry(ctx, it, false)
 	}
 	_, unknown := errors.AsType[wallet.Unanswered](err)
 	switch {
@@ -136,8 +137,8 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, er
 	return lists.RefusedLine(it.Text, err), nil
 }
 
-// sendPatiently is send, but waits while a node limits the requests.
-func (s *accepting) sendPatiently(ctx context.Context, it lists.Item, published bool) (wallet.Letter, error) {
+// sendWithRetry is send, but retries while a node limits the requests.
+func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (wallet.Letter, error) {
 	for end := time.Now().Add(longestQuota); ; {
 		sent, err := s.send(ctx, it, published)
 		limited, _ := errors.AsType[*registry.Error](err)
@@ -154,7 +155,7 @@ func (s *accepting) sendPatiently(ctx context.Context, it lists.Item, published 
 
 // send signs and sends the statement for an item. With published, its strand may be that of the last seal.
 func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (wallet.Letter, error) {
-	content := registry.AcceptanceContent{Sub: it.ID, Accepted: &s.said.accepted}
+	content := registry.AcceptanceContent{Sub: it.ID, Accepted: &s.opts.accepted}
 	var err error
 	if content.Strand, content.Iss, err = s.strandOf(ctx, it, published); err != nil {
 		return wallet.Letter{}, err
@@ -173,7 +174,7 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (wa
 
 // strandOf returns the digest and the provider of an item's strand.
 func (s *accepting) strandOf(ctx context.Context, it lists.Item, published bool) (registry.Digest, registry.ID, error) {
-	name := cmp.Or(s.said.ID, table.Value(it.Cell(s.column)))
+	name := cmp.Or(s.opts.ID, table.Value(it.Cell(s.column)))
 	digest, err := registry.ParseDigest(name)
 	switch isDigest := err == nil && s.column >= 0; {
 	case name == "":
@@ -223,8 +224,8 @@ func publishedStrand(ctx context.Context, c *client.Client, id registry.ID, name
 
 // keyID returns the id under which a provider lists the key.
 func (s *accepting) keyID(ctx context.Context, provider registry.ID) (string, error) {
-	if s.said.kid != "" {
-		return s.said.kid, nil
+	if s.opts.kid != "" {
+		return s.opts.kid, nil
 	}
 	s.histories <- struct{}{}
 	defer func() { <-s.histories }()

@@ -2,7 +2,6 @@ package recordcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/hint"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
@@ -23,22 +21,29 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// checker is one run of dcann passport check or dcann org check.
-type checker struct {
+type checkOptions struct {
 	session *cli.Session
-	of      string // passport or org
-	id      registry.ID
+	of      string   // passport or org
+	args    []string // the identifier, unless it is the wallet's passport
 	accept  bool
 	mine    []string
-	hook    string
-	tryHook bool
-	grace   time.Duration
 
-	news *monitor.Notice // nil if there are none
+	withHook bool // one of the following flags is given
+	hook     string
+	tryHook  bool
+	grace    time.Duration
 }
 
+// checker is one check of a record.
+type checker struct {
+	*checkOptions
+	id   registry.ID
+	news *monitor.Notice // the changes that the wallet did not know; nil if there are none
+}
+
+// NewCheckCommand returns dcann passport check or dcann org check. of is "passport" or "org".
 func NewCheckCommand(s *cli.Session, of string) *cobra.Command {
-	k := checker{session: s, of: of}
+	opts := &checkOptions{session: s, of: of}
 	c := &cobra.Command{
 		Use:   "check DID",
 		Short: "compare what your wallet knows of a record with what is proved today",
@@ -63,29 +68,35 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 		Args: cli.Exactly("DID"),
 	}
 	f := c.Flags()
-	f.BoolVar(&k.accept, "accept", false, "all changes that the wallet does not know are yours: keep the new proof")
-	f.StringSliceVar(&k.mine, "mine", nil, "these `operations` were yours; any others stay news")
-	f.StringVar(&k.hook, "hook", "", "`program` that tells you of a change, or of checks that fail")
-	f.BoolVar(&k.tryHook, "try-hook", false, "also run the hook with a message for a test")
-	f.DurationVar(&k.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
+	f.BoolVar(&opts.accept, "accept", false, "confirm that you made all changes that the wallet does not know")
+	f.StringSliceVar(&opts.mine, "mine", nil, "confirm that you made these `operations`; others are still reported")
+	f.StringVar(&opts.hook, "hook", "", "`program` that tells you of a change, or of checks that fail")
+	f.BoolVar(&opts.tryHook, "try-hook", false, "also run the hook with a message for a test")
+	f.DurationVar(&opts.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
 	s.Zone.Add(f)
-	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		record, err := Record(s, args)
-		if err != nil {
-			return err
-		}
-		if k.id, err = cli.ParseID(record); err != nil {
-			return err
-		}
-		if s.Wallet == "" {
-			return cli.Usagef("there is no wallet directory to compare with: name one with --wallet")
-		}
-		if f.Changed("hook") || k.tryHook || f.Changed("grace") {
-			return k.checkAndTell(c.Context())
-		}
-		return k.check(c.Context())
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.args, opts.withHook = args, opts.tryHook || f.Changed("hook") || f.Changed("grace")
+		return runCheck(c.Context(), opts)
 	}
 	return c
+}
+
+func runCheck(ctx context.Context, opts *checkOptions) (err error) {
+	k := &checker{checkOptions: opts}
+	record, err := Record(opts.session, opts.args)
+	if err != nil {
+		return err
+	}
+	if k.id, err = cli.ParseID(record); err != nil {
+		return err
+	}
+	if opts.session.Wallet == "" {
+		return cli.Usagef("there is no wallet directory to compare with: name one with --wallet")
+	}
+	if opts.withHook {
+		return k.checkAndTell(ctx)
+	}
+	return k.check(ctx)
 }
 
 func (k *checker) check(ctx context.Context) error {
@@ -146,7 +157,7 @@ func (k *checker) claim(t *wallet.Proved) error {
 	return nil
 }
 
-// sayNews tells of news in words, and keeps them for the hook.
+// sayNews reports the changes that the wallet did not know, and keeps them for the hook.
 func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved) {
 	var inv *inventory.Inventory
 	if t.News.Erasure {
@@ -183,8 +194,8 @@ func (k *checker) advice(ops []string) []string {
 		"With a key file, see dcann passport recover --help.", "If it was you, type: " + k.claiming(ops)}
 }
 
-// claiming returns the command that says that operations were hers. It works in any directory, and without the
-// variables of a timer.
+// claiming returns the command line with which the holder confirms ops. It names absolute paths and all settings,
+// so it works in any directory and environment.
 func (k *checker) claiming(ops []string) string {
 	args := []string{k.of, "check", "--registry", k.session.Registry, "--wallet", cli.Absolute(string(k.session.Wallet))}
 	for _, name := range []string{"ca", "trust", "zone-root"} {
@@ -200,29 +211,4 @@ func (k *checker) claiming(ops []string) string {
 		args = append(args, "--zone", place)
 	}
 	return cli.CommandLine(append(args, "--mine", strings.Join(ops, ","), string(k.id)))
-}
-
-// checkAndTell is check with a hook.
-func (k *checker) checkAndTell(ctx context.Context) error {
-	tell, err := k.findHook(ctx)
-	if err != nil {
-		return err
-	}
-	if k.tryHook {
-		if err := tell(monitor.Notice{Event: monitor.EventTest, Subject: "A test of your data passport's check",
-			Lines: []string{"This is how you are told of changes of " + string(k.id) + "."}}); err != nil {
-			return err
-		}
-	}
-	err = k.check(ctx)
-	m := monitor.Monitor{Dir: k.session.Wallet, Record: k.id, Now: k.session.Now(), Grace: k.grace, Tell: tell}
-	switch {
-	case ctx.Err() != nil:
-		return err
-	case k.news != nil:
-		return errors.Join(err, m.Changed(*k.news))
-	case err != nil:
-		return errors.Join(err, m.Failed(hint.Add(err)))
-	}
-	return m.Passed()
 }

@@ -2,12 +2,14 @@ package recordcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/hint"
 	"github.com/dcann/dcann/internal/holder/monitor"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
@@ -18,6 +20,31 @@ const (
 	// maxHookArgument is the most of a message that is passed as an argument, in bytes. Systems limit their length.
 	maxHookArgument = 16 << 10
 )
+
+// checkAndTell is check with a hook.
+func (k *checker) checkAndTell(ctx context.Context) error {
+	tell, err := k.findHook(ctx)
+	if err != nil {
+		return err
+	}
+	if k.tryHook {
+		if err := tell(monitor.Notice{Event: monitor.EventTest, Subject: "A test of your data passport's check",
+			Lines: []string{"This is how you are told of changes of " + string(k.id) + "."}}); err != nil {
+			return err
+		}
+	}
+	err = k.check(ctx)
+	m := monitor.Monitor{Dir: k.session.Wallet, Record: k.id, Now: k.session.Now(), Grace: k.grace, Tell: tell}
+	switch {
+	case ctx.Err() != nil:
+		return err
+	case k.news != nil:
+		return errors.Join(err, m.Changed(*k.news))
+	case err != nil:
+		return errors.Join(err, m.Failed(hint.Add(err)))
+	}
+	return m.Passed()
+}
 
 // findHook returns the function that runs the program of --hook.
 func (k *checker) findHook(ctx context.Context) (func(monitor.Notice) error, error) {

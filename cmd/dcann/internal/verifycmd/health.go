@@ -16,36 +16,47 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+type healthOptions struct {
+	session *cli.Session
+	url     string
+}
+
+// NewHealthCommand returns dcann health.
 func NewHealthCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "health URL",
 		Short: "ask a server whether it is ready",
-		Long: `Asks /readyz of any DCANN server, and prints the answer with its warnings. A URL with a path is
-asked as it is. The exit code is 3 if the server is not ready or does not answer. With --retry, it waits.
+		Long: `Requests /readyz of any DCANN server, and prints the answer with its warnings. A URL with a path is
+used as it is. The exit code is 3 if the server is not ready or does not answer. With --retry, it waits.
 
 It is the health check for a container, whose image has neither a shell nor curl.`,
 		Example: `  dcann health http://127.0.0.1:7400
   dcann health --retry 60s https://vault.example/dcann/readyz`,
 		Args: cli.Exactly("URL"),
 		RunE: func(c *cobra.Command, args []string) error {
-			u, err := url.Parse(strings.TrimSpace(args[0]))
-			if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-				return cli.Usagef("expected the URL of a server, such as http://127.0.0.1:7400")
-			}
-			if u.Path == "" || u.Path == "/" {
-				u.Path = wire.PathReady
-			}
-			said, err := awaitHealth(c.Context(), s, u)
-			if err != nil {
-				return err
-			}
-			return s.Show(map[string]any{"ready": true, "answer": said}, func(w io.Writer) {
-				for line := range strings.SplitSeq(said, "\n") {
-					_ = cli.PrintLine(w, "%s", line)
-				}
-			})
+			return runHealth(c.Context(), &healthOptions{session: s, url: args[0]})
 		},
 	}
+}
+
+func runHealth(ctx context.Context, opts *healthOptions) error {
+	s := opts.session
+	u, err := url.Parse(strings.TrimSpace(opts.url))
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return cli.Usagef("expected the URL of a server, such as http://127.0.0.1:7400")
+	}
+	if u.Path == "" || u.Path == "/" {
+		u.Path = wire.PathReady
+	}
+	said, err := awaitHealth(ctx, s, u)
+	if err != nil {
+		return err
+	}
+	return s.Show(map[string]any{"ready": true, "answer": said}, func(w io.Writer) {
+		for line := range strings.SplitSeq(said, "\n") {
+			_ = cli.PrintLine(w, "%s", line)
+		}
+	})
 }
 
 // awaitHealth asks until the server is ready, for as long as --retry says. It returns the server's text.

@@ -24,13 +24,13 @@ type resolveFlags struct {
 }
 
 func (r *resolveFlags) addTrust(s *cli.Session, f *pflag.FlagSet) {
-	f.BoolVar(&r.unverified, "unverified", false, "believe the node, although there is a trust file")
+	f.BoolVar(&r.unverified, "unverified", false, "do not verify the answers, although there is a trust file")
 	f.StringVar(&r.hint, "hint", "", "with --zone: `country` to ask first for a passport whose old country has left the zone")
 	s.Zone.Add(f)
 }
 
-// proving returns errNoTrust if the node is to be believed.
-func (r *resolveFlags) proving(ctx context.Context, s *cli.Session, backoff bool) (*proving.Prover, error) {
+// prover returns proving.ErrNoTrust if answers are not to be verified.
+func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
@@ -48,12 +48,19 @@ func (r *resolveFlags) proving(ctx context.Context, s *cli.Session, backoff bool
 	return p, err
 }
 
+type resolveOptions struct {
+	session *cli.Session
+	resolveFlags
+	args                []string // identifiers and lists
+	document, keepGoing bool
+}
+
+// NewResolveCommand returns dcann resolve.
 func NewResolveCommand(s *cli.Session) *cobra.Command {
-	var flags resolveFlags
-	var document, keepGoing bool
+	opts := &resolveOptions{session: s}
 	c := &cobra.Command{
 		Use:   "resolve (DID… | FILE | -)",
-		Short: "find out where passports lead, one or a million",
+		Short: "look up passports and organisations, one or a million",
 		Long: `Resolves passports and organisations. Several, or those of a list, are answered in the order
 asked; with -o json one answer a line, with the number of the line that it is for. What cannot
 be resolved is answered too, with the reason, and the others go on.
@@ -72,6 +79,9 @@ a trust file, the node is believed, and so are the other countries that it refer
 
 With --zone and --zone-root, the root zone has the nodes and the trust file of every country.
 
+An organisation's status is its accreditation: pending, active, suspended or revoked. In JSON,
+that is organisation.status, and status says only whether the record has ended.
+
 The exit code is 0 when every one was found, 1 when some were not, and 3 when asking again
 may find more.`,
 		Example: `  dcann resolve did:dcann:xz:b…
@@ -83,43 +93,50 @@ may find more.`,
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return cli.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
-		}
-		one := lists.IsOne(s, args, flags.Flags)
-		switch {
-		case document && !one:
-			return cli.Usagef("--document resolves one identifier, and prints JSON to standard output")
-		case document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
-			return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
-		}
-		p, err := flags.proving(c.Context(), s, keepGoing)
-		switch {
-		case err == nil:
-			defer p.Resolver.Close()
-			if one {
-				return p.Show(c.Context(), args[0], document)
-			}
-			return resolveMany(c.Context(), s, args, flags.Flags, p.Each(keepGoing), true)
-		case !errors.Is(err, proving.ErrNoTrust):
-			return err
-		case document:
-			return resolveDocument(c.Context(), s, args[0])
-		case one:
-			return render.ShowRecord(c.Context(), s, args[0])
-		}
-		node, err := s.Network().Client()
-		if err != nil {
-			return err
-		}
-		defer node.Close()
-		return resolveMany(c.Context(), s, args, flags.Flags, believing(node), false)
+		opts.args = args
+		return runResolve(c.Context(), opts)
 	}
-	c.Flags().BoolVar(&document, "document", false, "the DID document with its metadata")
-	c.Flags().BoolVar(&keepGoing, "keep-going", false, "answer unavailable for a country that cannot be reached, and go on with the list")
-	flags.Add(c.Flags())
-	flags.addTrust(s, c.Flags())
+	c.Flags().BoolVar(&opts.document, "document", false, "the DID document with its metadata")
+	c.Flags().BoolVar(&opts.keepGoing, "keep-going", false,
+		"answer unavailable for a country that cannot be reached, and go on with the list")
+	opts.Add(c.Flags())
+	opts.addTrust(s, c.Flags())
 	return c
+}
+
+func runResolve(ctx context.Context, opts *resolveOptions) error {
+	s, args := opts.session, opts.args
+	if len(args) == 0 {
+		return cli.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
+	}
+	one := lists.IsOne(s, args, opts.Flags)
+	switch {
+	case opts.document && !one:
+		return cli.Usagef("--document resolves one identifier, and prints JSON to standard output")
+	case opts.document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
+		return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
+	}
+	p, err := opts.prover(ctx, s, opts.keepGoing)
+	switch {
+	case err == nil:
+		defer p.Resolver.Close()
+		if one {
+			return p.Show(ctx, args[0], opts.document)
+		}
+		return resolveMany(ctx, s, args, opts.Flags, p.Each(opts.keepGoing), true)
+	case !errors.Is(err, proving.ErrNoTrust):
+		return err
+	case opts.document:
+		return resolveDocument(ctx, s, args[0])
+	case one:
+		return render.ShowRecord(ctx, s, args[0])
+	}
+	node, err := s.Network().Client()
+	if err != nil {
+		return err
+	}
+	defer node.Close()
+	return resolveMany(ctx, s, args, opts.Flags, believing(node), false)
 }
 
 func resolveDocument(ctx context.Context, s *cli.Session, did string) error {

@@ -27,7 +27,7 @@ func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists
 	})
 }
 
-// believing returns the listResolver that asks a node in batches, and verifies nothing.
+// believing returns a lists.Resolver that asks a node in batches, and verifies nothing.
 func believing(c *client.Client) lists.Resolver {
 	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 		ids := make([]registry.ID, len(items))
@@ -40,7 +40,7 @@ func believing(c *client.Client) lists.Resolver {
 	}
 }
 
-// recordLines returns a record as a part of a list. The proof of a record that is not verified is only a server's word.
+// recordLines returns the text for a record in a list. It mentions the proof only if this command has verified it.
 func recordLines(id string, r *wire.Record, verified bool) []string {
 	proved := ""
 	if p := r.Proof; verified {

@@ -13,8 +13,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+type trustOptions struct {
+	session     *cli.Session
+	key, origin string
+}
+
+// NewTrustCommand returns dcann trust.
 func NewTrustCommand(s *cli.Session) *cobra.Command {
-	var keyArg, origin string
+	opts := &trustOptions{session: s}
 	c := &cobra.Command{
 		Use:   "trust [--key KEY --origin ORIGIN]",
 		Short: "print a trust file for the log of a registry",
@@ -28,20 +34,26 @@ operator has published elsewhere. An operator makes the file from the checkpoint
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args: cli.Exactly(),
 	}
-	c.Flags().StringVar(&keyArg, "key", "", "the checkpoint key: a key file or a Multikey")
-	c.Flags().StringVar(&origin, "origin", "", "with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/EPOCH after a restore")
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		key, err := logKey(c.Context(), s, keyArg, origin)
-		if err != nil {
-			return err
-		}
-		text, err := proof.TrustOnly(key)
-		if err != nil {
-			return cli.ConfigError(err)
-		}
-		return s.Show(map[string]string{"key": key, "trust": string(text)}, func(w io.Writer) { fmt.Fprint(w, cli.VisibleLines(string(text))) })
-	}
+	c.Flags().StringVar(&opts.key, "key", "", "the checkpoint key: a key file or a Multikey")
+	c.Flags().StringVar(&opts.origin, "origin", "",
+		"with --key: the name of the log, HOST/COUNTRY, or HOST/COUNTRY/EPOCH after a restore")
+	c.RunE = func(c *cobra.Command, _ []string) error { return runTrust(c.Context(), opts) }
 	return c
+}
+
+func runTrust(ctx context.Context, opts *trustOptions) error {
+	s := opts.session
+	key, err := logKey(ctx, s, opts.key, opts.origin)
+	if err != nil {
+		return err
+	}
+	text, err := proof.TrustOnly(key)
+	if err != nil {
+		return cli.ConfigError(err)
+	}
+	return s.Show(map[string]string{"key": key, "trust": string(text)}, func(w io.Writer) {
+		fmt.Fprint(w, cli.VisibleLines(string(text)))
+	})
 }
 
 // logKey returns the verifier key that the flags describe or, without them, the one that the registry states.

@@ -15,53 +15,21 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
-	"github.com/dcann/dcann/registry/wire"
 )
 
-func NewProveCommand(s *cli.Session) *cobra.Command {
-	var version string
-	c := &cobra.Command{
-		Use:   "prove DID",
-		Short: "fetch the proof of a record, for dcann verify",
-		Long: `Prints the bundle that proves what a record is, or that it does not exist. The bundle covers
-everything that the registry has acknowledged before the call. A long history has several
-pages, one a line. This command checks nothing: dcann verify does.`,
-		Example: `  dcann prove did:dcann:xz:b… > bundle.json
-  dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
-		Args: cli.Exactly("DID"),
-	}
-	c.Flags().StringVar(&version, "version", "", "an operation of the record: prove the record as that operation left it")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := cli.ParseID(args[0])
-		if err != nil {
-			return err
-		}
-		var q proof.Query
-		if c.Flags().Changed("version") {
-			if q.Version, err = registry.ParseOpID(version); err != nil {
-				return cli.Usagef("--version: %w", err)
-			}
-		}
-		reg, err := s.Network().ClientThatReads(wire.Linearizable)
-		if err != nil {
-			return err
-		}
-		defer reg.Close()
-		_, pages, err := reg.Bundle(c.Context(), id, q, true)
-		if err == nil {
-			_, err = s.Stdout.Write(pages)
-		}
-		return err
-	}
-	return c
+type verifyOptions struct {
+	session *cli.Session
+	files   []string
+	at      string
 }
 
+// NewVerifyCommand returns dcann verify.
 func NewVerifyCommand(s *cli.Session) *cobra.Command {
-	var at string
+	opts := &verifyOptions{session: s}
 	c := &cobra.Command{
 		Use:   "verify BUNDLE…",
 		Short: "check proofs offline, and say what they prove and what not",
-		Long: `Checks bundles against a trust file (--trust, or see dcann trust), without asking anybody.
+		Long: `Checks bundles against a trust file (--trust, or see dcann trust), without a network.
 A bundle comes from dcann prove, from GET /v1/records/DID/bundle, or from proofs/ in your
 wallet directory. BUNDLE - reads standard input.
 
@@ -76,31 +44,37 @@ The exit code is 0 if all bundles are good, and 1 if one is refused.`,
   dcann verify --trust trust.txt --at seal last-year.json`,
 		Args: cobra.ArbitraryArgs,
 	}
-	c.Flags().StringVar(&at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
+	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
 	cli.Choices(c, "at", "now", "seal")
 	c.RunE = func(_ *cobra.Command, files []string) error {
-		switch {
-		case len(files) == 0:
-			return cli.Usagef("dcann verify expects the file of a bundle, or - for standard input: dcann prove DID fetches one")
-		case at != "now" && at != "seal":
-			return cli.Usagef("--at %q: expected now or seal", at)
-		}
-		var earlier []verified
-		var all []render.ProvedView
-		for _, file := range files {
-			v, err := verifyFile(s, file, earlier, at == "seal")
-			if err != nil {
-				return fmt.Errorf("%s: %w", file, err)
-			}
-			earlier, all = append(earlier, v), append(all, render.ViewOfProof(v.bundle, v.Answer))
-		}
-		return s.Show(all, func(w io.Writer) {
-			for _, v := range all {
-				v.Write(w)
-			}
-		})
+		opts.files = files
+		return runVerify(opts)
 	}
 	return c
+}
+
+func runVerify(opts *verifyOptions) error {
+	s := opts.session
+	switch {
+	case len(opts.files) == 0:
+		return cli.Usagef("dcann verify expects the file of a bundle, or - for standard input: dcann prove DID fetches one")
+	case opts.at != "now" && opts.at != "seal":
+		return cli.Usagef("--at %q: expected now or seal", opts.at)
+	}
+	var earlier []verified
+	var all []render.ProvedView
+	for _, file := range opts.files {
+		v, err := verifyFile(s, file, earlier, opts.at == "seal")
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		earlier, all = append(earlier, v), append(all, render.ViewOfProof(v.bundle, v.Answer))
+	}
+	return s.Show(all, func(w io.Writer) {
+		for _, v := range all {
+			v.Write(w)
+		}
+	})
 }
 
 // verifyFile checks one bundle. It builds on what earlier bundles of the same command have proved.
@@ -123,7 +97,7 @@ func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (v
 		now = sealed
 	}
 	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
-	if err != nil { // a bundle hides nothing if it only lacks what came after its seal
+	if err != nil { // retry without the newer bundles: a bundle may lack what happened after its seal
 		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
@@ -145,7 +119,7 @@ type verified struct {
 	bundle *proof.Bundle
 }
 
-// whole returns the record of which the bundle has the whole history, or "" if there is none.
+// whole returns the bundle's record if the bundle has its whole history, and "" otherwise.
 func (v verified) whole() registry.ID {
 	if r := v.bundle.Record; r != nil && r.From == 0 && (len(r.Entries) > 0 || v.Record(r.ID).History() == nil) {
 		return r.ID
@@ -158,7 +132,7 @@ func checkAgreement(a, b verified) error {
 	if a.bundle.Seal.Time > b.bundle.Seal.Time {
 		a, b = b, a
 	}
-	if a.Origin == b.Origin && a.Size >= b.Size { // whether a longer log extends a shorter one, only tiles show
+	if a.Origin == b.Origin && a.Size >= b.Size { // checking that a longer log extends a shorter one needs its tiles
 		return b.Extends(a.Checkpoint, nil)
 	}
 	if id := a.whole(); id != "" && id == b.whole() {

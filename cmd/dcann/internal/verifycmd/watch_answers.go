@@ -8,12 +8,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/changes"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -32,31 +29,8 @@ a root zone. With -o json, each line has the changes of one identifier and its n
 ` + lists.Help + `
 
 The last answers are kept in --state, so a later run reports what has changed meanwhile. The
-first answer for an identifier is no change. Nor is an outage: standard error tells of it, and
-with --until-now the exit code is 3, or 1 if an answer was wrong.`
-
-// watchFlags are the flags of dcann watch for answers.
-type watchFlags struct {
-	resolveFlags
-	answers bool
-	state   string
-	every   time.Duration
-}
-
-func (w *watchFlags) add(s *cli.Session, f *pflag.FlagSet) {
-	f.BoolVar(&w.answers, "answers", false, "report what changes the answers for these identifiers, as for a list")
-	f.StringVar(&w.state, "state", "",
-		"`file` that keeps the last answers (default: one for this list, in watch/ in your wallet directory)")
-	f.DurationVar(&w.every, "every", 0, "how often a round begins (default: a pause as long as the round took, and at least 5s)")
-	w.AddColumn(f)
-	w.addTrust(s, f)
-}
-
-// wanted reports whether the command line asks for answers, and not for the journal.
-func (w *watchFlags) wanted(f *pflag.FlagSet, args []string) bool {
-	return w.answers || slices.ContainsFunc(args, lists.IsList) ||
-		slices.ContainsFunc([]string{"state", "every", "column", "unverified", "hint", "zone", "zone-root"}, f.Changed)
-}
+first answer for an identifier is not reported. An outage is reported only on standard error.
+With --until-now, the exit code is then 3, or 1 if an answer failed its verification.`
 
 // shortestRest is the least pause between two rounds without --every.
 const shortestRest = 5 * time.Second
@@ -70,29 +44,31 @@ type watching struct {
 	missing map[string]int // how many had no answer in the last round, by kind
 }
 
-func watchAnswers(ctx context.Context, s *cli.Session, args []string, flags watchFlags, once bool) (err error) {
-	if flags.every < 0 {
-		return cli.Usagef("--every is %v: expected more than 0", flags.every)
+// watchAnswers resolves a list in rounds, and prints how the answers change.
+func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
+	s := opts.session
+	if opts.every < 0 {
+		return cli.Usagef("--every is %v: expected more than 0", opts.every)
 	}
 	w := &watching{session: s}
-	if w.items, err = watched(s, args, flags.Flags); err != nil {
+	if w.items, err = watched(s, opts.args, opts.Flags); err != nil {
 		return err
 	}
 	var background sync.WaitGroup
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	p, err := flags.proving(ctx, s, true)
+	p, err := opts.prover(ctx, s, true)
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()
-		if w.resolve = p.Each(true); p.Follower != nil && !once {
+		if w.resolve = p.Each(true); p.Follower != nil && !opts.untilNow {
 			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
 		}
 	case !errors.Is(err, proving.ErrNoTrust):
 		return err
-	case !flags.unverified:
+	case !opts.unverified:
 		return fmt.Errorf("%w, and so does --unverified", err)
 	default:
 		node, err := s.Network().Client()
@@ -102,26 +78,31 @@ func watchAnswers(ctx context.Context, s *cli.Session, args []string, flags watc
 		defer node.Close()
 		w.resolve = believing(node)
 	}
-	if err := w.openStore(args, flags); err != nil {
+	if err := w.openStore(opts); err != nil {
 		return cli.Usagef("%w: name another file with --state", err)
 	}
 	defer func() { err = errors.Join(err, w.store.Close()) }()
+	return w.rounds(ctx, opts, p)
+}
+
+// rounds runs one round with --until-now, and otherwise until ctx ends. p is nil with --unverified.
+func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Prover) error {
 	for {
 		began := time.Now()
 		err := w.round(ctx)
 		switch {
-		case ctx.Err() != nil && once:
+		case ctx.Err() != nil && opts.untilNow:
 			return registry.Errorf(registry.Unavailable, "interrupted")
 		case ctx.Err() != nil:
 			return nil // the usual end of dcann watch
 		case err != nil:
 			return err
-		case once:
+		case opts.untilNow:
 			return w.failure()
 		}
 		pause := max(time.Since(began), shortestRest)
-		if flags.every > 0 {
-			pause = flags.every - time.Since(began)
+		if opts.every > 0 {
+			pause = opts.every - time.Since(began)
 		}
 		select {
 		case <-time.After(pause):
@@ -170,15 +151,15 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 
 // openStore opens --state. The default is named after the files of the list, so that it stays the same as the list
 // grows. For a list without a lasting name, it is named after the identifiers.
-func (w *watching) openStore(args []string, flags watchFlags) (err error) {
-	path := flags.state
+func (w *watching) openStore(opts *watchOptions) (err error) {
+	path := opts.state
 	if path == "" && w.session.Wallet == "" {
 		return errors.New("there is no wallet directory to keep the last answers in")
 	}
 	if path == "" {
 		name := sha256.New()
-		fmt.Fprintln(name, flags.unverified)
-		if files := lastingFiles(args); files != nil {
+		fmt.Fprintln(name, opts.unverified)
+		if files := lastingFiles(opts.args); files != nil {
 			fmt.Fprintf(name, "%q", files)
 		} else {
 			for _, it := range w.items {

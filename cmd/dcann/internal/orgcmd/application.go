@@ -7,72 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
-	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-func newOrgAccreditCommand(s *cli.Session) *cobra.Command {
-	o := orgStatus{status: string(registry.OrgActive)}
-	c := &cobra.Command{
-		Use:   "accredit --accreditation-key FILE DID",
-		Short: "examine an organisation and accredit it, as the registry's operator",
-		Long: `Checks that https://DOMAIN` + WellKnownOrganisation + ` lists the identifier. Then it shows
-what the organisation asks for and what has changed since its last accreditation, asks you, and
-signs. That name and LEI are the organisation's, you must find out yourself.
-
-The domain must have a public address, and no redirect is followed. Its certificate is checked
-against the system's authorities and those of --ca. If you have confirmed the domain in another
-way, dcann org status --status active signs without this check.`,
-		Example: `  dcann org list --status pending
-  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
-		RunE: func(c *cobra.Command, args []string) error { return accredit(c.Context(), s, args[0], o) },
-	}
-	o.add(c.Flags())
-	c.Flags().BoolVarP(&s.Yes, "yes", "y", false, "do not ask: needed without a terminal")
-	cli.Required(c, "accreditation-key")
-	return c
-}
-
-func accredit(ctx context.Context, s *cli.Session, arg string, o orgStatus) error {
-	id, key, err := statusInput(s, arg, o)
-	if err != nil {
-		return err
-	}
-	asked, err := fetchApplication(ctx, s, id)
-	if err != nil {
-		return err
-	}
-	for _, line := range asked.describe(o.epoch) {
-		s.Say("%s", line)
-	}
-	if err := checkAccreditable(asked.record); err != nil {
-		return err
-	}
-	if err := checkDomain(ctx, s, id, asked.record.Domain); err != nil {
-		return fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
-			"use dcann org status --status active", err)
-	}
-	switch yes, err := signing.Confirm(ctx, s, nil, fmt.Sprintf("Accredit %q?", asked.record.Name)); {
-	case err != nil:
-		return err
-	case !yes:
-		return fmt.Errorf("%s is not accredited: nothing was signed", id)
-	}
-	if o.epoch == 0 {
-		o.epoch = max(1, asked.standing.Epoch)
-	}
-	// The status names the operation that was shown. So it confirms nothing that has changed during the question.
-	return sendStatus(ctx, s, key, id, o, func(_ context.Context, at signing.Context) (wallet.Letter, error) { return o.sign(at, id, asked.head) })
-}
 
 // application is what an organisation asks to have accredited.
 type application struct {
@@ -82,7 +24,7 @@ type application struct {
 	standing wire.Standing
 
 	accredited *registry.Record // as the last active status confirmed it; nil if there was none, or if unknown is set
-	unknown    error            // why the registry has not told
+	unknown    error            // why accredited could not be fetched
 }
 
 func fetchApplication(ctx context.Context, s *cli.Session, id registry.ID) (*application, error) {

@@ -13,10 +13,13 @@ import (
 	"strings"
 	"time"
 
+	"code.dny.dev/ssrf"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -43,7 +46,8 @@ func sayHowToConfirm(s *cli.Session, id registry.ID, domain string) {
 }
 
 // checkDomain returns nil if an organisation has no domain, or if the file of its domain lists it.
-func checkDomain(ctx context.Context, s *cli.Session, id registry.ID, domain string) error {
+func checkDomain(ctx context.Context, opts *accreditOptions, id registry.ID, domain string) error {
+	s := opts.session
 	if domain == "" {
 		s.Say("WARNING: it has no domain, so nothing shows whose identifier this is")
 		return nil
@@ -53,10 +57,10 @@ func checkDomain(ctx context.Context, s *cli.Session, id registry.ID, domain str
 	if err != nil {
 		return err
 	}
-	// --ca is there for the registry, and replaces the system's authorities. --insecure is for the registry alone.
-	saved, err := fetchDomainFile(ctx, s, id, url, nil)
+	// --ca replaces the system's authorities for the registry. A domain may use either. --insecure does not apply.
+	saved, err := fetchDomainFile(ctx, opts, id, url, nil)
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && own.RootCAs != nil {
-		saved, err = fetchDomainFile(ctx, s, id, url, &tls.Config{RootCAs: own.RootCAs})
+		saved, err = fetchDomainFile(ctx, opts, id, url, &tls.Config{RootCAs: own.RootCAs})
 	}
 	if err == nil {
 		err = checkListed(id, saved)
@@ -69,9 +73,12 @@ func checkDomain(ctx context.Context, s *cli.Session, id registry.ID, domain str
 }
 
 // fetchDomainFile returns the body of a 200 answer. The error's kind is Unavailable if asking again may help.
-func fetchDomainFile(ctx context.Context, s *cli.Session, id registry.ID, url string, config *tls.Config) ([]byte, error) {
+func fetchDomainFile(ctx context.Context, opts *accreditOptions, id registry.ID, url string, config *tls.Config) ([]byte, error) {
+	s := opts.session
 	transport := fetch.NewTransport(config)
-	if s.ProxyAll {
+	if opts.private {
+		transport = outbound.New(config)
+	} else if s.ProxyAll {
 		transport = fetch.NewProxiedTransport(config)
 	}
 	if id.Country().UserAssigned() {
@@ -88,6 +95,8 @@ func fetchDomainFile(ctx context.Context, s *cli.Session, id registry.ID, url st
 	res, err := transport.RoundTrip(req)
 	if _, wrong := errors.AsType[*tls.CertificateVerificationError](err); wrong {
 		return nil, err
+	} else if errors.Is(err, ssrf.ErrProhibitedIP) {
+		return nil, registry.Errorf(registry.Unavailable, "%v: if you trust this address, add --allow-private", err)
 	} else if err != nil {
 		return nil, registry.Errorf(registry.Unavailable, "%v", err)
 	}
@@ -134,5 +143,6 @@ func checkListed(id registry.ID, saved []byte) error {
 			others++
 		}
 	}
-	return fmt.Errorf("the file does not list %s: it has %s%s", id, render.Counted(others, "other identifier", "other identifiers"), wrong)
+	return fmt.Errorf("the file does not list %s: it has %s%s", id,
+		render.Counted(others, "other identifier", "other identifiers"), wrong)
 }

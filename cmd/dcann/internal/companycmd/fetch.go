@@ -1,0 +1,102 @@
+package companycmd
+
+import (
+	"context"
+	"io"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/protocols/attest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// NewFetchCommand returns dcann fetch.
+func NewFetchCommand(s *cli.Session) *cobra.Command {
+	return cli.Group("fetch", "use what a person has granted, as a company",
+		`These commands find the person's vault by proved records, so they need a trust file or a root zone.
+
+GRANT is a file with what dcann fetch grant has printed. If the person renews the grant or changes
+her vault, the grant has a successor. The commands verify it, use it, and add it to that file.`,
+		newFetchGrantCommand(s), newFetchListCommand(s), newFetchGetCommand(s), newFetchAppendCommand(s),
+		newFetchReceiptsCommand(s), newFetchGiveUpCommand(s))
+}
+
+type fetchGrantOptions struct {
+	companyOptions
+	link, answer string
+}
+
+func newFetchGrantCommand(s *cli.Session) *cobra.Command {
+	opts := &fetchGrantOptions{companyOptions: companyOptions{session: s}}
+	return opts.addVaultFlags(&cobra.Command{
+		Use:   "grant --key FILE LINK ANSWER",
+		Short: "take a person's answer to a request; prints the verified grant",
+		Long: `LINK is what dcann request has printed for this person. ANSWER is the URL at which she came
+back. The grant is fetched from her vault. It is printed if a proved key of her passport has
+signed it, and it says what was asked. If she said no, the exit code is 1.
+
+The identity links that were asked for are verified too. Their claims go to standard error, and
+with -o json into the member links.`,
+		Example: `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
+		Args:    cli.Exactly("LINK", "ANSWER"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.link, opts.answer = args[0], args[1]
+			return runFetchGrant(c.Context(), opts)
+		},
+	})
+}
+
+func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
+	request, err := grant.ParseLink(opts.link)
+	if err != nil {
+		return cli.Usagef("LINK: %v", err)
+	}
+	answer, err := answerIn(opts.answer)
+	if err != nil {
+		return err
+	}
+	return opts.withCompany(ctx, request.Company, nil, func(c *company.Company) error {
+		access, err := c.Accept(ctx, request, answer)
+		if err != nil {
+			return err
+		}
+		return showGranted(opts.session, access, request.Links)
+	})
+}
+
+func answerIn(link string) (url.Values, error) {
+	answer, err := url.Parse(input.Link(link))
+	if err != nil || answer.RawQuery == "" {
+		return nil, cli.Usagef("ANSWER: expected the whole URL at which the person came back, in quotes")
+	}
+	return answer.Query(), nil
+}
+
+func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) error {
+	g := access.Grant()
+	expires := time.Unix(g.Exp, 0).UTC()
+	s.Say("granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
+	var links []grant.Attested
+	for _, asked := range asks {
+		l := access.Link(asked.Kind).Attested
+		links = append(links, l)
+		s.Say("verified: %s link of %s, assurance %s%s", l.Kind, l.Iss, l.Assurance, render.After(": ", attest.InWords(l)))
+	}
+	return s.Show(struct {
+		Name      grant.Name       `json:"name"`
+		Passport  registry.ID      `json:"passport"`
+		Provider  registry.ID      `json:"provider"`
+		Expires   time.Time        `json:"expires"`
+		Locations []string         `json:"locations"`
+		Grant     string           `json:"grant"`
+		Links     []grant.Attested `json:"links,omitempty"`
+	}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text(), links},
+		func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
+}

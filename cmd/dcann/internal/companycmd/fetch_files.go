@@ -1,0 +1,213 @@
+package companycmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// fileURL returns the URL of a file in the strand at location.
+func fileURL(location, name string) string { return location + (&url.URL{Path: name}).EscapedPath() }
+
+// onlyLocation returns the location of a grant for one strand. instead says what to type if the grant has several.
+func onlyLocation(access *company.Access, instead string) (string, error) {
+	all := access.Locations()
+	if access.Grant().LinksAlone() {
+		return "", cli.Usagef("the grant shows identity links, and has no strand")
+	}
+	if len(access.Grant().Paths) > 1 {
+		return "", cli.Usagef("the grant has several strands, so %s: %s", instead, strings.Join(all, " "))
+	}
+	return all[0], nil
+}
+
+type listedFile struct {
+	vault.Item
+	URL string `json:"url"`
+}
+
+func newFetchListCommand(s *cli.Session) *cobra.Command {
+	opts := newGrantOptions(s)
+	return opts.addVaultFlags(&cobra.Command{
+		Use:     "ls --key FILE GRANT",
+		Short:   "list the files that a grant lets you read",
+		Long:    `Prints the URL of each file; -o json adds name, size and time. A listing is an access, like a read.`,
+		Example: `  dcann fetch ls --key sign.pem alice.grant`,
+		Args:    cli.Exactly("GRANT"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grantFile = args[0]
+			return runFetchList(c.Context(), &opts)
+		},
+	})
+}
+
+func runFetchList(ctx context.Context, opts *grantOptions) error {
+	return opts.withAccess(ctx, func(access *company.Access) error {
+		files := []listedFile{}
+		for _, location := range access.Locations() {
+			items, err := access.Files(ctx, location)
+			if err != nil {
+				return err
+			}
+			for _, item := range items {
+				files = append(files, listedFile{item, fileURL(location, item.Name)})
+			}
+		}
+		return opts.session.Show(files, func(w io.Writer) {
+			for _, f := range files {
+				_ = cli.PrintLine(w, "%s", f.URL)
+			}
+		})
+	})
+}
+
+type fetchGetOptions struct {
+	grantOptions
+	file string // a name or a URL
+}
+
+func newFetchGetCommand(s *cli.Session) *cobra.Command {
+	opts := &fetchGetOptions{grantOptions: newGrantOptions(s)}
+	return opts.addVaultFlags(&cobra.Command{
+		Use:   "get --key FILE GRANT NAME|URL",
+		Short: "read a file under a grant",
+		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show. If the
+grant has one strand, the file's name is enough.`,
+		Example: `  dcann fetch get --key sign.pem alice.grant 2026.json`,
+		Args:    cli.Exactly("GRANT", "NAME|URL"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grantFile, opts.file = args[0], args[1]
+			return runFetchGet(c.Context(), opts)
+		},
+	})
+}
+
+func runFetchGet(ctx context.Context, opts *fetchGetOptions) error {
+	return opts.withAccess(ctx, func(access *company.Access) error {
+		address := opts.file
+		if !strings.Contains(address, "://") {
+			location, err := onlyLocation(access, "expected a URL below one of these")
+			if err != nil {
+				return err
+			}
+			address = fileURL(location, address)
+		}
+		return printFile(ctx, opts.session, access, address)
+	})
+}
+
+// printFile copies a file to the output. The vault may be silent for --timeout at a time.
+func printFile(ctx context.Context, s *cli.Session, access *company.Access, address string) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	silence := time.AfterFunc(s.Timeout, func() { cancel(fmt.Errorf("it was silent for %s (--timeout)", s.Timeout)) })
+	defer silence.Stop()
+	answer, err := access.Client().Transport.RoundTrip(r) // the client would put the URL into each error
+	if err != nil {
+		return unreached(err)
+	}
+	if answer.StatusCode != http.StatusOK {
+		return vault.Refusal(answer)
+	}
+	defer answer.Body.Close()
+	return s.PrintContent(watchedBody{answer.Body, silence, s.Timeout})
+}
+
+// watchedBody runs the timeout only while it waits for the vault. A slow reader of the output does not trigger it.
+type watchedBody struct {
+	body     io.Reader
+	silence  *time.Timer
+	patience time.Duration
+}
+
+func (w watchedBody) Read(p []byte) (int, error) {
+	w.silence.Reset(w.patience)
+	defer w.silence.Stop()
+	n, err := w.body.Read(p)
+	if err != nil && err != io.EOF {
+		err = unreached(err)
+	}
+	return n, err
+}
+
+// unreached gives a network error the reason vault.Unreachable. An error that has a reason keeps it.
+func unreached(err error) error {
+	if grant.ReasonOf(err) != "" {
+		return err
+	}
+	return grant.Errorf(vault.Unreachable, "no whole answer came from the vault: %v", err)
+}
+
+type fetchAppendOptions struct {
+	grantOptions
+	file, location, mediaType string
+}
+
+func newFetchAppendCommand(s *cli.Session) *cobra.Command {
+	opts := &fetchAppendOptions{grantOptions: newGrantOptions(s)}
+	c := opts.addVaultFlags(&cobra.Command{
+		Use:   "append --key FILE GRANT FILE",
+		Short: "add a file to a person's strand; prints the name that her vault gave it",
+		Long: `Adds a file under a grant with the action append; - is standard input. The vault's receipt is
+verified, with the SHA-256 of the content. Each call adds a file, so after a time-out look at
+dcann fetch receipts before you try again.`,
+		Example: `  dcann fetch append --key sign.pem alice.grant order.json`,
+		Args:    cli.Exactly("GRANT", "FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grantFile, opts.file = args[0], args[1]
+			return runFetchAppend(c.Context(), opts)
+		},
+	})
+	c.Flags().StringVar(&opts.location, "location", "", "`URL` of the strand, if the grant has several")
+	c.Flags().StringVar(&opts.mediaType, "type", "", "media type (default: by the file's extension)")
+	return c
+}
+
+func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
+	u := vault.Upload{Body: opts.session.Stdin, Size: -1, Type: cmp.Or(opts.mediaType, mime.TypeByExtension(filepath.Ext(opts.file)))}
+	if opts.file != "-" {
+		file, err := os.Open(opts.file)
+		if err != nil {
+			return cli.Usage(err)
+		}
+		defer file.Close()
+		if info, err := file.Stat(); err == nil && info.IsDir() {
+			return cli.Usagef("%s is a directory: name one file", opts.file)
+		} else if err == nil && info.Mode().IsRegular() {
+			u.Size = info.Size()
+		}
+		u.Body = file
+	}
+	return opts.withAccess(ctx, func(access *company.Access) (err error) {
+		if opts.location == "" {
+			if opts.location, err = onlyLocation(access, "name one with --location"); err != nil {
+				return err
+			}
+		}
+		r, err := access.Append(ctx, opts.location, u)
+		if err != nil {
+			return err
+		}
+		return opts.session.Show(receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text()},
+			func(w io.Writer) { _ = cli.PrintLine(w, "%s", r.File) })
+	})
+}

@@ -1,0 +1,109 @@
+package companycmd
+
+import (
+	"context"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// receiptLine is a verified receipt as a company's commands print it.
+type receiptLine struct {
+	grant.ReceiptContent
+	Receipt string `json:"receipt"`
+	Cursor  string `json:"cursor,omitzero"`
+	Fault   string `json:"fault,omitzero"`
+}
+
+type fetchReceiptsOptions struct {
+	grantOptions
+	after string
+}
+
+func newFetchReceiptsCommand(s *cli.Session) *cobra.Command {
+	opts := &fetchReceiptsOptions{grantOptions: newGrantOptions(s)}
+	c := opts.addVaultFlags(&cobra.Command{
+		Use:   "receipts --key FILE GRANT",
+		Short: "list the receipts of all your grants at the vault of one of them",
+		Long: `Lists what the vault has signed about your grants, oldest first: given, read, added to,
+revoked, replaced, or restored from a backup. Each signature and each chain is checked. If a receipt
+is missing or out of order, the exit code is 1. With -o json, each receipt is a line.`,
+		Example: `  dcann fetch receipts --key sign.pem alice.grant`,
+		Args:    cli.Exactly("GRANT"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grantFile = args[0]
+			return runFetchReceipts(c.Context(), opts)
+		},
+	})
+	c.Flags().StringVar(&opts.after, "after", "", "only those after the receipt with this `cursor`, which -o json shows")
+	return c
+}
+
+func runFetchReceipts(ctx context.Context, opts *fetchReceiptsOptions) error {
+	return opts.withGrant(ctx, func(c *company.Company, g *grant.Grant) (fault error) {
+		for r, err := range c.Receipts(ctx, g.Aud, opts.after) {
+			if err == nil {
+				err = printReceipt(opts.session, r)
+			}
+			if err != nil {
+				return err
+			}
+			if r.Fault != nil {
+				fault = r.Fault
+			}
+		}
+		return fault
+	})
+}
+
+func printReceipt(s *cli.Session, r company.Receipt) error {
+	line := receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text(), Cursor: r.Cursor}
+	if r.Fault != nil {
+		line.Fault = r.Fault.Error()
+	}
+	if s.Output == "json" {
+		text, err := json.Marshal(line)
+		if err == nil {
+			_, err = s.Stdout.Write(append(text, '\n'))
+		}
+		return err
+	}
+	event := string(r.Event)
+	if r.Event == grant.EventRestored {
+		event += ": " + render.RestoredMeans
+	}
+	return cli.PrintLine(s.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
+		render.After(" ", r.Path), render.After("/", r.File), render.After(" by ", string(r.Successor)),
+		render.After("  FAULT: ", line.Fault))
+}
+
+func newFetchGiveUpCommand(s *cli.Session) *cobra.Command {
+	opts := newGrantOptions(s)
+	return opts.addVaultFlags(&cobra.Command{
+		Use:     "give-up --key FILE GRANT",
+		Short:   "end a grant that you no longer need",
+		Long:    `Ends the grant, or its successor, for good. The person sees that in her receipts.`,
+		Example: `  dcann fetch give-up --key sign.pem alice.grant`,
+		Args:    cli.Exactly("GRANT"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grantFile = args[0]
+			return runFetchGiveUp(c.Context(), &opts)
+		},
+	})
+}
+
+func runFetchGiveUp(ctx context.Context, opts *grantOptions) error {
+	return opts.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
+		r, err := c.GiveUp(ctx, g)
+		if err != nil {
+			return err
+		}
+		return opts.session.Did(receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text()}, "the grant %s has ended", r.Grant)
+	})
+}

@@ -1,0 +1,70 @@
+package companycmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/protocols/offers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+type offerTakeOptions struct {
+	companyOptions
+	file, answer string
+}
+
+func newOfferTakeCommand(s *cli.Session) *cobra.Command {
+	opts := &offerTakeOptions{companyOptions: companyOptions{session: s}}
+	c := &cobra.Command{
+		Use:   "take --key FILE ANSWER",
+		Short: "fetch the grant by which a person has accepted an offer; prints it",
+		Long: `Takes the link by which a browser has come to the redirect URI of an offer. It fetches the
+grant from her vault, verifies it, and compares it with the offer in the file. Keep what it
+prints, for dcann fetch.
+
+Do not attach the grant to that browser's session or account: a person can pass her link on
+to somebody else. The grant itself names its passport.`,
+		Example: `  dcann offer take --key sign.pem "$answer" > alice.grant`,
+		Args:    cli.Exactly("ANSWER"),
+	}
+	addFileFlag(c, &opts.file)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.answer = args[0]
+		return runOfferTake(c.Context(), opts)
+	}
+	return opts.addVaultFlags(c)
+}
+
+func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
+	s := opts.session
+	f, err := offers.ReadFile(opts.file)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	all := f.Offers()
+	if all == nil {
+		return registry.Errorf(registry.NotFound, "%s has no offer", f.Path)
+	}
+	answer, err := answerIn(opts.answer)
+	if err != nil {
+		return err
+	}
+	self, err := provedCompany(ctx, s, all[0].Company)
+	if err != nil {
+		return err
+	}
+	return opts.withCompany(ctx, all[0].Company, nil, func(shop *company.Company) error {
+		access, o, err := shop.AcceptOffer(ctx, all, answer)
+		if err == nil {
+			err = o.VerifyAt(self.Keyring)
+		}
+		if err != nil {
+			return err
+		}
+		s.Say("the offer %s is accepted", o.ID)
+		return showGranted(s, access, o.Links)
+	})
+}

@@ -1,0 +1,96 @@
+package companycmd
+
+import (
+	"context"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+type requestOptions struct {
+	companyOptions
+	askFlags
+	company   string
+	walletURL string
+	valid     time.Duration
+}
+
+// NewRequestCommand returns dcann request.
+func NewRequestCommand(s *cli.Session) *cobra.Command {
+	opts := &requestOptions{companyOptions: companyOptions{session: s}}
+	c := &cobra.Command{
+		Use:   "request --key FILE --purpose PURPOSE --class CLASS --life DAYS --redirect-uri URL … DID",
+		Short: "ask a person for permission, as a company; prints the link for her",
+		Long: `Signs a request of the company DID, and prints it for the person's wallet. It is first checked
+as her wallet will check it: purpose, classes and bounds must lie within one accredited use,
+and the answer must go to the accredited domain.
+
+Make a request for each person, and keep it: dcann fetch grant compares her answer with it.
+
+--link asks for an identity that an attestor has confirmed: a kind, and after a colon the claims
+that you need. With ? at its end, she may withhold a claim. Without --class, you ask for links
+alone. Your accredited use needs the class of each claim.`,
+		Example: `  dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
+      --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…
+  dcann request --key sign.pem --purpose AgeVerification --link 'passport:age_over_18,given_name?' \
+      --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…`,
+		Args: cli.Exactly("DID"),
+	}
+	f := c.Flags()
+	opts.add(f)
+	f.StringVar(&opts.State, "state", "", "comes back in the answer (default: random)")
+	f.StringVar(&opts.walletURL, "wallet-url", "",
+		"`URL` of a wallet that the link opens (default: print the request alone, to be copied)")
+	f.DurationVar(&opts.valid, "valid", time.Hour, "how long the request can be answered, at most 720h")
+	opts.addKeyFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.company = args[0]
+		return runRequest(c.Context(), opts)
+	}
+	cli.Required(c, "key", "purpose", "life", "redirect-uri")
+	cli.Choices(c, "action", string(grant.Read), string(grant.Append))
+	cli.Choices(c, "assurance", cli.AssuranceLevels...)
+	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
+	return c
+}
+
+func runRequest(ctx context.Context, opts *requestOptions) error {
+	s := opts.session
+	id, err := cli.ParseID(opts.company)
+	if err != nil {
+		return err
+	}
+	ask, err := opts.ask()
+	if err != nil {
+		return err
+	}
+	if u := opts.walletURL; u != "" && !strings.HasPrefix(u, "https://") && !strings.HasPrefix(u, "http://") {
+		return cli.Usagef("--wallet-url %q: expected https://host/…", u)
+	}
+	warnOfCurrency(s, ask.Consideration)
+	return opts.withCompany(ctx, id, nil, func(shop *company.Company) error {
+		request, err := shop.Request(ctx, ask, opts.valid)
+		if err != nil {
+			return cli.ConfigError(err)
+		}
+		return showRequest(s, request, opts.walletURL)
+	})
+}
+
+func showRequest(s *cli.Session, r *grant.Request, walletURL string) error {
+	link := r.Text()
+	if walletURL != "" {
+		link = r.Link(walletURL)
+	}
+	return s.Show(struct {
+		Link    string    `json:"link"`
+		State   string    `json:"state"`
+		Expires time.Time `json:"expires"`
+	}{link, r.State, r.Expires.UTC()}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", link) })
+}

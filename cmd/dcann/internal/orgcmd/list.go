@@ -1,0 +1,105 @@
+package orgcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func newShowCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:     "show DID",
+		Short:   "show an organisation as the registry has it",
+		Example: `  dcann org show did:dcann:xz:b…`,
+		Args:    cli.Exactly("DID"),
+		RunE:    func(c *cobra.Command, args []string) error { return render.ShowRecord(c.Context(), s, args[0]) },
+	}
+}
+
+// The values of --role, and of --status in dcann org status. No operator signs pending: an organisation is
+// pending until an active status confirms its details.
+var (
+	roles    = []string{string(registry.RoleProvider), string(registry.RoleRecipient), string(registry.RoleAttestor)}
+	statuses = []string{string(registry.OrgActive), string(registry.OrgSuspended), string(registry.OrgRevoked)}
+)
+
+type listOptions struct {
+	session      *cli.Session
+	query        wire.OrganisationQuery
+	role, status string
+	all          bool
+	hasLimit     bool
+}
+
+func newListCommand(s *cli.Session) *cobra.Command {
+	opts := &listOptions{session: s}
+	c := &cobra.Command{
+		Use:   "list",
+		Short: "find organisations",
+		Long: `Lists the organisations that match all flags. Without --all, it prints the first page, and
+says how to get the next.`,
+		Example: `  dcann org list --role provider --status active
+  dcann org list --name vault -o json`,
+		Args: cli.Exactly(),
+	}
+	f := c.Flags()
+	f.StringVar(&opts.role, "role", "", "provider, recipient or attestor")
+	f.StringVar(&opts.status, "status", "", "pending, active, suspended or revoked")
+	f.StringVar(&opts.query.Name, "name", "", "beginning of the name, whatever its case and accents")
+	f.StringVar(&opts.query.Domain, "domain", "", "host name")
+	f.StringVar(&opts.query.LEI, "lei", "", "legal entity identifier")
+	f.StringVar(&opts.query.After, "after", "", "where the previous page ended")
+	f.IntVar(&opts.query.Limit, "limit", 0, fmt.Sprintf("entries of a page, at most %d (default %d)", wire.MaxPage, wire.DefaultPage))
+	f.BoolVar(&opts.all, "all", false, "all pages")
+	cli.Choices(c, "role", roles...)
+	cli.Choices(c, "status", "pending", "active", "suspended", "revoked")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		opts.hasLimit = f.Changed("limit")
+		return runList(c.Context(), opts)
+	}
+	return c
+}
+
+func runList(ctx context.Context, opts *listOptions) error {
+	s, q, role, status := opts.session, opts.query, opts.role, opts.status
+	q.Role, q.Status = registry.Role(role), registry.OrgStatus(status)
+	switch {
+	case opts.hasLimit && (q.Limit < 1 || q.Limit > wire.MaxPage):
+		return cli.Usagef("--limit %d: expected 1 to %d", q.Limit, wire.MaxPage)
+	case role != "" && !slices.Contains(roles, role):
+		return cli.Usagef("--role %q: expected %s", role, strings.Join(roles, ", "))
+	case status != "" && !slices.Contains(append(statuses, string(registry.OrgPending)), status):
+		return cli.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
+	}
+	reg, err := s.Network().Client()
+	if err != nil {
+		return err
+	}
+	defer reg.Close()
+	found := wire.OrganisationPage{Organisations: []wire.Record{}}
+	for more := true; more; more = opts.all && found.Next != "" {
+		page, err := reg.Organisations(ctx, q)
+		if err != nil {
+			return err
+		}
+		found.Organisations = append(found.Organisations, page.Organisations...)
+		found.Next, q.After = page.Next, page.Next
+	}
+	return s.Show(found, func(w io.Writer) {
+		for _, r := range found.Organisations {
+			_ = cli.PrintLine(w, "%s", render.OrganisationLine(r))
+		}
+		if found.Next != "" {
+			s.Say("more: dcann org list --after %s …", found.Next)
+		}
+	})
+}

@@ -1,0 +1,132 @@
+package orgcmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/cmd/dcann/internal/signkeys"
+	"github.com/dcann/dcann/registry"
+)
+
+type updateOptions struct {
+	signing.Change
+	orgFlags
+	rotation                        []string
+	replace, retire, stolen, remove []string // sign keys
+}
+
+func newUpdateCommand(s *cli.Session) *cobra.Command {
+	opts := &updateOptions{Change: signing.NewChange(s)}
+	c := &cobra.Command{
+		Use:   "update --key FILE … DID",
+		Short: "change an organisation's record",
+		Long: `Changes the details that the flags name, and keeps the rest. A new endpoint applies at once to all
+strands of the provider. A change of name, LEI, jurisdiction, roles or domain makes the
+organisation pending until it is accredited again. --use replaces all uses. A new or changed
+use waits for accreditation, and those that stay as they are remain accredited.
+
+--replace changes a sign key and loses nothing: the old key is retired, and what it has
+signed stays valid. When the list is full, the oldest retired key leaves it, with the same
+effect. For a gate, first list the new key with --sign-key and restart the gate with it.
+After --stolen, or --remove of a key that is not retired, accept that key's strands again.`,
+		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…
+  dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
+  dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
+	}
+	f := c.Flags()
+	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp)
+	f.StringSliceVar(&opts.replace, "replace", nil,
+		"retire a sign key and list its successor: [OLD-ID=]FILE or [OLD-ID=]MULTIKEY (default: the only key in use)")
+	f.StringSliceVar(&opts.retire, "retire", nil, "ids of listed keys that sign no more; what they have signed stays")
+	f.StringSliceVar(&opts.stolen, "stolen", nil,
+		"ID[=TIME]: nothing counts that this key has signed since TIME, such as 2030-01-31T12:00:00Z (default: ever)")
+	f.StringSliceVar(&opts.remove, "remove", nil, "ids of listed keys to take off; one that is not retired counts as stolen")
+	opts.add(f)
+	return recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
+		return runUpdate(ctx, opts)
+	})
+}
+
+func runUpdate(ctx context.Context, opts *updateOptions) error {
+	s := opts.Session
+	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
+		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
+	if !slices.ContainsFunc(changes, opts.flags.Changed) {
+		return cli.Usagef("nothing to change: expected one of --%s", strings.Join(changes, ", --"))
+	}
+	keys, _, err := s.Keyring().Rotation(opts.rotation)
+	if err != nil {
+		return err
+	}
+	keyChange, err := opts.keyChange()
+	if err != nil {
+		return err
+	}
+	var id registry.ID
+	var domain string // if it changes
+	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) error {
+		if keys != nil {
+			r.Rotation = keys
+		}
+		if err := opts.apply(r); err != nil {
+			return fmt.Errorf("organisation: %w", err)
+		}
+		if was := history.InForce(); was != nil && was.Domain != r.Domain {
+			id, domain = history.Lineage().ID, r.Domain
+		}
+		notes, err := keyChange.Apply(r, history.Keyring(), at.IssuedAt)
+		for _, note := range notes {
+			s.Say("%s", note)
+		}
+		return err
+	}
+	if err = opts.Update(ctx, registry.Organisation, edit); err == nil && opts.Unsigned == "" {
+		sayHowToConfirm(s, id, domain)
+	}
+	return err
+}
+
+// keyChange reads the flags for sign keys, and the key files that they name.
+func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
+	change.Remove, change.Retire = o.remove, o.retire
+	for _, arg := range o.stolen {
+		id, text, dated := strings.Cut(arg, "=")
+		theft := signkeys.Theft{ID: id}
+		if dated {
+			since, err := time.Parse(time.RFC3339, strings.TrimSpace(text))
+			if theft.Since = since.Unix(); err != nil || theft.Since < 0 {
+				return change, cli.Usagef("--stolen %s: expected ID=TIME with a time in the past, such as 2030-01-31T12:00:00Z", arg)
+			}
+		}
+		change.Stolen = append(change.Stolen, theft)
+	}
+	if change.Replace, err = readKeys(o.Session, o.replace); err != nil {
+		return change, err
+	}
+	change.Add, err = readKeys(o.Session, o.signKeys)
+	return change, err
+}
+
+// readKeys reads values of the form [ID=]FILE or [ID=]MULTIKEY.
+func readKeys(s *cli.Session, args []string) (keys []signkeys.Key, _ error) {
+	for _, arg := range args {
+		id, file, named := strings.Cut(arg, "=")
+		if !named {
+			id, file = "", arg
+		}
+		key, _, err := s.Keyring().PublicKey(file)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, signkeys.Key{ID: id, Key: key})
+	}
+	return keys, nil
+}

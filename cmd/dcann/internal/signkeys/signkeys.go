@@ -1,0 +1,194 @@
+// Package signkeys changes the sign keys in an organisation's record. It retires and replaces keys so that their
+// signatures stay valid, and declares keys stolen so that their signatures do not.
+package signkeys
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Change is a change of the sign keys. Apply takes the fields in this order.
+type Change struct {
+	Remove  []string // ids. A key that is not retired counts as stolen afterwards.
+	Retire  []string // ids
+	Stolen  []Theft
+	Replace []Key // the successors. Each ID names the old key, and may be empty if only one other key is in use.
+	Add     []Key // an empty ID stands for one that the organisation has never used
+}
+
+// Key is a public key with an id.
+type Key struct {
+	ID  string
+	Key jws.Multikey
+}
+
+// Theft says that no signature of a key counts since a time.
+type Theft struct {
+	ID    string
+	Since int64 // Unix seconds; 0 for all signatures
+}
+
+// Apply changes r, the record of an operation that is issued at iat. ring has the organisation's keys before that
+// operation. The notes tell the user what the change means. The error's kind is Invalid if the change does not fit
+// the record. Notes and errors name the flags of dcann org update.
+func (c Change) Apply(r *registry.Record, ring registry.Keyring, iat int64) (notes []string, err error) {
+	e := &editor{Record: r, ring: ring, iat: iat}
+	err = e.apply(c)
+	return e.notes, err
+}
+
+type editor struct {
+	*registry.Record
+	ring  registry.Keyring
+	iat   int64 // a key that is retired at an earlier time counts as stolen
+	notes []string
+}
+
+func (e *editor) note(format string, args ...any) {
+	e.notes = append(e.notes, fmt.Sprintf(format, args...))
+}
+
+func invalid(format string, args ...any) error {
+	return registry.Errorf(registry.Invalid, format, args...)
+}
+
+func each[T any](list []T, do func(T) error) error {
+	for _, element := range list {
+		if err := do(element); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *editor) apply(c Change) error {
+	if i := slices.IndexFunc(c.Remove, func(id string) bool { return slices.Contains(c.Retire, id) }); i >= 0 {
+		return invalid("--retire and --remove both name %q: a retired key stays listed, a removed one does not", c.Remove[i])
+	}
+	// Only keys that were retired before can make room. A key that leaves the list as it is retired counts as stolen.
+	retired := slices.DeleteFunc(slices.Clone(e.Keys), func(k registry.Key) bool { return k.Retired == nil })
+	err := each(c.Remove, e.remove)
+	if err == nil {
+		err = each(c.Retire, func(id string) error { return wallet.RetireKey(e.Record, id, e.iat) })
+	}
+	if err == nil {
+		err = each(c.Stolen, e.declareStolen)
+	}
+	if err == nil {
+		err = each(c.Replace, e.replace)
+	}
+	if err == nil {
+		err = each(c.Add, e.add)
+	}
+	if err == nil {
+		e.makeRoom(retired)
+	}
+	return err
+}
+
+// makeRoom drops retired keys, oldest first, while the list is too long.
+func (e *editor) makeRoom(retired []registry.Key) {
+	for _, k := range retired {
+		if i := e.index(k.Key); i >= 0 && len(e.Keys) > registry.MaxKeys {
+			e.Keys = slices.Delete(e.Keys, i, i+1)
+			e.note("the retired key %s leaves the list to make room; what it has signed in time stays", k.ID)
+		}
+	}
+}
+
+func (e *editor) index(key jws.Multikey) int {
+	return slices.IndexFunc(e.Keys, func(k registry.Key) bool { return k.Key == key })
+}
+
+func (e *editor) remove(id string) error {
+	if k, ok := e.Key(id); ok && k.Retired == nil {
+		e.note("%s was not retired, so nothing that it has signed counts any more: %s", id, e.remedy())
+	} else if ok {
+		e.note("%s was retired, so what it has signed in time stays. If it was stolen, go on with --stolen %[1]s", id)
+	}
+	return wallet.RemoveKey(e.Record, id)
+}
+
+// remedy says what to do about signatures that count no more.
+func (e *editor) remedy() string {
+	if e.HasRole(registry.RoleProvider) {
+		return "if it has accepted strands, accept these strands again with another key"
+	}
+	return "sign it again with another key"
+}
+
+func (e *editor) add(k Key) error {
+	if k.ID == "" && e.index(k.Key) < 0 {
+		k.ID = e.newID()
+	}
+	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {
+		return invalid("%v", err)
+	}
+	return nil
+}
+
+func (e *editor) newID() string {
+	for n := 1; ; n++ {
+		id := fmt.Sprintf("%s-%d", registry.UseSign, n)
+		if _, taken := e.Key(id); !taken && !slices.ContainsFunc(e.ring, func(k registry.KeySpan) bool { return k.ID == id }) {
+			return id
+		}
+	}
+}
+
+// replace retires a key and lists its successor, which may be listed already.
+func (e *editor) replace(next Key) error {
+	if i := slices.IndexFunc(e.ring, func(k registry.KeySpan) bool { return k.Key == next.Key && !k.InUse() }); i >= 0 {
+		return invalid("--replace: that key was %s, which has ended: expected a new one (dcann key new)", e.ring[i].ID)
+	}
+	var others []string
+	for _, k := range e.Keys {
+		if k.Retired == nil && k.Key != next.Key {
+			others = append(others, k.ID)
+		}
+	}
+	old := next.ID
+	switch {
+	case len(others) == 0:
+		return invalid("--replace: no other key is in use, so there is nothing to replace; --sign-key lists a key")
+	case old == "" && len(others) == 1:
+		old = others[0]
+	case !slices.Contains(others, old):
+		return invalid("--replace: expected OLD-ID=KEY with one of the keys in use: %s", strings.Join(others, ", "))
+	}
+	if err := wallet.RetireKey(e.Record, old, e.iat); err != nil {
+		return err
+	}
+	e.note("%s is to be retired: what it has signed stays, and it signs nothing new", old)
+	return e.add(Key{Key: next.Key})
+}
+
+// declareStolen retires a key at the time of its theft. A key that has left the list is listed again.
+func (e *editor) declareStolen(t Theft) error {
+	if t.Since >= e.iat {
+		return invalid("--stolen %s: expected ID=TIME with a time in the past", t.ID)
+	}
+	k, listed := e.Key(t.ID)
+	if k.Retired != nil {
+		return invalid("--stolen: %s is retired, and that time cannot change while it is listed: "+
+			"first --remove %[1]s, then declare it stolen with a second command", t.ID)
+	}
+	for _, was := range slices.Backward(e.ring) {
+		if !listed && was.ID == t.ID {
+			if !was.InUse() && t.Since > was.Until.Unix() {
+				return invalid("--stolen %s: by then the key had ended, so nothing that it signed since counts", t.ID)
+			}
+			e.Keys, listed = append(e.Keys, registry.Key{ID: t.ID, Key: was.Key, Use: []registry.Use{registry.UseSign}}), true
+		}
+	}
+	if err := wallet.RetireKey(e.Record, t.ID, t.Since); err != nil {
+		return err
+	}
+	e.note("what %s has signed since its theft counts no more: %s", t.ID, e.remedy())
+	return nil
+}

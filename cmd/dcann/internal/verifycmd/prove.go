@@ -1,0 +1,62 @@
+package verifycmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+type proveOptions struct {
+	session     *cli.Session
+	id, version string
+}
+
+// NewProveCommand returns dcann prove.
+func NewProveCommand(s *cli.Session) *cobra.Command {
+	opts := &proveOptions{session: s}
+	c := &cobra.Command{
+		Use:   "prove DID",
+		Short: "fetch the proof of a record, for dcann verify",
+		Long: `Prints the bundle that proves what a record is, or that it does not exist. The bundle covers
+everything that the registry has acknowledged before the call. A long history has several
+pages, one a line. This command checks nothing: dcann verify does.`,
+		Example: `  dcann prove did:dcann:xz:b… > bundle.json
+  dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
+		Args: cli.Exactly("DID"),
+	}
+	c.Flags().StringVar(&opts.version, "version", "", "an operation of the record: prove the record as that operation left it")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.id = args[0]
+		return runProve(c.Context(), opts)
+	}
+	return c
+}
+
+func runProve(ctx context.Context, opts *proveOptions) error {
+	s := opts.session
+	id, err := cli.ParseID(opts.id)
+	if err != nil {
+		return err
+	}
+	var q proof.Query
+	if opts.version != "" {
+		if q.Version, err = registry.ParseOpID(opts.version); err != nil {
+			return cli.Usagef("--version: %w", err)
+		}
+	}
+	reg, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer reg.Close()
+	_, pages, err := reg.Bundle(ctx, id, q, true)
+	if err == nil {
+		_, err = s.Stdout.Write(pages)
+	}
+	return err
+}

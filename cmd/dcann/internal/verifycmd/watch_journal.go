@@ -1,0 +1,76 @@
+package verifycmd
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// watchJournal prints the journal of one registry.
+func watchJournal(ctx context.Context, opts *watchOptions) error {
+	s := opts.session
+	known := map[wire.Subject]registry.ID{}
+	for _, arg := range opts.args {
+		id, err := cli.ParseID(arg)
+		if err != nil {
+			return err
+		}
+		known[wire.Subject(id.Subject())] = id
+	}
+	from, err := wire.ParseCursor(opts.after)
+	if err != nil {
+		return cli.Usagef("--after %v", err)
+	}
+	reg, err := s.Network().Client()
+	if err != nil {
+		return err
+	}
+	defer reg.Close()
+	if len(known) > 0 && s.Output == "text" {
+		s.Say("these are only the record's own entries in one registry: " +
+			"add --answers to hear of vaults, providers and other countries")
+	}
+	follow := client.Follow{
+		After: from, Live: !opts.untilNow, Seals: opts.seals,
+		Disconnected: func(err error) { s.Say("connection lost, trying again: %v", err) },
+		Parted:       func(last wire.Cursor, why error) { parted(s, last, why) },
+	}
+	err = reg.Events(ctx, follow, func(e wire.Event) error {
+		id, wanted := known[e.Subject]
+		if len(known) > 0 && !wanted && e.Root == "" {
+			return nil
+		}
+		if wanted {
+			e.ID = id
+		}
+		return event(s, e)
+	})
+	if ctx.Err() != nil {
+		return nil // interrupted: the usual end of dcann watch
+	}
+	return err
+}
+
+// parted reports that the changes printed after last are no longer in the journal.
+func parted(s *cli.Session, last wire.Cursor, why error) {
+	s.Say("forget the changes after %s: the registry has lost them, and what follows is in their place (%v)", last, why)
+	if s.Output == "json" {
+		_ = cli.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // if this write fails, so does the next
+	}
+}
+
+// event prints one change as one line.
+func event(s *cli.Session, e wire.Event) error {
+	if s.Output == "json" {
+		line, err := wire.Encode(e)
+		if err != nil {
+			return err
+		}
+		_, err = s.Stdout.Write(append(line, '\n'))
+		return err
+	}
+	return cli.PrintLine(s.Stdout, "%s  %s  %-10s  %s", e.Cursor, e.Time, e.Type, cli.About(e))
+}
