@@ -59,6 +59,7 @@ func TestAHolderWithKeyFiles(t *testing.T) {
 		"is told what goes":                isToldWhatGoes,
 		"takes her wallet along":           exportsHerWallet,
 		"signs without a network":          signsOffline,
+		"reads from an older node":         readsFromAnOlderNode,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -23,7 +24,8 @@ import (
 // current: compare the digests with a verified record. The request is signed by the registry's clock, so that
 // of the caller may be wrong.
 //
-// The error's kind is Forbidden for another key, Gone for an erased passport, or one that Record lists.
+// The error's kind is Forbidden for another key, Gone for an erased passport, or one that Record lists. For a
+// node whose release lacks this read, the kind is Forbidden and the error also wraps errors.ErrUnsupported.
 func (c *Client) Private(ctx context.Context, id registry.ID, country registry.Country, rotation jws.Signer) (*wire.Record, error) {
 	var about wire.Registry
 	res, err := c.do(ctx, get(wire.PathRegistry), maxAnswer, &about)
@@ -53,6 +55,10 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 		noteFreshness(ctx, res.Header)
 		return misread(r, res, wire.Decode(body, record))
 	})
+	if n, ok := errors.AsType[noRegistry](err); ok && n.noRoute {
+		return nil, unsupported{registry.Errorf(registry.Forbidden,
+			"the registry runs an older release, which cannot show granted strands: ask its operator to upgrade")}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -61,6 +67,11 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 	}
 	return record, nil
 }
+
+// unsupported adds errors.ErrUnsupported to an error, and leaves its text as it is.
+type unsupported struct{ error }
+
+func (u unsupported) Unwrap() []error { return []error{u.error, errors.ErrUnsupported} }
 
 // checkPrivate checks that each strand says what its disclosure says.
 func checkPrivate(id registry.ID, r *wire.Record) error {

@@ -19,14 +19,15 @@ import (
 // registry has lost what this client wrote, later reads do not wait for that any more.
 func (c *Client) refused(r call, res *http.Response, body []byte) error {
 	err := wire.ReadProblem(res.StatusCode, res.Header, body, now())
-	if !wire.IsMediaType(res.Header.Get("Content-Type"), wire.TypeProblem) {
+	isProblem := wire.IsMediaType(res.Header.Get("Content-Type"), wire.TypeProblem)
+	if !isProblem {
 		err.Detail = notARegistry(r, res, body)
 	}
 	if err.MinIndex != "" {
 		c.index.CompareAndSwap(r.waits, nil)
 	}
 	if err.Kind == registry.Unverifiable && res.StatusCode != http.StatusBadGateway { // a registry names another kind
-		return noRegistry{err}
+		return noRegistry{cause: err, noRoute: isProblem && res.StatusCode == http.StatusNotFound}
 	}
 	return err
 }
@@ -37,14 +38,17 @@ func (c *Client) refused(r call, res *http.Response, body []byte) error {
 var ErrNoRegistry = errors.New("the answer is not that of a registry")
 
 // noRegistry adds ErrNoRegistry to an error, and leaves its text as it is.
-type noRegistry struct{ cause error }
+type noRegistry struct {
+	cause   error
+	noRoute bool // the answer is the one that a node gives for a path that it does not have
+}
 
 func (n noRegistry) Error() string        { return n.cause.Error() }
 func (n noRegistry) Unwrap() error        { return n.cause }
 func (n noRegistry) Is(target error) bool { return target == ErrNoRegistry }
 
 func noRegistryf(format string, args ...any) error {
-	return noRegistry{registry.Errorf(registry.Unverifiable, format, args...)}
+	return noRegistry{cause: registry.Errorf(registry.Unverifiable, format, args...)}
 }
 
 // misread returns the error for a successful answer whose body could not be decoded. Mostly the address is

@@ -51,7 +51,7 @@ func checkEmpty(s *Session, c *cobra.Command) (err error) {
 }
 
 // CheckTyped cleans the identifiers among the arguments of c, in place, and warns of a doubtful country.
-func CheckTyped(s *Session, c *cobra.Command, args []string) error {
+func CheckTyped(s *Session, c *cobra.Command, args []string) {
 	if strings.Contains(c.Use, "DID") {
 		for i, arg := range args {
 			args[i] = CleanID(arg)
@@ -59,15 +59,11 @@ func CheckTyped(s *Session, c *cobra.Command, args []string) error {
 	}
 	for _, name := range []string{"country", "jurisdiction"} {
 		f := c.Flags().Lookup(name)
-		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" || c.Name() == "serve" { // serve knows when it founds
+		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" || c.Name() == "serve" { // serve checks its own
 			continue
 		}
-		country := registry.Country(f.Value.String())
-		if c.CommandPath() == "dcann policy new" || c.CommandPath() == "dcann cluster init" {
-			return s.ConfirmCountry(c.Context(), country)
-		} else if doubt := input.Doubt(country); doubt != "" {
+		if doubt := input.Doubt(registry.Country(f.Value.String())); doubt != "" {
 			s.Say("WARNING: --%s: %s", name, doubt)
 		}
 	}
-	return nil
 }

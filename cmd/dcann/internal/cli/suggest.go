@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"strings"
 
@@ -9,7 +8,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
-	"github.com/dcann/dcann/registry"
 )
 
 // noCommand is the error for a word that is no command of the group c.
@@ -98,22 +96,4 @@ func WrongDashes(c *cobra.Command, args []string) error {
 		}
 	}
 	return nil
-}
-
-// ConfirmCountry is called before a registry is founded for a country, which cannot be changed afterwards. If the code
-// is doubtful, it warns, and asks at a terminal.
-func (s *Session) ConfirmCountry(ctx context.Context, c registry.Country) error {
-	doubt := input.Doubt(c)
-	if doubt == "" {
-		return nil
-	}
-	s.Say("WARNING: %s", doubt)
-	if !s.Interactive() {
-		return nil
-	}
-	yes, err := s.Ask(ctx, "The code is part of every identifier, for good. Found a registry for "+string(c)+"?")
-	if err == nil && !yes {
-		err = Usagef("nothing was done: give another --country")
-	}
-	return err
 }

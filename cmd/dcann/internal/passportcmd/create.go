@@ -24,12 +24,13 @@ func newCreateCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create --rotation KEY[,KEY…]",
 		Short: "make a passport; prints its identifier",
-		Long: `Makes a passport and prints its identifier, alone, on standard output.
+		Long: `Makes a passport from key files, and prints its identifier on standard output.
+The usual command is dcann wallet init, which also makes the keys and a recovery sheet.
 
-The first rotation key is the strongest. Keep it apart, in a safe: it takes the passport
-back from whoever steals the key you use every day. Listed keys (--grant-key, --auth-key)
-sign permissions and log-ins; they cannot change the passport. A first strand can be
-given with it (--id, --provider, …: see dcann strand add).`,
+The first rotation key is the strongest. Keep it in a safe: it takes the passport back from
+a thief of your everyday key. Listed keys (--grant-key, --auth-key) sign grants and logins,
+and cannot change the passport. You can add a first strand too (--id, --provider, …: see
+dcann strand add).`,
 		Example: `  dcann passport create --rotation safe.pem,daily.pem --grant-key phone.pem
   dcann passport create --rotation z6Mk…,daily.pem --key daily.pem
   id=$(dcann passport create --rotation alice.pem)`,

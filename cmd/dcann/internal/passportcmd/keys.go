@@ -84,10 +84,11 @@ func newRotateCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rotate --key FILE --rotation KEY[,KEY…] DID",
 		Short: "change the keys that own a passport, as after a lost device",
-		Long: `Puts new rotation keys in the place of the old, strongest first. For 72 hours a key of
-the old rotation that is stronger than --key can undo it.
+		Long: `Replaces the rotation keys, strongest first. For 72 hours a key of the old rotation that is
+stronger than --key can undo that.
+The usual command is dcann wallet recover, if you have a recovery sheet.
 
-This is the command for a lost device: it undoes nothing. Take the device's listed keys off with
+Use this command after losing a device: it undoes nothing. Remove the device's listed keys with
 --remove, since they can sign grants and open your vaults. The command names those that stay.
 If somebody has changed the passport with the device, use dcann passport recover instead.`,
 		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…

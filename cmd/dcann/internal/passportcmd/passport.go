@@ -15,7 +15,7 @@ func NewPassportCommand(s *cli.Session) *cobra.Command {
 them can change it. For 72 hours, a stronger key can undo what a weaker one did.
 
 Each change is shown in words before it is signed. If it removes anything, the command prompts
-at a terminal, and prints a warning elsewhere.`,
+at a terminal. Without a terminal, or with both --key and the identifier, it only warns.`,
 		newListCommand(s), newShowCommand(s), newMoveCommand(s),
 		recordcmd.OptionalDID(recordcmd.NewHistoryCommand(s, "passport")),
 		recordcmd.OptionalDID(recordcmd.NewCheckCommand(s, "passport")))

@@ -29,16 +29,18 @@ func newRecoverCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
 		Short: "undo what weaker keys did in the last 72 hours",
-		Long: `Takes an operation off, and all that came after it, and puts the record back that was in
-force before. --key must stand, in the rotation of that record, before the keys that signed
-what is taken off. Without --undo, the only operation that can be undone is; if there are
-several, they are listed and you choose the first that is wrong.
+		Long: `Undoes an operation and all later ones, and restores the record that was in force before.
+The usual command is dcann wallet recover, which needs only your recovery sheet.
 
-What you did yourself in that time is taken off too, strands included. So after a mere loss,
-use dcann passport rotate, which undoes nothing. Both say in words what goes, and ask a terminal.
+In the rotation of the restored record, --key must come before the keys that signed the undone
+operations. If only one operation can be undone, --undo is optional. If there are several, the
+command lists them, and you choose the first that is wrong.
 
-If a key was stolen, name new ones with --rotation: else the thief's key is back too.
-If a device was stolen, also take its listed keys off with --remove: the grants that they have
+Your own later changes are undone too, strands included. So if a key is only lost, use
+dcann passport rotate, which undoes nothing. Both commands say what they remove.
+
+If a key was stolen, name new ones with --rotation, or the thief's key is restored too.
+If a device was stolen, also remove its listed keys with --remove: the grants that they have
 signed stop. The command says which listed keys stay.`,
 		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem did:dcann:xz:b…

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -48,11 +49,13 @@ func newStrandAddCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add --key FILE --id NAME --provider DID --path PATH DID",
 		Short: "add a strand to a passport; prints its digest",
-		Long: `Adds a strand and prints its digest, by which the provider accepts it. In the record it
-stands among decoys, so that nobody sees how many strands there are; a granted one is
-told to nobody but the registry and the parties you permit. Your wallet directory keeps it,
-since nothing proves that a registry gives all of them back. A public one needs --class, and none of the special categories
-of data.`,
+		Long: `Adds a strand to a passport, and prints its digest, by which the provider accepts it.
+The usual command is dcann vault add, which also gets a place and the provider's acceptance.
+
+The record lists the digest among decoys, which hide the number of strands. A granted strand is
+known only to the registry and to the parties you permit. Your wallet directory keeps it, since
+nothing proves that a registry gives all of them back. A public strand needs --class, and may
+have none of the special categories of data.`,
 		Example: `  dcann strand add --key alice.pem --id purchases --provider did:dcann:xz:b… \
       --path s/8f3c --visibility public --class PurchasesAndSpendingHabit did:dcann:xz:b…`,
 	}
@@ -114,10 +117,11 @@ func newStrandRemoveCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove --key FILE (--id NAME | --strand DIGEST) DID",
 		Short: "remove a strand from a passport",
-		Long: `Removes a strand; a decoy takes its place. The registry shows --key the granted strands of
-your other devices too: see dcann strand list. For the passport of dcann wallet init, it first
-revokes the strand's grants, if the vault answers. The files stay in the vault: dcann vault rm
-deletes them too.`,
+		Long: `Removes a strand from a passport, and puts a decoy in its place. The files stay in the vault.
+The usual command is dcann vault rm, which deletes them too.
+
+With --id, it also finds the granted strands of your other devices: see dcann strand list. For
+the passport of dcann wallet init, it first revokes the strand's grants, if the vault answers.`,
 		Example: `  dcann strand remove --key alice.pem --id purchases did:dcann:xz:b…`,
 	}
 	opts.which.Add(c.Flags())
@@ -131,20 +135,17 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 	if err := opts.which.Check(); err != nil {
 		return err
 	}
-	revokeGrants := func() { opts.vaults.RevokeStrand(ctx, change.Record, opts.which) }
-	if !change.Asks() {
-		revokeGrants()
-	}
+	revokeGrants := sync.OnceFunc(func() { opts.vaults.RevokeStrand(ctx, change.Record, opts.which) })
 	sent, result, err := editStrands(ctx, change, func(ctx context.Context, at signing.Context, d *wallet.Draft) error {
 		digest, err := digestOf(ctx, at, opts.which)
 		if err == nil {
 			err = d.RemoveStrand(at.Key, digest)
 		}
-		if err != nil || !change.Asks() {
+		if err != nil || !at.Inventory.History.InForce().Entitled(at.Key.Public().Multikey()) {
 			return err
 		}
-		// A revocation is final, so the prompt comes first. Preview approves nothing for a key that is not entitled.
-		if err = change.Preview(ctx, at, d); err == nil && change.Approved() {
+		// A revocation is final, so it needs a key that the registry will accept, and the prompt comes first.
+		if err = change.Preview(ctx, at, d); err == nil {
 			revokeGrants()
 		}
 		return err

@@ -24,9 +24,11 @@ func newStrandListCommand(s *cli.Session) *cobra.Command {
 	return opts.bind(&cobra.Command{
 		Use:   "list [--key FILE] DID",
 		Short: "list the strands of your passport, granted ones too",
-		Long: `Lists the strands of a passport with their vaults. The registry shows the granted ones to a
-rotation key, so this works on a new device too. Each is compared with what you have signed.
-Nothing proves that the registry leaves none out.`,
+		Long: `Lists the strands of a passport with their vaults, and asks only the registry.
+The usual command is dcann vault ls, which also lists their files.
+
+The registry shows the granted strands to a rotation key, so this works on a new device too.
+Each is compared with what you have signed. Nothing proves that the registry leaves none out.`,
 		Example: `  dcann strand list
   dcann strand list --key alice.pem did:dcann:xz:b…`,
 	}, runStrandList)
@@ -46,7 +48,9 @@ func runStrandList(ctx context.Context, opts *showOptions) error {
 	case r.Status != registry.Active:
 		s.Say("the passport is %s, so no strand leads anywhere", r.Status)
 	case !inv.Fetched():
-		s.Say("granted strands that this device has not seen are missing: name a rotation key with --key")
+		if _, tried := signing.KeyAmong(s, inv.History.InForce().Rotation); !tried && opts.keyFile == "" {
+			s.Say("granted strands that this device has not seen are missing: name a rotation key with --key")
+		}
 	case len(list) == 0:
 		s.Say("the passport has no strand")
 	}
@@ -56,7 +60,7 @@ func runStrandList(ctx context.Context, opts *showOptions) error {
 // listedStrand is a strand as its holder is shown it.
 type listedStrand struct {
 	holder.Strand
-	Accepted *bool             `json:"accepted,omitzero"` // nil if the registry was not asked about it
+	Accepted *bool             `json:"accepted,omitzero"` // nil if the registry has not shown the granted strands
 	Endpoint []string          `json:"endpoints,omitempty"`
 	Withheld registry.Withheld `json:"withheld,omitzero"`
 }
@@ -65,7 +69,7 @@ type listedStrand struct {
 func (s listedStrand) state() string {
 	switch {
 	case s.Accepted == nil:
-		return "not known without a key"
+		return "not known"
 	case s.Withheld == registry.NotAccepted && s.Visibility == registry.Granted:
 		return "no acceptance in the log" // a gate logs none, and needs none
 	case s.Withheld != "":

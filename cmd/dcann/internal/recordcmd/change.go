@@ -31,7 +31,7 @@ func BindChange(c *cobra.Command, change *signing.Change, form Form, run func(co
 		keyHelp += " (default: that of dcann wallet init)"
 	}
 	f.StringVar(&change.KeyFile, "key", "", keyHelp)
-	f.BoolVarP(&change.Yes, "yes", "y", false, "do not ask at a terminal; without one, nothing is asked")
+	f.BoolVarP(&change.Yes, "yes", "y", false, "do not prompt; there is also no prompt without a terminal, or with both --key and DID")
 	if form.Unsigned {
 		f.StringVar(&change.Unsigned, "unsigned", "", "instead of --key: write the change to this new `file`, for dcann sign")
 	}
@@ -57,6 +57,8 @@ func completeChange(c *cobra.Command, args []string, change *signing.Change, for
 	if err := cli.CheckNewFile(change.Unsigned); unsigned && err != nil {
 		return cli.Usagef("--unsigned: %w", err)
 	}
+	// Release 2f6334b had this form and never prompted. Its scripts must not hang when a terminal starts them.
+	change.Scripted = hasKey && len(args) > 0
 	if change.Record, err = Record(s, args); err != nil || hasKey {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"runtime"
 	"sync"
 	"syscall"
@@ -109,7 +108,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		if err != nil {
 			return err
 		}
-		if err := prepare(c.Context(), a, &config); err != nil {
+		if err := readCheckpointKey(a, &config); err != nil {
 			return err
 		}
 		log, err := s.Logger(lines)
@@ -121,16 +120,6 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c
-}
-
-// prepare does what may need a person at the terminal. Its errors are usage errors.
-func prepare(ctx context.Context, a *cli.Session, c *node.Config) error {
-	if _, err := os.Stat(filepath.Join(c.Data, node.AccreditationFile)); err != nil && c.Dev && c.Country != "" {
-		if err := a.ConfirmCountry(ctx, c.Country); err != nil {
-			return err
-		}
-	}
-	return readCheckpointKey(a, c)
 }
 
 // readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.

@@ -2,6 +2,7 @@ package signing
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -22,25 +23,28 @@ func UseRegistryOf(s *cli.Session, o holder.Owner) {
 const SeeingKeyHelp = "a rotation key, to which the registry shows the granted strands (default: one in your wallet directory)"
 
 // FetchGranted adds the granted strands to an inventory, by the key of --key or a rotation key in the wallet directory.
-// Only the failure of --key is an error.
+// It returns an error only if --key fails at a node that has this read. Other failures are warnings.
 func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *inventory.Inventory, keyFile string) error {
 	record := inv.History.InForce()
 	if record.Kind != registry.Passport {
 		return nil
 	}
+	key, found := KeyAmong(s, record.Rotation)
 	if keyFile != "" {
-		key, err := s.Keyring().Key(keyFile)
+		named, err := s.Keyring().Key(keyFile)
 		if err != nil {
 			return err
 		}
-		return inv.Fetch(ctx, c, key.PrivateKey)
+		key = named.PrivateKey
+	} else if !found {
+		return nil
 	}
-	if key, ok := KeyAmong(s, record.Rotation); ok {
-		if err := inv.Fetch(ctx, c, key); err != nil {
-			s.Say("WARNING: the granted strands of your other devices are not known: %v", err)
-		}
+	err := inv.Fetch(ctx, c, key)
+	if err != nil && (keyFile == "" || errors.Is(err, errors.ErrUnsupported)) {
+		s.Say("WARNING: the granted strands of your other devices are not known: %v", err)
+		return nil
 	}
-	return nil
+	return err
 }
 
 // KeyAmong finds one of these keys in the wallet directory. It asks for no passphrase.

@@ -62,9 +62,6 @@ func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 	return nil
 }
 
-// Approved reports whether Approve has shown a change, and the user has not declined it.
-func (p *Prompt) Approved() bool { return p.approved != nil }
-
 // Agree asks whether to go on, if Asks is true. After a no, the error is holder.ErrDeclined.
 func (p *Prompt) Agree(ctx context.Context) error {
 	if !p.Asks() {

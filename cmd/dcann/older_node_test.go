@@ -1,0 +1,37 @@
+package main
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// withoutPrivateRoute answers a holder's own read as a node of release 2f6334b does, which has no such route.
+func withoutPrivateRoute(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) {
+		pass.ServeHTTP(w, r)
+		return
+	}
+	w.Header().Set("Content-Type", wire.TypeProblem)
+	w.WriteHeader(http.StatusNotFound)
+	_, _ = w.Write([]byte(`{"type":"about:blank","title":"Not Found","status":404,"detail":"no such path: /openapi.yaml lists them"}`))
+}
+
+func readsFromAnOlderNode(t *testing.T, h keyHolder) {
+	h.writes(withoutPrivateRoute)
+	for _, command := range []string{"passport show", "strand list", "passport history"} {
+		code, out, said := h.types(t.Context(), append(strings.Fields(command), "--key", h.file("phone"), h.id)...)
+		if code != cli.ExitOK || !strings.Contains(out, "purchases") || !strings.Contains(said, "runs an older release") ||
+			strings.Contains(said+out, "unverifiable") || strings.Contains(said+out, "key with --key") {
+			t.Errorf("%s: exit code %d: %s\n%s", command, code, said, out)
+		}
+	}
+	h.fails(cli.ExitRefused, "runs an older release", "strand", "remove", "--key", h.file("phone"), "--id", "other", h.id)
+
+	// The 404 of a proxy says nothing about the node's release.
+	h.writes(func(w http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(w, r) })
+	h.fails(cli.ExitRefused, "a proxy or another web server", "strand", "list", "--key", h.file("phone"), h.id)
+}
