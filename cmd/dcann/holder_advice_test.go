@@ -1,7 +1,6 @@
 package main
 
 import (
-	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -17,9 +16,7 @@ func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
 	noTLS := m.vaultAt("Plain Vault", "https://127.0.0.1:%d/", httptest.NewServer)
 	away, other := m.vault("Silent Vault"), m.vault("Other Vault")
 	away.disturb(silent)
-	other.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		rewriting(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) })(w, r, pass)
-	})
+	other.disturb(rewriting(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) }))
 	p := newPerson(t, m.address)
 	p.must("wallet", "init")
 	for _, c := range []struct {
@@ -33,8 +30,10 @@ func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
 		{[]string{noTLS.id, "--allow-private"}, "does not look like a TLS handshake", false},
 		{[]string{other.id}, "wrong-gate", false},
 	} {
-		code, _, stderr := p.types(t.Context(), append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
-		if code != cli.ExitUnavailable || !strings.Contains(stderr, c.says) || strings.Contains(stderr, "safe to type") != c.retry {
+		code, _, stderr := p.types(t.Context(),
+			append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
+		if code != cli.ExitUnavailable || !strings.Contains(stderr, c.says) ||
+			strings.Contains(stderr, "safe to type") != c.retry {
 			t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.says, c.retry)
 		}
 	}

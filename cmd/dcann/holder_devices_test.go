@@ -23,7 +23,7 @@ func newTwoDevices(t *testing.T) *twoDevices {
 	d.old, d.next = d.vault("Old Vault"), d.vault("Next Vault")
 	d.laptop, _ = d.alice(d.old)
 	d.phone = newPerson(t, d.address)
-	d.phone.must("wallet", "recover", "--keep-keys", d.laptop.file("sheet"))
+	d.phone.must("wallet", "recover", "--keep-keys", "--undo", "none", d.laptop.file("sheet"))
 	d.grant = d.approve(d.laptop)
 	d.phone.hasGrants("live")
 	return d

@@ -42,7 +42,8 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 // already, only the answer changes. provider and invitation are as for Vaults.Add.
 func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compare.Answer, provider registry.ID,
 	invitation string) (*Grant, error) {
-	want := registry.Strand{ID: c.Questions.StrandID(c.ID), Provider: provider, Visibility: registry.Granted, Class: c.Offer.Class}
+	want := registry.Strand{ID: c.Questions.StrandID(c.ID), Provider: provider, Visibility: registry.Granted,
+		Class: c.Offer.Class}
 	old, missing := co.record.strand(want.ID)
 	want.Provider = cmp.Or(old.Strand.Provider, provider)
 	var err error
@@ -73,7 +74,8 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	}
 	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, Showing{})
 	if err == nil && answer.Grant == nil {
-		co.device.say("%v", fact.AnswerUngranted.Of(errors.New("your answer stays in your vault, where the coalition cannot read it")))
+		co.device.say("%v", fact.AnswerUngranted.Of(errors.New("your answer stays in your vault, where the coalition "+
+			"cannot read it")))
 		err = ErrDeclined
 	}
 	return answer.Grant, err
@@ -119,7 +121,8 @@ func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ com
 	}
 	grants, err := co.grants.at(ctx, d.Strand.Provider)
 	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
-	counts = slices.ContainsFunc(grants, func(g *Grant) bool { return g.Status == vault.Live && c.Counts(g.grant, co.device.Wallet.Now()) })
+	counts = slices.ContainsFunc(grants,
+		func(g *Grant) bool { return g.Status == vault.Live && c.Counts(g.grant, co.device.Wallet.Now()) })
 	answer, _ := c.Questions.ParseAnswer(text) // nil if it is to other questions
 	return answer, counts, err
 }

@@ -40,7 +40,8 @@ func (cs *Consent) check(ctx context.Context, r *grant.Request) (grant.Party, er
 	if err != nil {
 		return company, err
 	}
-	if err = r.Check(company, cs.device.Wallet.Now()); errors.Is(err, registry.Invalid) { // the request is too old: no mistake of hers
+	err = r.Check(company, cs.device.Wallet.Now())
+	if errors.Is(err, registry.Invalid) { // the request is too old, which is not her mistake
 		err = grant.Errorf(grant.Expired, "%v", err)
 	}
 	return company, err

@@ -53,7 +53,7 @@ type Device struct {
 // ErrDeclined says that the person has answered no.
 var ErrDeclined = errors.New("you said no, so nothing was done")
 
-// Passport is an opened passport. Each part calls only the parts above it.
+// Passport is an opened passport. A part calls only those that are listed before it.
 type Passport struct {
 	Receipts    *Receipts
 	Grants      *Grants

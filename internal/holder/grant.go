@@ -77,7 +77,8 @@ func (g *Grant) successorsIn(list []*Grant) (byName map[grant.Name]*Grant, succe
 	for _, next := range list {
 		if next.Replaces == g.Name {
 			byName[next.Name] = next
-			successors = append(successors, lifecycle.Successor{Name: next.Name, Content: &next.grant.Content, Status: next.Status})
+			successors = append(successors, lifecycle.Successor{Name: next.Name, Content: &next.grant.Content,
+				Status: next.Status})
 		}
 	}
 	return byName, successors

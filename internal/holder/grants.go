@@ -101,11 +101,13 @@ func (gr *Grants) merge(ctx context.Context, all []*Grant, provider registry.ID)
 			gr.store.keep(g)
 		}
 		if g.held = held.Status; g.atGate() && g.end() != nil {
-			gr.device.say("WARNING: %v", fact.GrantDisputed.Of(fmt.Errorf("%s has signed that grant %s was %s, and lists it as %s",
-				provider, g.Name, g.end().Event, g.held), g.Name))
+			err := fmt.Errorf("%s has signed that grant %s was %s, and lists it as %s", provider, g.Name, g.end().Event, g.held)
+			gr.device.say("WARNING: %v", fact.GrantDisputed.Of(err, g.Name))
 		}
 		if g.held != vault.Live && g.held != string(grant.Paused) {
-			if g.held = heldEnded; g.end() == nil && (held.Status != string(grant.Expired) || gr.device.Wallet.Now().Before(g.Expires)) {
+			g.held = heldEnded
+			expired := held.Status == string(grant.Expired) && !gr.device.Wallet.Now().Before(g.Expires)
+			if g.end() == nil && !expired {
 				unproved = append(unproved, g)
 			}
 		}
@@ -169,8 +171,8 @@ func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 // assess sets the status of a grant. It judges the company only if that has been proved.
 func (gr *Grants) assess(g *Grant) {
 	f := lifecycle.Facts{Now: gr.device.Wallet.Now(), Held: g.held, Dropped: g.dropped, Key: g.key, Passport: gr.record.current,
-		Strands: gr.record.strands(), Offline: gr.parties.proved[g.Provider].Unproved != nil, Provider: gr.parties.judged(g.Provider),
-		Company: gr.parties.judged(g.Grantee)}
+		Strands: gr.record.strands(), Offline: gr.parties.proved[g.Provider].Unproved != nil,
+		Provider: gr.parties.judged(g.Provider), Company: gr.parties.judged(g.Grantee)}
 	if end := g.end(); end != nil {
 		f.End = end.Event
 	}

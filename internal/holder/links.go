@@ -125,7 +125,8 @@ func (ls *Links) linksStrand(ctx context.Context, at LinkPlace) error {
 	d, err := ls.record.strand(LinksStrand)
 	switch {
 	case err != nil:
-		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted}, at.Invitation)
+		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted},
+			at.Invitation)
 	case len(d.Strand.Class) > 0:
 		err = fact.LinksHaveClass.Of(invalid("your strand %s has a class, so a grant could give away all that is in it: "+
 			"take its classes off", LinksStrand), LinksStrand)

@@ -112,7 +112,8 @@ func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, 
 		l, why := presentLink(kept, shown)
 		if l == nil {
 			return nil, fact.LinkLapsed.Of(registry.Errorf(registry.Conflict,
-				"grant %s to %s can have no successor: the %s link that it shows %s", old.Name, old.Company, shown.Kind, why), old.Name)
+				"grant %s to %s can have no successor: the %s link that it shows %s", old.Name, old.Company, shown.Kind, why),
+				old.Name)
 		}
 		texts = append(texts, l.attestation.Show(slices.Collect(maps.Keys(shown.Claims))...))
 	}

@@ -47,7 +47,8 @@ func (ps *parties) prove(ctx context.Context, id registry.ID) (p grant.Party, er
 	if err != nil {
 		return p, err
 	}
-	w := wallet.Wallet{Dir: ps.device.Wallet.Dir, Trust: ps.trust, Now: ps.device.Wallet.Now} // silent: others' operations are no news
+	// This wallet has no Say: the operations of an organisation are no news to her.
+	w := wallet.Wallet{Dir: ps.device.Wallet.Dir, Trust: ps.trust, Now: ps.device.Wallet.Now}
 	t, err := w.Prove(ctx, home, id)
 	if err != nil {
 		return p, err

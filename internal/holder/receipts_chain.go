@@ -17,12 +17,14 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 		if last := chain[g.Name]; last != nil && !last.Event.Ends() {
 			delete(chain, g.Name)
 		}
-		unlisted := i < len(runs)-1 || g.held == lifecycle.Missing || g.held == lifecycle.Unknown || g.held == string(grant.Paused)
+		unlisted := i < len(runs)-1 || g.held == lifecycle.Missing || g.held == lifecycle.Unknown ||
+			g.held == string(grant.Paused)
 		for _, r := range run {
 			last := chain[g.Name]
 			gap := last != nil && !last.Event.Ends() && r.Seq > last.Seq+1 && r.Event != grant.EventRestored
 			if gap && (unlisted || lostInRestore(run, last, r)) {
-				rc.device.say("WARNING: grant %s: the receipts between %d and %d are not known: its vault lost them, or was not reached",
+				rc.device.say("WARNING: grant %s: the receipts between %d and %d are not known: its vault lost them, or "+
+					"was not reached",
 					g.Name, last.Seq, r.Seq)
 				chain[g.Name] = r
 			}

@@ -153,7 +153,8 @@ func (rec *record) signer(key jws.PrivateKey, use registry.Use) (grant.Signer, e
 			return grant.Signer{ID: rec.device.Owner.Passport, KeyID: k.ID, Key: key}, nil
 		}
 	}
-	return grant.Signer{}, fact.KeyRemoved.Of(grant.Errorf(grant.KeyGone, "your passport no longer lists the %s key of this wallet", use))
+	return grant.Signer{}, fact.KeyRemoved.Of(grant.Errorf(grant.KeyGone,
+		"your passport no longer lists the %s key of this wallet", use))
 }
 
 // providers returns the providers of her strands.

@@ -150,7 +150,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 		return nil, err
 	}
 	d.Record.Keys = slices.DeleteFunc(d.Record.Keys, func(k registry.Key) bool {
-		return !r.KeepKeys && k.Key != re.record.keys.grant.Public().Multikey() && k.Key != re.record.keys.auth.Public().Multikey()
+		return !r.KeepKeys && k.Key != re.record.keys.grant.Public().Multikey() &&
+			k.Key != re.record.keys.auth.Public().Multikey()
 	})
 	if d.Undo == "" && reflect.DeepEqual(d.Record, re.record.current) {
 		return nil, errDone

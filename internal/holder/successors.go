@@ -107,7 +107,8 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 		step, there = lifecycle.Replace, append(there, g)
 	}
 	if step == lifecycle.Replace {
-		err := su.revocations.endAtGate(ctx, old, func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
+		err := su.revocations.endAtGate(ctx, old,
+			func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
 		if err != nil {
 			return g, fact.BothLive.Of(fmt.Errorf("grant %s to %s has a live successor, %s, but may not have ended yet: %w",
 				old.Name, old.Company, g.Name, err), old.Name)

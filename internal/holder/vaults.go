@@ -126,7 +126,8 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) (list []Strand, err error) {
 	err = vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
 		d := wallet.Update(history)
-		placer := inventory.Placer{Inventory: vs.parties.inventory(ctx, history), Client: vs.device.Client, Key: vs.record.keys.rotation, Say: vs.device.say}
+		placer := inventory.Placer{Inventory: vs.parties.inventory(ctx, history), Client: vs.device.Client,
+			Key: vs.record.keys.rotation, Say: vs.device.say}
 		if vs.device.Attended {
 			placer.Ask = vs.device.Confirm
 		}

@@ -64,7 +64,8 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		case err != nil:
 			return err
 		case !info.Mode().IsRegular():
-			return invalid("%s is neither a file nor a link to one: move it out of the wallet directory", walletfile.Path(dir, name))
+			return invalid("%s is neither a file nor a link to one: move it out of the wallet directory",
+				walletfile.Path(dir, name))
 		}
 		if files, size = files+1, size+int(min(info.Size(), MaxExport)); files > maxExportFiles || size >= MaxExport {
 			return errTooLarge

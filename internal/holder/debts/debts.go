@@ -88,7 +88,8 @@ func AddUp(lines []Line) Statement {
 		if l.owed == nil {
 			continue
 		}
-		i := slices.IndexFunc(totals, func(t Total) bool { return t.CompanyID == l.CompanyID && t.Currency == l.Promise.Currency })
+		i := slices.IndexFunc(totals,
+			func(t Total) bool { return t.CompanyID == l.CompanyID && t.Currency == l.Promise.Currency })
 		if i < 0 {
 			i, totals = len(totals), append(totals, Total{l.Company, l.CompanyID, "", l.Promise.Currency, true, new(big.Int)})
 		}

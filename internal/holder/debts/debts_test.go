@@ -42,9 +42,11 @@ func TestStatementVectors(t *testing.T) {
 	for _, v := range want.Grants {
 		g := grant.Content{Grantee: grant.Grantee{ID: v.ID}, Nonce: v.Nonce, Iat: v.Days[0] * day, Exp: v.Days[1] * day,
 			Replaces: v.Replaces, Permission: grant.Permission{Consideration: v.Gives}}
-		receipts := slices.Repeat([]*grant.Receipt{{ReceiptContent: grant.ReceiptContent{Event: grant.EventRead}}}, int(v.Accesses))
+		receipts := slices.Repeat([]*grant.Receipt{{ReceiptContent: grant.ReceiptContent{Event: grant.EventRead}}},
+			int(v.Accesses))
 		if v.End > 0 {
-			receipts = append(receipts, &grant.Receipt{ReceiptContent: grant.ReceiptContent{Event: grant.EventRevoked, Iat: v.End * day}})
+			receipts = append(receipts, &grant.Receipt{ReceiptContent: grant.ReceiptContent{Event: grant.EventRevoked,
+				Iat: v.End * day}})
 		}
 		line := LineOf(v.Name, &g, receipts, time.Unix(want.Now, 0))
 		line.Company, line.Complete = v.Company, !v.Incomplete

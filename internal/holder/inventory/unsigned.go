@@ -70,7 +70,8 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 	}
 	var f unsignedFile
 	if err := json.Unmarshal(text, &f); err != nil || f.V != walletfile.Version || f.Draft == "" {
-		return u, fact.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is no prepared change, or not the whole of one", name))
+		return u, fact.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is no prepared change, or not the whole of one",
+			name))
 	}
 	op, err := registry.ParseOperation([]byte(f.Draft))
 	if err != nil {
@@ -106,7 +107,8 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error) {
 	history := u.Inventory.History
 	if last := history.Lineage().Updated.Time(); at.Unix()+u.Policy.MaxClockSkew < last.Unix() {
-		return nil, registry.Errorf(registry.Invalid, "this machine's clock says %s, and the record was last changed at %s: set the clock",
+		return nil, registry.Errorf(registry.Invalid,
+			"this machine's clock says %s, and the record was last changed at %s: set the clock",
 			stamp(at), stamp(last))
 	}
 	op, err := u.Draft.Sign(key, at)

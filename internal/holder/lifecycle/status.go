@@ -83,7 +83,8 @@ func status(g *grant.Content, f Facts) string {
 // atGate asks the gate's own rule. A grant is live while it allows something with one of its strands.
 func atGate(g grant.Content, f Facts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
-		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}}, Standing: registry.OrgActive}}
+		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
+			Standing: registry.OrgActive}}
 	if f.Provider != nil {
 		check.Provider = *f.Provider
 	}

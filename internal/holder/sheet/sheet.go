@@ -118,7 +118,7 @@ func Parse(text []byte) (s Sheet, err error) {
 	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {
 		switch number, notNumber := strconv.Atoi(token); {
 		case strings.HasPrefix(token, sheetMark) && token != sheetMark+"1":
-			return s, invalid("the sheet says %.30s: this release reads version 1; use a newer release", token)
+			return s, invalid("the sheet says %.30s: this program reads version 1; use a newer release", token)
 		case strings.HasPrefix(token, "did:"):
 			if s.Passport, err = registry.ParseID(token); err != nil {
 				return s, invalid("the identifier on the sheet is mistyped: %v", err)

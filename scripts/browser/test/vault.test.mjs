@@ -191,3 +191,32 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   await deleted;
   await shows(p, 'Your passport is closed');
 });
+
+test('a grant that she revokes while a move is interrupted leaves no successor', async () => {
+  const p = await phone();
+  await begin(p, { vault: 'Vault One' });
+  await addFolder(p, 'Purchases');
+  const name = await grantOne(p);
+
+  // The move stops after the deposit of the successor.
+  await p.page.route(`${world.vault.url}/dcann/grants/${name}?*`, (route) => route.abort(), { times: 1 });
+  const ending = p.page.waitForRequest(`${world.vault.url}/dcann/grants/${name}?*`);
+  await visit(p, '#/move-vault', 'Move to another vault');
+  await p.page.getByLabel('Vault Two').check();
+  await press(p, 'Continue');
+  await says(p, 'Permissions to keep');
+  await press(p, 'Move now');
+  const request = await ending;
+  const url = new URL(request.url());
+  const successor = url.searchParams.get('successor');
+  await complains(p, 'does not answer');
+
+  // Another device, which knows of no successor, revokes the old grant.
+  const headers = { authorization: await request.headerValue('authorization') };
+  assert.ok((await fetch(url.origin + url.pathname, { method: 'DELETE', headers })).ok);
+  await p.page.reload();
+  await comeBack(p);
+  await press(p, 'Finish the move');
+  await shows(p, 'You have moved to Vault Two');
+  await assert.rejects(filesUnder(successor, world.vault2), { reason: 'revoked' });
+});

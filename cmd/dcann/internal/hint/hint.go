@@ -19,11 +19,12 @@ var hints = map[fact.Fact]string{
 	fact.NoUnsignedFile:  ": expected the file of --unsigned",
 	fact.RecoveryPartial: ": type the same command again",
 
-	fact.KeyRemoved: ". If you have recovered it on another device, use that one, or add this one with dcann wallet recover " +
-		"--keep-keys. If not, a thief has removed the key: type dcann wallet recover at once, for that can be undone for 72 hours only",
+	fact.KeyRemoved: ". If you have recovered it on another device, use that one, or add this one with " +
+		"dcann wallet recover --keep-keys. If not, a thief has removed the key: type dcann wallet recover at once, " +
+		"for that can be undone for 72 hours only",
 	fact.SheetOutdated: ", or see dcann passport history %s",
-	fact.ChangedElsewhere: ". If that was not you, undo it with a stronger key: see dcann passport recover --help, or dcann wallet " +
-		"recover for a recovery sheet. If it was, type: dcann passport check --accept %s",
+	fact.ChangedElsewhere: ". If that was not you, undo it with a stronger key: see dcann passport recover --help, " +
+		"or dcann wallet recover for a recovery sheet. If it was, type: dcann passport check --accept %s",
 	fact.ErasedElsewhere:  ". With --accept, the wallet gives up its proof of the earlier operations",
 	fact.ProofUntrusted:   ". If the operator has announced a restore or a new key, name the new trust file with --trust",
 	fact.ProofLate:        ": dcann passport check %s fetches it later",

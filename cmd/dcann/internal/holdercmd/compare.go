@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// NewCompareCommand returns dcann compare.
 func NewCompareCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("compare", "see where you stand among people like you",
 		`A coalition asks a few questions with fixed ranges. Your answer stays in your vault, and the
@@ -104,7 +105,8 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 		name, typed, ok := strings.Cut(arg, "=")
 		name = strings.ToLower(input.Trim(name))
 		if _, twice := all[name]; !ok || twice || !slices.Contains(names, name) {
-			return nil, cli.Usagef("%.40q: expected NAME=NUMBER, once for a name. The names are %s", arg, strings.Join(names, ", "))
+			return nil, cli.Usagef("%.40q: expected NAME=NUMBER, once for a name. The names are %s", arg,
+				strings.Join(names, ", "))
 		}
 		from, to, isSpan := strings.Cut(typed, "..")
 		if !isSpan {
@@ -152,7 +154,8 @@ your passport. Others see only counts with noise.`,
 		},
 	}
 	opts.AddFlags(s, c, true)
-	c.Flags().StringVar(&opts.provider, "provider", "", "identifier of the provider that keeps the answer (default: that of your strands)")
+	c.Flags().StringVar(&opts.provider, "provider", "",
+		"identifier of the provider that keeps the answer (default: that of your strands)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
 	return c
 }
@@ -181,7 +184,8 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 		return err
 	}
 	if len(c.Offer.Links) > 0 {
-		opts.session.Say("you count only in tables that are made before your identity link ends: then get a new link, and answer again")
+		opts.session.Say("you count only in tables that are made before your identity link ends: then get a new link, " +
+			"and answer again")
 	}
 	return opts.session.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
 }
@@ -194,9 +198,10 @@ type compareWithdrawOptions struct {
 func newCompareWithdrawCommand(s *cli.Session) *cobra.Command {
 	opts := new(compareWithdrawOptions)
 	c := &cobra.Command{
-		Use:     "withdraw DID",
-		Short:   "revoke your answer, and delete it",
-		Long:    "Revokes the coalition's grant, and deletes the strand of your answer. Tables that are published stay as they are.",
+		Use:   "withdraw DID",
+		Short: "revoke your answer, and delete it",
+		Long: "Revokes the coalition's grant, and deletes the strand of your answer. Tables that are published stay " +
+			"as they are.",
 		Example: "  dcann compare withdraw did:dcann:xz:b…",
 		Args:    cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error {

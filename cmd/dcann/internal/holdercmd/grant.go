@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// NewGrantCommand returns dcann grant.
 func NewGrantCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("grant", "give, see and revoke permissions",
 		`A grant lets one company read, or add to, some of your strands, for a purpose and a time.

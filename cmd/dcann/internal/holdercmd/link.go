@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// NewLinkCommand returns dcann link.
 func NewLinkCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("link", "tie your passport to identities that you have already",
 		`An attestor, such as your bank or your telephone company, confirms that your passport is its

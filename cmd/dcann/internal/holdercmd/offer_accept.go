@@ -38,7 +38,8 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 	case 1:
 		return listed[0], listed[0].Check(s.Now())
 	}
-	return offers.Listed{}, cli.Usagef("%d companies have the offer %s: type ID@DID, with the companyId of dcann offer find -o json",
+	return offers.Listed{}, cli.Usagef(
+		"%d companies have the offer %s: type ID@DID, with the companyId of dcann offer find -o json",
 		len(listed), name)
 }
 

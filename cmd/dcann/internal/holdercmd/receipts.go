@@ -56,7 +56,8 @@ func runReceipts(ctx context.Context, opts *receiptsOptions, p *holder.Passport)
 	}
 	shown := opts.session.Show(all, func(w io.Writer) {
 		render.WriteTable(w, all.Receipts, "TIME\tEVENT\tWHO\tWHAT\tGRANT", func(r holder.Receipt) []string {
-			return []string{render.When(r.Time), string(r.Event), r.Company, strings.Join(r.Strands, ",") + render.After("/", r.File),
+			return []string{render.When(r.Time), string(r.Event), r.Company,
+				strings.Join(r.Strands, ",") + render.After("/", r.File),
 				string(r.Grant[:ShortName])}
 		})
 		if slices.ContainsFunc(all.Receipts, func(r holder.Receipt) bool { return r.Event == grant.EventRestored }) {

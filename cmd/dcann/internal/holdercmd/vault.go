@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// NewVaultCommand returns dcann vault.
 func NewVaultCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("vault", "keep your data with a provider",
 		`A vault keeps each of your strands as a folder of files. A file is named STRAND/NAME, such as
@@ -59,13 +60,15 @@ If it is interrupted, type it again.`,
 }
 
 func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport) error {
-	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider), Visibility: registry.Visibility(opts.flags.Visibility),
-		Class: cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
+	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider),
+		Visibility: registry.Visibility(opts.flags.Visibility),
+		Class:      cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
 	added, err := p.Vaults.Add(ctx, want, opts.invitation)
 	if err != nil {
 		return err
 	}
-	return opts.session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault, added.ID)
+	return opts.session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
+		added.ID)
 }
 
 // inVault splits STRAND/NAME.

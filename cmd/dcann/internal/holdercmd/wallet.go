@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
+// NewWalletCommand returns dcann wallet.
 func NewWalletCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("wallet", "get a passport with its keys and recovery sheet, or get it back",
 		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about

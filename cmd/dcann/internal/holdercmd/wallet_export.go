@@ -69,9 +69,8 @@ func runWalletExport(opts *walletExportOptions) error {
 	if opts.plain {
 		care = "It is not sealed: whoever reads it has your keys"
 	}
-	return opts.session.Did(exported{opts.file, string(opts.session.Wallet), files, !opts.plain}, "%s has %s of %s. %s", opts.file,
-		render.Counted(files, "file", "files"),
-		opts.session.Wallet, care)
+	v := exported{opts.file, string(opts.session.Wallet), files, !opts.plain}
+	return opts.session.Did(v, "%s has %s of %s. %s", v.File, render.Counted(files, "file", "files"), v.Wallet, care)
 }
 
 func seal(s *cli.Session, content []byte) ([]byte, error) {

@@ -24,7 +24,7 @@ func newWalletShowCommand(s *cli.Session) *cobra.Command {
 device's keys. It needs no network. What the passport holds, dcann passport show says.`,
 		Example: `  dcann wallet show`,
 		Args:    cli.Exactly(),
-		RunE: func(_ *cobra.Command, _ []string) error {
+		RunE: func(*cobra.Command, []string) error {
 			return runWalletShow(opts)
 		},
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// NewWishCommand returns dcann wish.
 func NewWishCommand(s *cli.Session) *cobra.Command {
 	return cli.Group("wish", "say what you are looking for",
 		"dcann offer find lists the offers that fit your wishes. These stay in your wallet directory.",
@@ -70,7 +71,7 @@ func newWishListCommand(s *cli.Session) *cobra.Command {
 		Short:   "list your wishes",
 		Example: `  dcann wish list`,
 		Args:    cli.Exactly(),
-		RunE: func(_ *cobra.Command, _ []string) error {
+		RunE: func(*cobra.Command, []string) error {
 			return runWishList(opts)
 		},
 	}
@@ -110,10 +111,12 @@ func runWishRm(opts *wishRmOptions) error {
 	return changeWishes(opts.session, func(all []offers.Wish) ([]offers.Wish, error) {
 		i := slices.IndexFunc(all, func(w offers.Wish) bool { return strings.EqualFold(w.Text, opts.text) })
 		if i < 0 {
-			i = slices.IndexFunc(all, func(w offers.Wish) bool { return slices.Equal(offers.Words(w.Text), offers.Words(opts.text)) })
+			i = slices.IndexFunc(all,
+				func(w offers.Wish) bool { return slices.Equal(offers.Words(w.Text), offers.Words(opts.text)) })
 		}
 		if i < 0 {
-			return nil, registry.Errorf(registry.NotFound, "you have no wish %.100s: see dcann wish list", strconv.Quote(opts.text))
+			return nil, registry.Errorf(registry.NotFound, "you have no wish %.100s: see dcann wish list",
+				strconv.Quote(opts.text))
 		}
 		return slices.Delete(all, i, i+1), nil
 	})
