@@ -186,7 +186,10 @@ func (s framed) checkProcess(t *testing.T) {
 	await(func() error { return s.probe(ready, 2) })
 
 	if s.organisation != "" { // a damaged cache fails every look-up
-		damaged := s.file("of-variable/resolver/logs/" + strings.Repeat("0", 64))
+		damaged := s.file("of-variable/resolver/evidence/" + strings.Repeat("0", 64))
+		if err := os.MkdirAll(filepath.Dir(damaged), 0o700); err != nil {
+			t.Fatal(err)
+		}
 		writeText(t, damaged, "x")
 		await(func() error {
 			return expectAnswer(ready.Monitor+"/readyz", `^503 not ready: .*`+filepath.Base(damaged), 0)

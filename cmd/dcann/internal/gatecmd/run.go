@@ -40,6 +40,9 @@ Its unit reads secrets such as PGPASSWORD from a file beside the configuration, 
 }
 
 func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error) {
+	if err := env.OpenRegistries(); err != nil {
+		return nil, err
+	}
 	data := env.Service.Data
 	stores, err := r.stores.open(ctx, data)
 	if err != nil {

@@ -78,6 +78,10 @@ func (u Unit) Write(w io.Writer) error {
 	if err != nil {
 		return err
 	}
+	return u.write(w, program)
+}
+
+func (u Unit) write(w io.Writer, program string) error {
 	if u.Watchdog > 0 {
 		u.Reads = append([]string{program}, u.Reads...)
 	} else {

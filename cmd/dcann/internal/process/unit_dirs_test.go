@@ -21,12 +21,12 @@ func TestAUnitGivesAwayNoDirectoryOfOthers(t *testing.T) {
 		"in /var/run/lock":    {Needs{Data: "/d", Writes: []string{"/var/run/lock"}}, "is the system's", "Runtime"},
 		"a web server's":      {Needs{Data: "/d", Writes: []string{"/srv/www"}}, `test -d '/srv/www' \|\| install`, "0700.*www"},
 		"settings in /tmp":    {Needs{Data: "/d", Reads: []string{"/tmp/r.yaml"}}, "^PrivateTmp=no$", "ReadWritePaths=.*tmp"},
-		"a key on a disk":     {Needs{Data: "/d", Reads: []string{"/keys/k.pem"}}, `^RequiresMountsFor="/keys/k.pem"$`, "ReadWritePaths=.*keys"},
+		"a key on a disk":     {Needs{Data: "/d", Reads: []string{"/keys/k.pem"}}, `^RequiresMountsFor="/keys/k.pem" `, "ReadWritePaths=.*keys"},
 		"a name of two lines": {Needs{Data: "/d\nUser=root"}, "systemctl enable systemd-time-wait-sync", "^User=root"},
 	} {
 		var unit strings.Builder
 		c.needs.User = "dcann"
-		if err := (Unit{Needs: c.needs}).Write(&unit); err != nil {
+		if err := (Unit{Needs: c.needs}).write(&unit, "/usr/bin/dcann"); err != nil {
 			t.Fatal(err)
 		}
 		matches := func(pattern string) bool { return regexp.MustCompile("(?m)" + pattern).MatchString(unit.String()) }

@@ -77,7 +77,7 @@ type Env struct {
 
 	// Only the server of an organisation has these. The signer has a key id if the setting names one, or under Proved.
 	Signer     grant.Signer
-	Registries *Registries
+	Registries *Registries // see OpenRegistries
 	Resolver   *resolver.Resolver // only under Proved; it keeps passports in memory
 }
 

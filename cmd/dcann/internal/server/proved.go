@@ -52,6 +52,9 @@ func (p *proved) Load(s *Settings) error {
 }
 
 func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
+	if err := env.OpenRegistries(); err != nil {
+		return nil, err
+	}
 	options := env.Registries.Options
 	options.Cache, options.Backoff = newCache(options.Cache), true
 	env.Resolver = resolver.New(env.Registries.Trust, options)

@@ -31,6 +31,9 @@ const (
 	zoneDir     = "zone"
 )
 
+// defaultNode is asked if neither --registry nor the trust file has an address. It is the default of the clients too.
+const defaultNode = "http://127.0.0.1:7400"
+
 const caUsage = "PEM `file` with the authorities that sign the certificates of the servers that it asks (default: the system's)"
 
 // registrySettings say which registries the server of an organisation believes.
@@ -71,6 +74,13 @@ type Registries struct {
 
 	cache   resolver.Dir
 	damaged atomic.Pointer[error] // the result of the last checkCache
+}
+
+// OpenRegistries sets env.Registries. The role of an organisation's server calls it first, unless Proved wraps it. The
+// frame follows the root zone from then on, and closes it.
+func (env *Env) OpenRegistries() (err error) {
+	env.Registries, err = env.org.registries.open(env.Session, env.Service.Data, env.Metrics)
+	return err
 }
 
 // open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
@@ -135,7 +145,7 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries)
 	case errors.Is(err, cli.ErrNoZone):
 		nodes := s.nodes
 		if len(nodes) == 0 && !slices.ContainsFunc(signers.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
-			nodes = strings.Split(a.Registry, ",")
+			nodes = []string{defaultNode}
 		}
 		trust, err := resolver.Pinned(text, nodes...)
 		if err != nil {
@@ -202,7 +212,6 @@ func (s *registrySettings) try(a *cli.Session) error {
 		return err
 	}
 	defer os.RemoveAll(data)
-	a.Registry = "http://127.0.0.1:7400" // the default of --registry, for a trust file without addresses
 	r, err := s.open(a, data, prometheus.NewRegistry())
 	if err == nil {
 		r.close()

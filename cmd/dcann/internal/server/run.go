@@ -58,12 +58,11 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, process.Unannounce(s.readyFile)) }()
-	if s.kind.Organisation != "" {
-		if f.Registries, err = s.org.registries.open(s.Session, s.Service.Data, f.metrics); err != nil {
-			return err
+	defer func() {
+		if f.Registries != nil {
+			f.Registries.close()
 		}
-		defer f.Registries.close()
-	}
+	}()
 	ctx, stop := context.WithCancel(parent)
 	defer stop()
 	switch f.parts, err = s.Role.Open(ctx, f.Env); {
