@@ -23,6 +23,7 @@ type Answer struct {
 	Shown *wire.Record // nil if there is no record
 }
 
+// RefusedLine returns the answer for an identifier that has failed with err.
 func RefusedLine(text string, err error) Answer {
 	p := wire.ProblemOf(err)
 	return Answer{ID: text, Status: p.Status, Problem: &p}
@@ -42,7 +43,7 @@ func (a Answer) Refusal() *registry.Error {
 // Resolver calls report with the answer to each item, in their order. All have an identifier.
 type Resolver func(ctx context.Context, items []Item, report func(Answer) error) error
 
-// All is the listResolver for items of which some have no identifier. It answers these itself.
+// All is the Resolver for items of which some have no identifier. It answers these itself.
 func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item, Answer) error) error {
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
 	next := func(found Answer) error {

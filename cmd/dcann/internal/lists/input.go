@@ -27,10 +27,12 @@ type Flags struct {
 	column, Out string
 }
 
+// AddColumn adds --column.
 func (l *Flags) AddColumn(f *pflag.FlagSet) {
 	f.StringVar(&l.column, "column", "", "`name`, number or letter of the column with the identifiers (default: found)")
 }
 
+// Add adds --column and --out.
 func (l *Flags) Add(f *pflag.FlagSet) {
 	l.AddColumn(f)
 	f.StringVar(&l.Out, "out", "", "`file` for the answers to a list; after an interruption, the same command goes on where it ended")
@@ -206,6 +208,7 @@ func (l *Reader) lines() int {
 	return l.offset + int(float64(l.Table.LinesAhead())*float64(l.size)/float64(l.read))
 }
 
+// Close closes the file that is being read.
 func (l *Reader) Close() {
 	if l.file != nil {
 		_ = l.file.Close() // it was only read

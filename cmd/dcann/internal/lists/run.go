@@ -57,7 +57,11 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 	r.progress.End()
 	if r.file != nil {
 		if err != nil && r.file.Rows > 0 {
-			err = fmt.Errorf("%w\nThe answers so far are kept in %s.partial: type the same command again to go on", err, out)
+			advice := "once the cause is fixed, the command goes on from there"
+			if cli.ExitCode(err) == cli.ExitUnavailable {
+				advice = "type the same command again to go on"
+			}
+			err = fmt.Errorf("%w\nThe answers so far are kept in %s.partial: %s", err, out, advice)
 		}
 		err = errors.Join(err, r.file.Close(err == nil))
 	}
@@ -195,6 +199,7 @@ func (r *listing) print(it Item, found Answer) error {
 	return nil
 }
 
+// PrintJSONLine writes v as one line of JSON.
 func PrintJSONLine(w io.Writer, v any) error {
 	text, err := wire.Encode(v)
 	if err == nil {

@@ -62,7 +62,7 @@ exit code is 3. A passport can move four times.`,
 		if err != nil && ctx.Err() != nil {
 			err = registry.Errorf(registry.Unavailable, "interrupted")
 		}
-		if errors.Is(err, registry.Unavailable) {
+		if _, advised := errors.AsType[cli.Unanswered](err); !advised && errors.Is(err, registry.Unavailable) {
 			err = fmt.Errorf("%w: type the same command again to go on", err)
 		}
 		return err

@@ -22,6 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// NewSubmitCommand returns dcann submit.
 func NewSubmitCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "submit FILE",
@@ -30,19 +31,11 @@ func NewSubmitCommand(s *cli.Session) *cobra.Command {
 It is safe to send the same file again: a registry takes an operation only once.`,
 		Example: `  dcann submit signed.txt`,
 		Args:    cli.Exactly("FILE"),
-		RunE: func(c *cobra.Command, args []string) error {
-			op, err := readSigned(c.Context(), s, args[0])
-			if err != nil {
-				return err
-			}
-			if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == op.ID {
-				signing.UseRegistryOf(s, o)
-			}
-			return submit(c.Context(), s, op)
-		},
+		RunE:    func(c *cobra.Command, args []string) error { return runSubmit(c.Context(), s, args[0]) },
 	}
 }
 
+// readSigned reads the output of dcann sign, as text or JSON. It ignores line breaks inside the operation.
 func readSigned(ctx context.Context, s *cli.Session, file string) (*registry.Operation, error) {
 	var text []byte
 	var err error
@@ -65,12 +58,19 @@ func readSigned(ctx context.Context, s *cli.Session, file string) (*registry.Ope
 	}
 	op, err := registry.ParseOperation([]byte(strings.Join(strings.Fields(string(text)), "")))
 	if err != nil {
-		return nil, cli.Usagef("%s is no whole operation of dcann sign: %w", file, err)
+		return nil, cli.Usagef("%s is not a complete operation from dcann sign: %w", file, err)
 	}
 	return op, nil
 }
 
-func submit(ctx context.Context, s *cli.Session, op *registry.Operation) error {
+func runSubmit(ctx context.Context, s *cli.Session, file string) error {
+	op, err := readSigned(ctx, s, file)
+	if err != nil {
+		return err
+	}
+	if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == op.ID {
+		signing.UseRegistryOf(s, o)
+	}
 	c, err := s.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return err

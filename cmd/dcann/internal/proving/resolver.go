@@ -43,7 +43,7 @@ func SignKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
 		key.File, own.ID)
 }
 
-// Prover is dcann resolve with a trust file.
+// Prover resolves records with proof, against the trust file or root zone of a command. It is safe for concurrent use.
 type Prover struct {
 	session  *cli.Session
 	Resolver *resolver.Resolver
@@ -56,7 +56,7 @@ type Prover struct {
 	Follower *federation.Follower // nil without a root zone
 }
 
-// resolverTrust returns errNoTrust if there is neither a root zone nor a trust file.
+// resolverTrust returns ErrNoTrust if there is neither a root zone nor a trust file.
 func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	s := p.session
 	file, err := Trust(s, "")
@@ -82,9 +82,11 @@ func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	return trust, nil
 }
 
+// New returns a Prover. The error is ErrNoTrust if there is neither a root zone nor a trust file. The caller closes
+// its Resolver.
 func New(ctx context.Context, s *cli.Session) (*Prover, error) { return NewWithBackoff(ctx, s, false) }
 
-// NewWithBackoff is newProving. With backoff, a country that does not answer is asked less and less often.
+// NewWithBackoff is New. With backoff, a country that does not answer is asked less and less often.
 func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool) (p *Prover, err error) {
 	p = &Prover{session: s, dir: s.ResolverDir()}
 	if p.trust, err = p.resolverTrust(ctx); err != nil {
@@ -104,7 +106,8 @@ func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool) (p *Prove
 // sealWait is how long dcann resolve waits for the newest changes to be published.
 const sealWait = 3 * time.Second
 
-// awaitSeal lets a person see a change that was made a moment ago. It returns false if its time has run out.
+// awaitSeal waits for the next checkpoint of a country, so that a change made a moment ago is found. It returns false
+// on a timeout.
 func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
 	wait, _ := p.Waited.LoadOrStore(country, sync.OnceValue(func() bool {
 		ctx, cancel := context.WithTimeout(ctx, sealWait)
@@ -126,7 +129,7 @@ func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duratio
 	return p.resolveIn(ctx, nil, id, retry)
 }
 
-// resolveIn is resolve for an identifier of a batch, which can be nil.
+// resolveIn is Resolve for an identifier of a batch, which can be nil.
 func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID,
 	retry time.Duration) (*resolver.Result, error) {
 	var current bool
@@ -209,8 +212,8 @@ func provedWords(p resolver.Proof) []string {
 // provingAtOnce is how many identifiers of a list are under way.
 const provingAtOnce = 16
 
-// Each is a listResolver. With keepGoing, it tries each identifier once, and an outage is its answer. Otherwise an outage
-// ends the list.
+// Each is a lists.Resolver. With keepGoing, it tries each identifier once, and an outage is its answer. Otherwise an
+// outage ends the list.
 func (p *Prover) Each(keepGoing bool) lists.Resolver {
 	retry := max(p.session.Retry, time.Second) // nodes limit the rate
 	if keepGoing {

@@ -13,11 +13,12 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// ErrNoTrust says that a command has no trust file.
 var ErrNoTrust = cli.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with " +
 	"--trust. For a trial, dcann trust > trust.txt takes the registry's own word")
 
 // Trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
-// with the proof of id. id can be empty. The error is errNoTrust if there is none of them.
+// with the proof of id. id can be empty. The error is ErrNoTrust if there is none of them.
 func Trust(s *cli.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)
@@ -47,6 +48,7 @@ func TrustText(s *cli.Session) (text []byte, path string, err error) {
 	return text, path, err
 }
 
+// ReadTrust reads and parses a trust file.
 func ReadTrust(path string) (wallet.Trusted, error) {
 	text, err := cli.ReadTrust(path)
 	if err != nil {

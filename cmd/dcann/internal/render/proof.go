@@ -41,6 +41,7 @@ type provedStrand struct {
 	Withheld  registry.Withheld `json:"withheld,omitzero"`
 }
 
+// ViewOfProof says what a verified bundle proves.
 func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	v := ProvedView{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
 	v.AddProved("the log %s signed this, as of %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
@@ -61,10 +62,12 @@ func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	return v
 }
 
+// AddProved adds a claim that the bundle proves.
 func (v *ProvedView) AddProved(format string, args ...any) {
 	v.Proved = append(v.Proved, fmt.Sprintf(format, args...))
 }
 
+// AddNotProved adds a claim that the bundle leaves open.
 func (v *ProvedView) AddNotProved(format string, args ...any) {
 	v.NotProved = append(v.NotProved, fmt.Sprintf(format, args...))
 }
@@ -76,7 +79,8 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 		v.AddProved("no entry of the log is about this subject")
 		return
 	}
-	v.AddProved("the log has %s about this subject, whose standing is %d", Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Standing)
+	v.AddProved("the log has %s about this subject, whose standing is %d",
+		Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Standing)
 	switch merkle.Type(s.Opening.Standing) {
 	case merkle.TypeAccepted:
 		v.AddProved("if the subject is a strand, its provider has accepted it")
@@ -149,6 +153,7 @@ func (v *ProvedView) addStrands(strands []proof.Strand) {
 	}
 }
 
+// Write writes the view as text.
 func (v *ProvedView) Write(w io.Writer) {
 	_ = cli.PrintLine(w, "%s", v.About)
 	for i, text := range v.Proved {

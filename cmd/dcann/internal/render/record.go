@@ -49,6 +49,7 @@ type shownRecord struct {
 	Uses         []registry.Purpose  `json:"uses"`
 }
 
+// Shown decodes the parts of a record that are shown to people.
 func Shown(r wire.Record) (s shownRecord) {
 	if len(r.Record) > 0 {
 		_ = wire.Decode(r.Record, &s) // unreadable parts are not shown
@@ -56,6 +57,7 @@ func Shown(r wire.Record) (s shownRecord) {
 	return s
 }
 
+// ShowRecord fetches the record that arg names, and prints it unverified.
 func ShowRecord(ctx context.Context, s *cli.Session, arg string) error {
 	id, err := cli.ParseID(arg)
 	if err != nil {
@@ -73,6 +75,7 @@ func ShowRecord(ctx context.Context, s *cli.Session, arg string) error {
 	return s.Show(r, func(w io.Writer) { WriteRecord(w, r) })
 }
 
+// WriteRecord writes a record as text.
 func WriteRecord(w io.Writer, r wire.Record) {
 	_ = cli.PrintLine(w, "%s", r.ID)
 	line := func(name, format string, args ...any) {
@@ -124,7 +127,8 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	}
 	var rows [][]string
 	for _, strand := range r.Strands {
-		rows = append(rows, []string{"    " + strand.ID, LeadsTo(strand)}, []string{"", strings.Join(append(strand.Class, strand.Tags...), " ")})
+		rows = append(rows, []string{"    " + strand.ID, LeadsTo(strand)},
+			[]string{"", strings.Join(append(strand.Class, strand.Tags...), " ")})
 	}
 	cli.PrintNamed(w, 16, rows)
 }
@@ -137,11 +141,13 @@ func LeadsTo(s wire.Strand) string {
 	return strings.Join(s.Endpoint, " ")
 }
 
+// OrganisationLine describes an organisation in one line.
 func OrganisationLine(r wire.Record) string {
 	s := Shown(r)
 	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, Status(r), s.Name, strings.Join(s.Roles, ","))
 }
 
+// Uses joins the uses of a key with commas.
 func Uses(list []registry.Use) string {
 	texts := make([]string, len(list))
 	for i, u := range list {

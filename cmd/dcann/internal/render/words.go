@@ -13,6 +13,7 @@ import (
 // RestoredMeans explains the event of a receipt.
 const RestoredMeans = "the vault was restored from a backup, and may have lost receipts before this one"
 
+// Gives describes what an offer gives in return.
 func Gives(o *grant.Offer) string {
 	if o.Consideration == nil {
 		return "nothing"
@@ -33,6 +34,7 @@ func ShowTable[T any](s *cli.Session, list []T, head string, row func(T) []strin
 	return s.Show(list, func(w io.Writer) { WriteTable(w, list, head, row) })
 }
 
+// WriteTable writes the text form of ShowTable.
 func WriteTable[T any](w io.Writer, list []T, head string, row func(T) []string) {
 	rows := [][]string{strings.Split(head, "\t")}
 	for _, element := range list {
@@ -43,8 +45,10 @@ func WriteTable[T any](w io.Writer, list []T, head string, row func(T) []string)
 	}
 }
 
+// When formats a time as RFC 3339 in UTC.
 func When(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
+// Counted returns a number with its noun, such as "1 file" or "2 files".
 func Counted(n int, one, several string) string {
 	if n == 1 {
 		return "1 " + one

@@ -14,16 +14,16 @@ import (
 
 // Create signs and submits the create operation of record. It pads a passport with decoys. Without country it
 // uses the registry's country. An organisation without a jurisdiction gets the same country.
-func Create(ctx context.Context, session *cli.Session, record *registry.Record, rotate []string, keyFile, country string,
+func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
-	keys, strongest, err := session.Keyring().Rotation(rotate)
+	keys, strongest, err := s.Keyring().Rotation(rotate)
 	if err != nil {
 		return client.Result{}, err
 	}
 	record.Rotation = keys
 	switch {
 	case keyFile != "":
-		key, err := session.Keyring().Key(keyFile)
+		key, err := s.Keyring().Key(keyFile)
 		if err != nil {
 			return client.Result{}, err
 		}
@@ -32,8 +32,8 @@ func Create(ctx context.Context, session *cli.Session, record *registry.Record, 
 		return client.Result{}, cli.Usagef("no key to sign with: expected a key file in --rotation, or --key")
 	}
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
-		for _, s := range disclosures {
-			if err := CheckProvider(ctx, session, at, s.Strand.Provider); err != nil {
+		for _, d := range disclosures {
+			if err := CheckProvider(ctx, s, at, d.Strand.Provider); err != nil {
 				return wallet.Letter{}, err
 			}
 		}
@@ -54,7 +54,7 @@ func Create(ctx context.Context, session *cli.Session, record *registry.Record, 
 		}
 		return at.Sign(d)
 	}
-	_, result, err := Write(ctx, session, Submission{Key: *strongest, Sign: sign})
+	_, result, err := Write(ctx, s, Submission{Key: *strongest, Sign: sign})
 	return result, err
 }
 

@@ -14,12 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// UseRegistryOf selects the registry of the wallet's passport, unless --registry is given.
 func UseRegistryOf(s *cli.Session, o holder.Owner) {
 	if !s.Command.Flags().Changed("registry") && o.Registry != "" {
 		s.Registry = o.Registry
 	}
 }
 
+// SeeingKeyHelp is the help of --key for a command that only reads.
 const SeeingKeyHelp = "a rotation key, to which the registry shows the granted strands (default: one in your wallet directory)"
 
 // FetchGranted adds the granted strands to an inventory, by the key of --key or a rotation key in the wallet directory.

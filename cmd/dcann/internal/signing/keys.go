@@ -28,8 +28,10 @@ func AddKeys(s *cli.Session, r *registry.Record, use registry.Use, args []string
 	return nil
 }
 
+// RotationHelp is the help of --rotation.
 const RotationHelp = "keys that own it, strongest first: key files, or Multikeys (z6Mk…) of keys kept elsewhere"
 
+// KeyHelp is the help of --key.
 const KeyHelp = "key file of a rotation key to sign with"
 
 // KeyEdit is a change of the listed keys. It is applied in the order of the fields.
@@ -39,11 +41,13 @@ type KeyEdit struct {
 	Add            []Addition
 }
 
+// Addition holds the arguments of AddKeys.
 type Addition struct {
 	Use  registry.Use
 	Args []string
 }
 
+// EditKeys applies e to the listed keys of r.
 func EditKeys(s *cli.Session, r *registry.Record, e KeyEdit) error {
 	for _, id := range e.Remove {
 		if slices.Contains(e.Retire, id) {

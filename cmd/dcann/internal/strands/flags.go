@@ -15,6 +15,7 @@ type Flags struct {
 	Class, Tags                    []string
 }
 
+// Add adds all flags of a strand.
 func (s *Flags) Add(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
@@ -26,14 +27,17 @@ func (s *Flags) Add(c *cobra.Command) {
 // AddDescription adds the flags that say what a strand holds, and who may know of it.
 func (s *Flags) AddDescription(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&s.Visibility, "visibility", string(registry.Granted), "public (needs --class), or granted: shown only with your permission")
+	f.StringVar(&s.Visibility, "visibility", string(registry.Granted),
+		"public (needs --class), or granted: shown only with your permission")
 	f.StringSliceVar(&s.Class, "class", nil, "kinds of data, terms of "+dpv.PersonalDataPrefix+" (which may be left out)")
 	f.StringSliceVar(&s.Tags, "tag", nil, "words of your own, such as frequent-flyer")
 	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))
 }
 
+// Given reports whether the command line describes a strand.
 func (s *Flags) Given() bool { return s.id != "" || s.Provider != "" || s.path != "" }
 
+// Disclosure returns the strand with a new salt. Its errors are usage errors.
 func (s *Flags) Disclosure() (registry.Disclosure, error) {
 	if s.id == "" || s.Provider == "" || s.path == "" {
 		return registry.Disclosure{}, cli.Usagef("a strand needs --id, --provider and --path")
@@ -52,11 +56,13 @@ func (s *Flags) Disclosure() (registry.Disclosure, error) {
 // Which is how --id or --strand names a strand of a passport.
 type Which struct{ ID, Digest string }
 
+// Add adds --id and --strand.
 func (w *Which) Add(f *pflag.FlagSet) {
 	f.StringVar(&w.ID, "id", "", "name of the strand: a public one, or one that your wallet directory keeps")
 	f.StringVar(&w.Digest, "strand", "", "digest of the strand, instead of --id")
 }
 
+// Check returns a usage error unless exactly one of the two flags is given.
 func (w *Which) Check() error {
 	if (w.ID == "") == (w.Digest == "") {
 		return cli.Usagef("name the strand either by --id or by its digest, --strand, not both")

@@ -1,10 +1,8 @@
 package keycmd
 
 import (
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -13,11 +11,16 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/registry/durable"
-	"github.com/dcann/dcann/registry/jws"
 )
 
-func newKeySealCommand(s *cli.Session) *cobra.Command {
-	var newFile string
+type sealOptions struct {
+	session           *cli.Session
+	keys              []string
+	newPassphraseFile string
+}
+
+func newSealCommand(s *cli.Session) *cobra.Command {
+	opts := &sealOptions{session: s}
 	c := &cobra.Command{
 		Use:   "seal KEY…",
 		Short: "protect keys with a passphrase, or change their passphrase",
@@ -29,43 +32,52 @@ Nobody can open the key without the passphrase. Older copies of the file stay as
 		Example: `  dcann key seal alice.pem
   dcann key seal --passphrase-file old.txt --new-passphrase-file new.txt sign.pem`,
 		Args: cli.AtLeast("KEY"),
+		RunE: func(_ *cobra.Command, args []string) error {
+			opts.keys = args
+			return runSeal(opts)
+		},
 	}
-	c.Flags().StringVar(&newFile, "new-passphrase-file", "", "`file` with the passphrase that replaces the present one")
-	c.RunE = func(_ *cobra.Command, args []string) error {
-		keys, sealed, err := openToRewrite(s, args)
-		if err != nil {
-			return cli.Usage(err)
-		}
-		passphrase, err := s.Keyring().NewPassphrase(newFile, sealed)
-		if err != nil {
-			return err
-		}
-		return rewriteKeys(s, keys, "sealed", func(k *cli.KeyFile) ([]byte, error) {
-			k.Sealed = true
-			return keyfile.Seal(k.Plain, passphrase)
-		})
-	}
+	c.Flags().StringVar(&opts.newPassphraseFile, "new-passphrase-file", "",
+		"`file` with the passphrase that replaces the present one")
 	return c
 }
 
-func newKeyUnsealCommand(s *cli.Session) *cobra.Command {
+func runSeal(opts *sealOptions) error {
+	s := opts.session
+	keys, sealed, err := openToRewrite(s, opts.keys)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	passphrase, err := s.Keyring().NewPassphrase(opts.newPassphraseFile, sealed)
+	if err != nil {
+		return err
+	}
+	return rewriteKeys(s, keys, "sealed", func(k *cli.KeyFile) ([]byte, error) {
+		k.Sealed = true
+		return keyfile.Seal(k.Plain, passphrase)
+	})
+}
+
+func newUnsealCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unseal KEY…",
 		Short:   "take the passphrase off keys",
 		Long:    `Replaces each sealed key file by the file that was sealed, with mode 0600.`,
 		Example: `  dcann key unseal alice.pem`,
 		Args:    cli.AtLeast("KEY"),
-		RunE: func(_ *cobra.Command, args []string) error {
-			keys, _, err := openToRewrite(s, args)
-			if err != nil {
-				return cli.Usage(err)
-			}
-			return rewriteKeys(s, keys, "took the passphrase off", func(k *cli.KeyFile) ([]byte, error) {
-				k.Sealed = false
-				return k.Plain, nil
-			})
-		},
+		RunE:    func(_ *cobra.Command, args []string) error { return runUnseal(s, args) },
 	}
+}
+
+func runUnseal(s *cli.Session, names []string) error {
+	keys, _, err := openToRewrite(s, names)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	return rewriteKeys(s, keys, "took the passphrase off", func(k *cli.KeyFile) ([]byte, error) {
+		k.Sealed = false
+		return k.Plain, nil
+	})
 }
 
 // openToRewrite opens all keys before any is changed. sealed reports whether one of them has a passphrase.
@@ -119,37 +131,4 @@ func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*c
 		views = append(views, viewOf(k))
 	}
 	return s.Show(views, func(io.Writer) {})
-}
-
-// createSealed writes a new key to the file out, or under a name in the wallet directory. The key is never on disk
-// without its seal.
-func createSealed(s *cli.Session, out, name string, key jws.PrivateKey) (file string, err error) {
-	if file = out; name != "" {
-		var ok bool
-		if file, ok = s.Wallet.KeyFile(name); !ok {
-			return s.Wallet.CreateKey(name, key) // it refuses, and says why
-		}
-		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-			return "", err
-		}
-	}
-	exists := fmt.Errorf("%s exists: a key is never written over; name another file", file)
-	if _, err := os.Lstat(file); err == nil {
-		return "", exists // before the question
-	}
-	passphrase, err := s.Keyring().NewPassphrase("", false)
-	if err != nil {
-		return "", err
-	}
-	text, err := key.PEM()
-	if err == nil {
-		text, err = keyfile.Seal(text, passphrase)
-	}
-	if err == nil {
-		err = durable.Create(file, text, 0o600)
-	}
-	if errors.Is(err, fs.ErrExist) {
-		err = exists
-	}
-	return file, err
 }

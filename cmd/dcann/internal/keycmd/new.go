@@ -1,0 +1,105 @@
+package keycmd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/keyfile"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+type newOptions struct {
+	session        *cli.Session
+	alg, out, name string
+	seal           bool
+}
+
+func newNewCommand(s *cli.Session) *cobra.Command {
+	opts := &newOptions{session: s}
+	c := &cobra.Command{
+		Use:   "new (--out FILE | --name NAME)",
+		Short: "make a key; prints its public half",
+		Long: `Makes a private key, writes it to a file that only you can read, and prints the
+public half. An existing file is never written over.`,
+		Example: `  dcann key new --out alice.pem
+  dcann key new --alg ES256 --name phone
+  dcann key new --seal --out safe.pem`,
+		Args: cli.Exactly(),
+		RunE: func(*cobra.Command, []string) error { return runNew(opts) },
+	}
+	f := c.Flags()
+	f.StringVar(&opts.alg, "alg", string(jws.Ed25519), "Ed25519, or ES256 (ECDSA P-256)")
+	f.StringVar(&opts.out, "out", "", "file to write the private key to")
+	f.StringVar(&opts.name, "name", "", "name to keep the key under in your wallet directory, instead of --out")
+	f.BoolVar(&opts.seal, "seal", false, "seal the key with a passphrase, as dcann key seal does")
+	cli.Choices(c, "alg", string(jws.Ed25519), string(jws.ES256))
+	return c
+}
+
+func runNew(opts *newOptions) error {
+	s, file := opts.session, opts.out
+	if opts.alg != string(jws.Ed25519) && opts.alg != string(jws.ES256) {
+		return cli.Usagef("--alg %q: expected Ed25519 or ES256", opts.alg)
+	}
+	if (opts.out == "") == (opts.name == "") {
+		return cli.Usagef("dcann key new needs either --out FILE or --name NAME, for a key in your wallet directory, not both")
+	}
+	key, err := jws.GenerateKey(jws.Algorithm(opts.alg))
+	if err != nil {
+		return err
+	}
+	switch {
+	case opts.seal:
+		file, err = createSealed(s, opts.out, opts.name, key)
+	case opts.name != "":
+		file, err = s.Wallet.CreateKey(opts.name, key)
+	default:
+		err = wallet.CreateKey(file, key)
+	}
+	if err != nil {
+		return cli.Usage(err)
+	}
+	s.Say("wrote the private key to %s: keep it, nobody can give it back to you", file)
+	return showKey(s, cli.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
+}
+
+// createSealed writes a new key to the file out, or under a name in the wallet directory. The key is never on disk
+// without its seal.
+func createSealed(s *cli.Session, out, name string, key jws.PrivateKey) (file string, err error) {
+	if file = out; name != "" {
+		var ok bool
+		if file, ok = s.Wallet.KeyFile(name); !ok {
+			return s.Wallet.CreateKey(name, key) // it refuses, and says why
+		}
+		if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+			return "", err
+		}
+	}
+	exists := fmt.Errorf("%s exists: a key is never written over; name another file", file)
+	if _, err := os.Lstat(file); err == nil {
+		return "", exists // before the question
+	}
+	passphrase, err := s.Keyring().NewPassphrase("", false)
+	if err != nil {
+		return "", err
+	}
+	text, err := key.PEM()
+	if err == nil {
+		text, err = keyfile.Seal(text, passphrase)
+	}
+	if err == nil {
+		err = durable.Create(file, text, 0o600)
+	}
+	if errors.Is(err, fs.ErrExist) {
+		err = exists
+	}
+	return file, err
+}
