@@ -45,7 +45,6 @@ type Session struct {
 	Zone           ZoneFlags     // flags of some commands; the others have only the environment
 
 	Outbox *wallet.Outbox // set once a writing command has opened it
-	Yes    bool           // --yes
 
 	parts   sync.Once // ties keyring and network to this session
 	keyring Keyring
