@@ -1,21 +1,19 @@
 package compat
 
 import (
-	"bufio"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"regexp"
 	"strings"
 )
 
-var loginAddress = regexp.MustCompile(`http://\S+$`)
-
 // withLogin runs a command with -o json, and logs in to an account of dcann demo login at the address that the command
-// prints on its standard error. It returns the command's output.
+// gives as a message on its standard error. It returns the command's output.
 func (u *user) withLogin(ctx context.Context, account string, args []string) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -30,10 +28,10 @@ func (u *user) withLogin(ctx context.Context, account string, args []string) (st
 		return "", err
 	}
 	login, tried := errors.New("it printed no address to log in at"), false
-	for lines := bufio.NewScanner(stderr); lines.Scan(); {
-		fmt.Fprintln(&said, lines.Text())
-		if address := loginAddress.FindString(lines.Text()); address != "" && !tried {
-			if login, tried = logIn(address, account), true; login != nil {
+	var note struct{ Message string }
+	for notes := json.NewDecoder(io.TeeReader(stderr, &said)); notes.Decode(&note) == nil; {
+		if strings.HasPrefix(note.Message, "http://") && !tried {
+			if login, tried = logIn(note.Message, account), true; login != nil {
 				cancel()
 			}
 		}
