@@ -103,6 +103,7 @@ func (s *site) fill(halfway func()) (r records) {
 	theft := s.run("passport rotate --key phone.pem --rotation thief.pem %s", r.alice)
 	s.run("passport recover --key safe.pem --undo %s --rotation safe.pem,phone.pem %s", theft, r.alice)
 	s.run("org update --key vault.pem --endpoint https://new.vault.example/ %s", r.vault)
+	s.run("org update --key shop.pem --use ServicePersonalisation:PurchasesAndSpendingHabit --use Marketing:Age %s", r.shop)
 	r.deactivated = s.run("passport create --rotation bob.pem")
 	s.run("passport deactivate --key bob.pem %s", r.deactivated)
 	s.prints("https://new.vault.example/s/1/", "resolve %s", r.alice)
