@@ -27,7 +27,7 @@ var otherWords = map[string][]string{
 func NearCommand(c *cobra.Command, word string) string {
 	var names, near, below []string
 	for _, sub := range c.Commands() {
-		if sub.IsAvailableCommand() {
+		if sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() {
 			names = append(names, sub.Name())
 		}
 		for _, other := range otherWords[word] {

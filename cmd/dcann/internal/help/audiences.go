@@ -15,7 +15,8 @@ func (a audience) page() *cobra.Command {
 	return &cobra.Command{Use: a.name, Aliases: []string{a.singular}, Short: "first steps for " + a.title, Long: a.steps}
 }
 
-const nameRegistry = `Name your country's registry. To try it on this machine, take the variables that dcann demo writes.
+const nameRegistry = `Name your country's registry. For a trial, "dcann serve --dev --country xz --data ./d" runs one
+at http://127.0.0.1:7400.
   export DCANN_REGISTRY=https://registry.example
 `
 
