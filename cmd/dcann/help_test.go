@@ -78,7 +78,7 @@ func TestAHelpShowsOnlyTheGlobalFlagsThatItReads(t *testing.T) {
 		{"health", "retry", "wallet"},
 		{"org list", "registry", "passphrase-file"},
 		{"org create", "outbox", "version"},
-		{"witness", "trust", "outbox"},
+		{"witness", "wallet", "outbox"},
 	} {
 		_, global, _ := strings.Cut(helpOf(t, append(strings.Fields(c.command), "--help")...), "Global Flags:")
 		if !strings.Contains(global, " --"+c.shown+" ") || strings.Contains(global, " --"+c.hidden+" ") {
