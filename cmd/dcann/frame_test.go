@@ -49,7 +49,8 @@ func TestEveryServer(t *testing.T) {
 		w.must("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
 		return id
 	}
-	attestor, club := organisation("attestor", "attestor"), organisation("club", "recipient", "--use", "NonCommercialResearch:AgeRange")
+	attestor := organisation("attestor", "attestor")
+	club := organisation("club", "recipient", "--use", "NonCommercialResearch:AgeRange")
 	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
@@ -175,7 +176,8 @@ func (s framed) checkProcess(t *testing.T) {
 		text, err := os.ReadFile(s.file("of-flag.json"))
 		return errors.Join(err, json.Unmarshal(text, &ready))
 	})
-	if made, _ := filepath.Glob(s.file("of-*")); fmt.Sprint(made) != fmt.Sprint([]string{s.file("of-flag.json"), s.file("of-variable")}) {
+	made, _ := filepath.Glob(s.file("of-*"))
+	if fmt.Sprint(made) != fmt.Sprint([]string{s.file("of-flag.json"), s.file("of-variable")}) {
 		t.Errorf("the server has made %q: expected the flag's ready file and the variable's directory", made)
 	}
 	await(func() error { return s.probe(ready, 1) })

@@ -42,7 +42,8 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 		operator.NewPolicyCommand(s),
 		serve.NewUnitCommand(s),
 		server.NewConfigCommand(s, serve.Resolver.Config(), serve.Node(), gatecmd.Kind.Config(), serve.Wallet.Config(),
-			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), watchers.Witness.Config(), watchers.Auditor.Config(), zone.Keeper.Config()),
+			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), watchers.Witness.Config(),
+			watchers.Auditor.Config(), zone.Keeper.Config()),
 		bench.NewCommand(s),
 	}
 }

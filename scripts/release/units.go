@@ -44,7 +44,8 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 	installed := strings.NewReplacer(program, "/usr/bin/dcann", etc, "/etc/dcann")
 	for _, c := range commands {
 		words := strings.Fields(c.path)[1:]
-		if !strings.HasSuffix(c.path, " systemd-unit") || slices.ContainsFunc(byFlags, func(s flagUnit) bool { return s.name == words[0] }) {
+		hasFlags := func(s flagUnit) bool { return s.name == words[0] }
+		if !strings.HasSuffix(c.path, " systemd-unit") || slices.ContainsFunc(byFlags, hasFlags) {
 			continue
 		}
 		name, config := "dcann-"+words[0], words[0]+".yaml"

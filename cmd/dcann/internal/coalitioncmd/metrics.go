@@ -14,20 +14,12 @@ var (
 	took     = prometheus.NewDesc("dcann_coalition_last_count_seconds", "How long the last count took.", nil, nil)
 )
 
-// metrics shows the status of a coalition to Prometheus.
-type metrics struct{ *coalition.Coalition }
-
-func (metrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{members, troubled, due, outcomes, took} {
-		to <- d
-	}
-}
-
-func (m metrics) Collect(to chan<- prometheus.Metric) {
+// collect shows the status of a coalition to Prometheus.
+func collect(s coalition.Status, to chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
-	s, all, failing := m.Status(), 0, 0
+	all, failing := 0, 0
 	for _, gate := range s.Gates {
 		if all += gate.Members; gate.Problem != "" {
 			failing++

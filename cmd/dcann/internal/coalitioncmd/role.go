@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
@@ -145,7 +147,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, errors.Join(err, rows.Close())
 	}
-	env.Metrics.MustRegister(metrics{c})
+	env.Metrics.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) { collect(c.Status(), to) }))
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathStatus, server.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
 	admin.Handle("POST "+pathPoll, server.Answer(func(r *http.Request) (coalition.Status, error) {

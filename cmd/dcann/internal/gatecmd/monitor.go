@@ -55,7 +55,8 @@ func newMonitor(env *server.Env) *monitor {
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "dcann_gate_request_seconds",
 			Help: "Time until the last byte of an answer.", Buckets: prometheus.ExponentialBuckets(0.001, 4, 9)}, []string{"route"}),
 	}
-	m.health.Store(&health{notReady: fmt.Errorf("the gate %w", server.ErrStarting), reserved: "/" + vault.PathReserved, at: time.Now()})
+	starting := fmt.Errorf("the gate %w", server.ErrStarting)
+	m.health.Store(&health{notReady: starting, reserved: "/" + vault.PathReserved, at: time.Now()})
 	gauge := func(name, help string, value func() float64) {
 		env.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
@@ -79,18 +80,6 @@ func newMonitor(env *server.Env) *monitor {
 func (m *monitor) count(route string, status int, reason grant.Reason, took time.Duration) {
 	m.requests.WithLabelValues(route, strconv.Itoa(status), string(reason)).Inc()
 	m.seconds.WithLabelValues(route).Observe(took.Seconds())
-}
-
-// run looks at the gate until ctx is done.
-func (m *monitor) run(ctx context.Context, g *gate.Gate, log *slog.Logger) error {
-	for {
-		m.look(ctx, g, log)
-		select {
-		case <-time.After(readyEvery):
-		case <-ctx.Done():
-			return nil
-		}
-	}
 }
 
 // look asks the gate whether it is ready, and logs new warnings.

@@ -8,14 +8,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
 // Kind is the server.
-var Kind = server.Kind{Name: "gate", Title: "DCANN gate", Organisation: "provider", HTTP: "127.0.0.1:7430", Grace: 10 * time.Second,
-	Watchdog: time.Minute, Secrets: true, New: func() server.Role { return new(role) }}
+var Kind = server.Kind{Name: "gate", Title: "DCANN gate", Organisation: "provider", HTTP: "127.0.0.1:7430",
+	Grace: 10 * time.Second, Watchdog: time.Minute, Secrets: true, New: func() server.Role { return new(role) }}
 
 // NewCommand returns dcann gate, with the provider's commands below it.
 func NewCommand(a *cli.Session) *cobra.Command {
@@ -69,7 +70,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
-		Run:      func(ctx context.Context) error { return m.run(ctx, g, env.Log) },
+		Run:      server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),
 		Describe: func(ready *server.Readiness) { ready.Issuer = g.Issuer() },
 		Close:    func() error { return errors.Join(g.Close(), stores.close()) },
 	}, nil

@@ -59,7 +59,7 @@ const startTime = 30 * time.Second
 // other nodes longer than the service manager allows.
 func (n *Notifier) Starting(ctx context.Context) {
 	if n != nil {
-		every(ctx, startTime/3, func() { n.Send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startTime.Microseconds())) })
+		Every(ctx, startTime/3, func() { n.Send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startTime.Microseconds())) })
 	}
 }
 
@@ -67,7 +67,7 @@ func (n *Notifier) Starting(ctx context.Context) {
 // returns nil. While alive blocks it sends none, and the service manager ends the process.
 func (n *Notifier) Live(ctx context.Context, alive func(context.Context) error) {
 	if n != nil && n.every > 0 {
-		every(ctx, n.every/3, func() {
+		Every(ctx, n.every/3, func() {
 			if alive(ctx) == nil {
 				n.Send("WATCHDOG=1")
 			}
@@ -75,8 +75,8 @@ func (n *Notifier) Live(ctx context.Context, alive func(context.Context) error) 
 	}
 }
 
-// every calls do at once, and again after each pause, until ctx is done.
-func every(ctx context.Context, pause time.Duration, do func()) {
+// Every calls do at once, and again after each pause, until ctx is done.
+func Every(ctx context.Context, pause time.Duration, do func()) {
 	tick := time.NewTicker(pause)
 	defer tick.Stop()
 	for {

@@ -12,16 +12,11 @@ import (
 
 // ConfigOf returns the configuration that dcann serve --config would use with this file and environment.
 func ConfigOf(a *cli.Session, file string) (node.Config, error) {
-	var s serveFlags
-	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-	s.add(flags)
-	if err := flags.Set("config", file); err != nil {
-		return node.Config{}, err
-	}
-	if err := process.Configure(a, flags); err != nil {
-		return node.Config{}, err
-	}
-	return s.nodeConfig()
+	s, err := flagsFrom(func(flags *pflag.FlagSet) error {
+		_ = flags.Set("config", file) // any text is valid
+		return process.Configure(a, flags)
+	})
+	return s.config, err
 }
 
 // ReadConfig returns the configuration that a file alone describes, without flags or environment.

@@ -23,8 +23,8 @@ import (
 )
 
 // Wallet is the server of dcann wallet serve.
-var Wallet = server.Kind{Name: "wallet", Title: "DCANN, wallet for browsers", Words: "wallet serve", HTTP: "127.0.0.1:7440", Listen: true,
-	Grace: api.DefaultDeadline, Needs: []string{"zone", "trust"},
+var Wallet = server.Kind{Name: "wallet", Title: "DCANN, wallet for browsers", Words: "wallet serve", HTTP: "127.0.0.1:7440",
+	Listen: true, Grace: api.DefaultDeadline, Needs: []string{"zone", "trust"},
 	Short: func(setting string) bool { return setting != "shutdown-grace" },
 	New:   func() server.Role { return new(walletRole) }}
 
@@ -37,7 +37,8 @@ type walletRole struct {
 
 func (r *walletRole) Add(s *server.Settings) {
 	r.resolverRole.Add(s)
-	s.Flags.StringVar(&r.name, "host-name", webwallet.LocalName, "name in the wallet's URL; passkeys belong to it, so never change it")
+	s.Flags.StringVar(&r.name, "host-name", webwallet.LocalName,
+		"name in the wallet's URL; passkeys belong to it: never change it")
 	s.Flags.DurationVar(&r.offersRefresh, "offers-refresh", offers.DefaultRefresh,
 		"how often each company is asked for its offers: 1s to 24h; 0: never")
 }

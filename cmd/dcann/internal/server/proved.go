@@ -125,9 +125,7 @@ func (p *proved) ready() (warnings []string, notReady error) {
 // run opens the role as soon as its key is proved, and runs it until ctx is done.
 func (p *proved) run(ctx context.Context, env *Env) error {
 	for pause := 20 * time.Millisecond; !p.proveKey(ctx, env); pause = min(2*pause, time.Second) {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep(ctx, pause) {
 			return nil
 		}
 	}

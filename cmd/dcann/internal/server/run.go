@@ -8,11 +8,11 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
@@ -73,14 +73,14 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 	}
 	work := &group{stop: stop}
 	if err := f.start(ctx, work); err != nil {
-		work.end(err)
+		work.run(func() error { return err })
 	}
 	<-ctx.Done()
 	if parent.Err() != nil {
 		log.Info("stopping")
 	}
 	f.manager.Send("STOPPING=1")
-	if err = work.wait(); f.parts.Close != nil {
+	if err = work.Wait(); f.parts.Close != nil {
 		err = errors.Join(err, f.parts.Close())
 	}
 	return err
@@ -122,8 +122,8 @@ func (f *frame) start(ctx context.Context, work *group) error {
 	}
 	f.Log.Info("listening", "http", f.ready.HTTP, f.kind.Organisation, f.org.id)
 	f.manager.Send("READY=1\nSTATUS=answering at " + f.ready.HTTP)
-	work.Go(func() { f.manager.Live(ctx, func(context.Context) error { return f.parts.Alive() }) })
-	work.Go(func() { f.Registries.follow(ctx, f.Log) })
+	work.Go(func() error { f.manager.Live(ctx, func(context.Context) error { return f.parts.Alive() }); return nil })
+	work.Go(func() error { f.Registries.follow(ctx, f.Log); return nil })
 	work.run(func() error { return f.watch(ctx) })
 	return nil
 }
@@ -202,7 +202,7 @@ func servePrivate(ctx context.Context, l net.Listener, handler http.Handler, log
 // watch logs each change of readiness until ctx is done, and announces the server whenever it has become ready.
 func (f *frame) watch(ctx context.Context) error {
 	said, ready := "", false
-	for pause := 10 * time.Millisecond; ctx.Err() == nil; pause = min(pause*5/4, time.Second) {
+	for pause := 10 * time.Millisecond; sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
 		f.Registries.checkCache()
 		switch _, err := f.health(); {
 		case err == nil && !ready:
@@ -214,12 +214,17 @@ func (f *frame) watch(ctx context.Context) error {
 			said, ready = err.Error(), false
 			f.Log.Warn("not ready", "why", err)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
 	}
 	return nil
+}
+
+// sleep waits, and reports whether ctx is still alive.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }
 
 // announce logs the line "ready", and writes the ready file the first time.
@@ -246,24 +251,8 @@ func (f *frame) announce() error {
 
 // group runs the parts of a server. The first one that returns stops the others.
 type group struct {
-	sync.WaitGroup
+	errgroup.Group
 	stop func()
-
-	mu  sync.Mutex
-	err error
 }
 
-func (g *group) run(part func() error) { g.Go(func() { g.end(part()) }) }
-
-func (g *group) end(err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.err = errors.Join(g.err, err)
-	g.stop()
-}
-
-// wait returns the errors of all parts.
-func (g *group) wait() error {
-	g.Wait()
-	return g.err
-}
+func (g *group) run(part func() error) { g.Go(func() error { defer g.stop(); return part() }) }

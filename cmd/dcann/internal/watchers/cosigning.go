@@ -1,6 +1,8 @@
 package watchers
 
 import (
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
@@ -31,7 +33,7 @@ func (p *cosigning) Add(s *server.Settings) {
 	p.zoneFlags.Add(f)
 	f.StringVar(&p.key, "key", "", "Ed25519 key that cosigns, and does nothing else (dcann key new)")
 	f.StringVar(&p.name, "name", "", "name of the key: your host name and perhaps a path, such as example.org/witness")
-	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: trust.txt in your wallet directory)")
+	f.StringVar(&s.Session.TrustFile, "trust", "", "trust `file` with the logs (DCANN_TRUST; default: the wallet's trust.txt)")
 	process.Mark(f, process.IsPath, "key", "trust", "zone-root")
 }
 
@@ -70,6 +72,6 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 		return nil, nil, err
 	}
 	p.readiness.setLogs(c.Trust)
-	p.Metrics.MustRegister(w.Metrics(), &p.readiness)
+	p.Metrics.MustRegister(w.Metrics(), prometheus.CollectorFunc(p.readiness.collect))
 	return w, &server.Parts{Public: w.Handler(), Ready: p.ready, Describe: func(r *server.Readiness) { r.Key = w.Key() }}, nil
 }

@@ -41,18 +41,12 @@ func causeOf(err error) string {
 	return ownFiles
 }
 
-// Describe implements prometheus.Collector.
-func (r *readiness) Describe(ch chan<- *prometheus.Desc) {
-	ch <- auditedMetric
-	ch <- failingMetric
-}
-
-// Collect implements prometheus.Collector.
-func (r *readiness) Collect(ch chan<- prometheus.Metric) {
+func (r *readiness) collect(ch chan<- prometheus.Metric) {
 	for country, a := range r.lastAudits() {
 		ch <- prometheus.MustNewConstMetric(auditedMetric, prometheus.GaugeValue, float64(a.leaves), string(country))
 		for _, cause := range []string{unreachable, brokenRules, laterRelease, ownFiles} {
-			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, server.OneIf(a.cause == cause), string(country), cause)
+			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, server.OneIf(a.cause == cause),
+				string(country), cause)
 		}
 	}
 }

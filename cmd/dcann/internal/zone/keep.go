@@ -76,9 +76,9 @@ older backup, it signs nothing, and says so. With --http it serves the zone at /
 // printUnit prints a unit that has the keeper's flags on its command line.
 func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 	value := func(name string) string { return c.Flag(name).Value.String() }
-	for _, name := range []string{"config", "tls-cert", "tls-key", "ready-file", "log-format", "log-level", "shutdown-grace", "trusted-proxies"} {
+	for name := range strings.FieldsSeq("config tls-cert tls-key ready-file log-format log-level shutdown-grace trusted-proxies") {
 		if c.Flag(name).Changed {
-			return cli.Usagef("--systemd-unit would leave out --%s: put the settings in a file, for dcann zone keep systemd-unit --config", name)
+			return cli.Usagef("--systemd-unit would leave out --%s: use dcann zone keep systemd-unit --config FILE", name)
 		}
 	}
 	dir, data, address := value("dir"), value("data"), value("http")
@@ -97,7 +97,8 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 	}
 	return process.Unit{Name: "dcann-zone", Description: Keeper.Title,
 		Arguments: process.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
-		Needs:     process.Needs{User: "dcann", Data: data, Writes: []string{dir}, Reads: []string{key.File}, Addresses: []string{address}},
+		Needs: process.Needs{User: "dcann", Data: data, Writes: []string{dir}, Reads: []string{key.File},
+			Addresses: []string{address}},
 	}.Write(s.Stdout)
 }
 
@@ -154,26 +155,18 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 		return nil, err
 	}
 	env.Metrics.MustRegister(zonewatch.Metrics(k.memory))
-	return &server.Parts{Public: k.handler(), Ready: k.ready, Run: func(ctx context.Context) error { return k.run(ctx, env.Log) },
+	look := func() {
+		if k.due(ctx) && ctx.Err() == nil {
+			_ = k.sign(ctx, env.Log) // it is logged, and tried again
+		}
+	}
+	return &server.Parts{Public: k.handler(), Ready: k.ready,
+		Run: server.Runs(func(ctx context.Context) { process.Every(ctx, lookEvery, look) }),
 		Describe: func(ready *server.Readiness) {
 			if ready.HTTP != "" {
 				ready.Zone = ready.HTTP + wire.PathZone
 			}
 		}}, nil
-}
-
-// run signs whenever it is time, until ctx is done.
-func (k *keeper) run(ctx context.Context, log *slog.Logger) error {
-	for look := time.Tick(lookEvery); ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-look:
-			if k.due(ctx) {
-				_ = k.sign(ctx, log) // it is logged, and tried again
-			}
-		}
-	}
 }
 
 // due takes up what was published, and reports whether it is time to sign.
