@@ -15,8 +15,8 @@ import (
 // notices by itself when its fault has ended.
 
 // remedy is the advice for damage in records/. The resolver does not follow it by itself, since counts are lost.
-const remedy = "move records/ away, and keep logs/, evidence/ and zone/; the resolver then still refuses a log that is rolled back, " +
-	"but forgets what it has proved of each record"
+const remedy = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
+	"a log that is rolled back, but forgets what it has proved of each record"
 
 // filesCheckedFor is how long a check of the files is repeated without reading them: /readyz has no rate limit.
 const filesCheckedFor = time.Second
@@ -33,7 +33,7 @@ type faults struct {
 
 // noteDamage is pebble.EventListener.DataCorruption.
 func (f *faults) noteDamage(i pebble.DataCorruptionInfo) {
-	f.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver, %s", filepath.Base(i.Path), remedy)))
+	f.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver; %s", filepath.Base(i.Path), remedy)))
 }
 
 // checkReadable returns why look-ups fail to read the store, or nil.
