@@ -50,7 +50,20 @@ type Metadata struct {
 	Scopes        []Scope     `json:"scopes_supported"`
 	DetailTypes   []string    `json:"authorization_details_types_supported"`
 	Provider      registry.ID `json:"dcann_provider"`
+	Features      []Feature   `json:"dcann_features,omitempty"` // earlier gates list none
 }
+
+// Feature is something that not every gate can do.
+type Feature string
+
+// The features of a gate.
+const (
+	FeatureDigests Feature = "digests" // it knows each file's SHA-256, and refuses an upload that announces another
+	FeatureTimes   Feature = "times"   // it keeps the time that the holder gives a file
+	FeatureDeleted Feature = "deleted" // it can bring back deleted and overwritten files
+	FeatureMoves   Feature = "moves"   // it keeps the state of a move
+	FeatureJournal Feature = "journal" // it notices a store that has gone back, and reports Holder.Lost
+)
 
 // Token is the answer of the token endpoint. Grant and Details belong to the scope of a grant.
 type Token struct {
@@ -107,6 +120,13 @@ type Holder struct {
 	Places []Place `json:"places"`
 	Grants []Held  `json:"grants"`
 	Next   string  `json:"next,omitzero"`
+	Lost   []Span  `json:"lost,omitempty"` // what was written in these spans may be lost
+}
+
+// Span is a span of time.
+type Span struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
 }
 
 // Receipted is the answer to a deposit, a revocation and an append.
@@ -126,6 +146,8 @@ type Item struct {
 	Name     string    `json:"name"`
 	Size     int64     `json:"size"`
 	Modified time.Time `json:"modified,omitzero"`
+	SHA256   string    `json:"sha256,omitzero"`  // hexadecimal; empty if the gate does not know it
+	Damaged  bool      `json:"damaged,omitzero"` // the content is missing, or does not have that digest
 }
 
 // Listing is a page of a folder, in the order of names. Next is the value of after= for the next page.

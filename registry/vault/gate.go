@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,7 +28,11 @@ type Gate struct {
 
 	transport http.RoundTripper
 	ahead     time.Duration // how far the gate's clock is ahead of ours
+	features  *[]Feature    // a pointer keeps Gate comparable; nil if the gate lists none
 }
+
+// Has reports whether the gate lists a feature.
+func (g *Gate) Has(f Feature) bool { return g.features != nil && slices.Contains(*g.features, f) }
 
 // Discover returns the gate of a provider. record is the provider's proved record: issuer and token URL come
 // from it alone. Anybody can register another's URL, so the gate must also say that it is this provider's.
@@ -61,6 +66,9 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	if m.Provider != provider || m.Issuer != g.Issuer {
 		return nil, grant.Errorf(WrongGate, "%s has registered %s, but the gate there is that of %.80q at %.120q", provider,
 			g.Issuer, m.Provider, m.Issuer)
+	}
+	if m.Features != nil {
+		g.features = &m.Features
 	}
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil && time.Until(date).Abs() > grant.ClockSkew/4 {
 		g.ahead = time.Until(date)

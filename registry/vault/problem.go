@@ -28,7 +28,9 @@ const (
 	Internal         grant.Reason = "internal"
 	UpstreamFailed   grant.Reason = "upstream"
 	Unavailable      grant.Reason = "unavailable"
-	Full             grant.Reason = "full" // the gate's disk
+	Full             grant.Reason = "full"    // the gate's disk
+	Damaged          grant.Reason = "damaged" // a stored file is missing, or does not have its digest
+	Moving           grant.Reason = "moving"  // the place moves to another vault, and takes no writes
 
 	// Only the client gives these.
 	Unreachable grant.Reason = "unreachable" // no answer came, or one that is not a gate's
@@ -41,6 +43,8 @@ var statuses = map[grant.Reason]int{
 	NotFound:                 http.StatusNotFound,
 	WrongMethod:              http.StatusMethodNotAllowed,
 	Conflict:                 http.StatusConflict,
+	Damaged:                  http.StatusConflict,
+	Moving:                   http.StatusConflict,
 	Precondition:             http.StatusPreconditionFailed,
 	TooLarge:                 http.StatusRequestEntityTooLarge,
 	BadRange:                 http.StatusRequestedRangeNotSatisfiable,
