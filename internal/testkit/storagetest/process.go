@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// start runs a server until the test ends, and returns once ready succeeds.
-func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) {
+// start runs a server until the test ends, and returns once ready succeeds. The result ends it earlier.
+func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) (end func(os.Signal)) {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	Must(t, err)
@@ -30,9 +30,12 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 		ended()
 		close(done)
 	}()
-	t.Cleanup(func() {
-		_ = cmd.Process.Signal(stop)
+	end = func(how os.Signal) {
+		_ = cmd.Process.Signal(how)
 		<-done
+	}
+	t.Cleanup(func() {
+		end(stop)
 		if t.Failed() {
 			out, _ := os.ReadFile(log.Name())
 			t.Logf("%s ended with %v. The end of its log:\n%s", cmd.Path, cmd.ProcessState, out[max(0, len(out)-4000):])
@@ -46,6 +49,7 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	if err != nil {
 		t.Fatalf("%s did not start: %v", cmd.Path, err)
 	}
+	return end
 }
 
 func listen(t testing.TB) net.Listener {

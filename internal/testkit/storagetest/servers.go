@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
@@ -19,53 +18,6 @@ import (
 
 // Password is that of the PostgreSQL user, and the secret key of the S3 server.
 const Password = "only-for-this-test"
-
-// Postgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the result creates an
-// empty database and returns its URL.
-func Postgres(t testing.TB) (database func(testing.TB) string) {
-	t.Helper()
-	initdb, err := exec.LookPath("initdb")
-	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
-		initdb, err = found[len(found)-1], nil
-	}
-	Need(t, "PostgreSQL", "install the package postgresql", err)
-	dir, err := os.MkdirTemp("", "dcann-postgres") // another user cannot enter t.TempDir
-	Must(t, err)
-	t.Cleanup(func() { Must(t, os.RemoveAll(dir)) })
-	Must(t, os.WriteFile(filepath.Join(dir, "password"), []byte(Password), 0o644))
-	command := func(name string, args ...string) *exec.Cmd {
-		cmd := exec.Command(filepath.Join(filepath.Dir(initdb), name), args...)
-		cmd.Dir = dir
-		Must(t, dropRoot(cmd))
-		return cmd
-	}
-	out, err := command("initdb", "-D", "data", "-U", "gate", "-A", "scram-sha-256", "--pwfile", "password", "--no-sync",
-		"--no-locale").CombinedOutput()
-	if err != nil {
-		t.Fatalf("initdb: %v\n%s", err, out)
-	}
-	port := testkit.Port(t)
-	url := func(name string) string {
-		return "postgres://gate:" + Password + "@127.0.0.1:" + port + "/" + name + "?sslmode=disable"
-	}
-	start(t, command("postgres", "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-c", "shared_buffers=16MB"), os.Interrupt,
-		func(ctx context.Context) error { return SQL(ctx, url("postgres"), "select 1") })
-	return func(t testing.TB) string {
-		name := Name()
-		Must(t, SQL(t.Context(), url("postgres"), `create database "`+name+`"`))
-		return url(name)
-	}
-}
-
-// SQL runs statements on a connection of their own.
-func SQL(ctx context.Context, url, sql string) error {
-	conn, err := pgx.Connect(ctx, url)
-	if err != nil {
-		return err
-	}
-	_, err = conn.Exec(ctx, sql)
-	return errors.Join(err, conn.Close(ctx))
-}
 
 // S3 starts SeaweedFS on loopback for the rest of the test, with the empty bucket "vault", and returns its URL. It
 // sets the credentials in the environment, so the test cannot be parallel.

@@ -17,6 +17,8 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrFull says that the store has no space. Nothing was written, and the store works again once there is space.
 	ErrFull = errors.New("the store is full")
+	// ErrUnavailable says that the store's server cannot be reached or does not serve now. A later try may work.
+	ErrUnavailable = errors.New("the store is unavailable")
 )
 
 // MaxKey is the size of the longest key, in bytes.
@@ -36,6 +38,19 @@ type Rows interface {
 	// Snapshot is View on one consistent state, for backups. It may last long.
 	Snapshot(ctx context.Context, fn func(Reader) error) error
 	Close() error
+}
+
+// Reconnector is a Rows on a server. After a failover or a restore, that server may lack what was committed.
+type Reconnector interface {
+	// Epoch rises with each new connection, and when another server answers behind a pooler. It rises before a read
+	// from there returns, and before an Update or Snapshot there calls its function. It costs an atomic load.
+	Epoch() uint64
+}
+
+// Checker is a Rows or Blobs that can examine its server.
+type Checker interface {
+	// Check returns an error if the server does not serve now, and a warning for each setting that endangers data.
+	Check(ctx context.Context) (warnings []string, _ error)
 }
 
 // Reader reads rows. It is for one goroutine, and until the function that got it returns. So are the values

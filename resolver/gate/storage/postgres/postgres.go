@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -34,7 +35,13 @@ const (
 )
 
 // Store is a storage.Rows.
-type Store struct{ pool *pgxpool.Pool }
+type Store struct {
+	pool  *pgxpool.Pool
+	epoch atomic.Uint64
+}
+
+// Epoch implements storage.Reconnector.
+func (s *Store) Epoch() uint64 { return s.epoch.Load() }
 
 // Open connects to a URL such as postgres://gate@db.example/gate, with all that libpq allows in it and in the
 // environment (PGPASSWORD, PGPASSFILE). The parameter pool_max_conns is 16 by default. No error shows the password.
@@ -43,11 +50,13 @@ func Open(ctx context.Context, url string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	s := new(Store)
+	config.AfterConnect = func(context.Context, *pgx.Conn) error { s.epoch.Add(1); return nil }
 	pool, err := pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
 	if err != nil {
 		return nil, fmt.Errorf("open PostgreSQL: %w", err)
 	}
-	s := &Store{pool}
+	s.pool = pool
 	if err := s.transact(ctx, beginUpdate, prepare); err != nil {
 		pool.Close()
 		return nil, fmt.Errorf("open PostgreSQL: %w", err)

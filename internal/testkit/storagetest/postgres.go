@@ -1,0 +1,180 @@
+package storagetest
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// Postgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the result creates an
+// empty database and returns its URL.
+func Postgres(t testing.TB) (database func(testing.TB) string) {
+	t.Helper()
+	s := newPrimary(t)
+	return func(t testing.TB) string {
+		name := Name()
+		Must(t, SQL(t.Context(), s.URL(), `create database "`+name+`"`))
+		return postgresURL(name, s.port)
+	}
+}
+
+// Server is a PostgreSQL server on loopback.
+type Server struct {
+	programs, dir, port string
+	end                 func(os.Signal)
+}
+
+// URL is that of the database "postgres".
+func (s *Server) URL() string { return postgresURL("postgres", s.port) }
+
+// Crash ends the server without a checkpoint, and without waiting for a standby.
+func (s *Server) Crash() { s.end(syscall.SIGQUIT) }
+
+func postgresURL(database string, ports ...string) string {
+	return "postgres://gate:" + Password + "@127.0.0.1:" + strings.Join(ports, ",127.0.0.1:") + "/" + database + "?sslmode=disable"
+}
+
+func newServer(t testing.TB) *Server {
+	t.Helper()
+	initdb, err := exec.LookPath("initdb")
+	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
+		initdb, err = found[len(found)-1], nil
+	}
+	Need(t, "PostgreSQL", "install the package postgresql", err)
+	return &Server{programs: filepath.Dir(initdb), dir: sharedDir(t), port: testkit.Port(t)}
+}
+
+// sharedDir is for a server that runs as another user, who cannot enter t.TempDir.
+func sharedDir(t testing.TB) string {
+	dir, err := os.MkdirTemp("", "dcann-server")
+	Must(t, err)
+	t.Cleanup(func() { Must(t, os.RemoveAll(dir)) })
+	return dir
+}
+
+func newPrimary(t testing.TB) *Server {
+	t.Helper()
+	s := newServer(t)
+	Must(t, os.WriteFile(filepath.Join(s.dir, "password"), []byte(Password), 0o644))
+	s.run(t, "initdb", "-D", "data", "-U", "gate", "-A", "scram-sha-256", "--pwfile", "password", "--no-sync", "--no-locale",
+		"--wal-segsize=1")
+	s.start(t)
+	return s
+}
+
+func (s *Server) command(t testing.TB, name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(filepath.Join(s.programs, name), args...)
+	cmd.Dir = s.dir
+	Must(t, dropRoot(cmd))
+	return cmd
+}
+
+func (s *Server) run(t testing.TB, name string, args ...string) {
+	t.Helper()
+	if out, err := s.command(t, name, args...).CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", name, err, out)
+	}
+}
+
+func (s *Server) start(t testing.TB) {
+	t.Helper()
+	cmd := s.command(t, "postgres", "-D", "data", "-h", "127.0.0.1", "-p", s.port, "-k", "", "-c", "shared_buffers=16MB")
+	s.end = start(t, cmd, os.Interrupt, func(ctx context.Context) error { return SQL(ctx, s.URL(), "select 1") })
+}
+
+// Pair is a primary with an asynchronous standby.
+type Pair struct {
+	Primary, Standby *Server
+	// URL names both servers, so a client finds whichever is the primary.
+	URL string
+}
+
+// PostgresPair starts a pair for the rest of the test.
+func PostgresPair(t testing.TB) *Pair {
+	t.Helper()
+	p := &Pair{Primary: newPrimary(t), Standby: newServer(t)}
+	p.URL = postgresURL("postgres", p.Primary.port, p.Standby.port)
+	p.Standby.run(t, "pg_basebackup", "-D", "data", "-d", p.Primary.URL(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
+	p.Standby.start(t)
+	p.CatchUp(t)
+	return p
+}
+
+// CatchUp waits until the standby has all that the primary has committed. It cannot follow Lag.
+func (p *Pair) CatchUp(t testing.TB) {
+	t.Helper()
+	var position string
+	Must(t, query(t.Context(), p.Primary.URL(), "select pg_current_wal_flush_lsn()::text", &position))
+	Await(t, p.Primary.URL(), "exists (select from pg_stat_replication where state = 'streaming')")
+	Await(t, p.Standby.URL(), "pg_last_wal_replay_lsn() >= '"+position+"'")
+}
+
+// Lag lets the standby catch up, and then cuts it off. It never gets what the primary commits afterwards.
+func (p *Pair) Lag(t testing.TB) {
+	t.Helper()
+	p.CatchUp(t)
+	Set(t, p.Standby.URL(), "primary_conninfo", "")
+	Await(t, p.Standby.URL(), "not exists (select from pg_stat_wal_receiver)")
+}
+
+// Promote makes the standby a primary. The old primary runs on, unless it has crashed.
+func (p *Pair) Promote(t testing.TB) {
+	t.Helper()
+	Must(t, SQL(t.Context(), p.Standby.URL(), "select pg_promote(false)"))
+	Await(t, p.Standby.URL(), "not pg_is_in_recovery()")
+}
+
+// Failover crashes the primary, and promotes the standby.
+func (p *Pair) Failover(t testing.TB) {
+	t.Helper()
+	p.Primary.Crash()
+	p.Promote(t)
+}
+
+// Set changes a setting of a running server.
+func Set(t testing.TB, url, name, value string) {
+	t.Helper()
+	Must(t, SQL(t.Context(), url, "alter system set "+name+" = '"+value+"'"))
+	Must(t, SQL(t.Context(), url, "select pg_reload_conf()"))
+	Await(t, url, "current_setting('"+name+"') = '"+value+"'")
+}
+
+// Await waits until a condition in SQL is true.
+func Await(t testing.TB, url, condition string) {
+	t.Helper()
+	Must(t, testkit.Poll(t.Context(), time.Minute, func() error {
+		var is bool
+		if err := query(t.Context(), url, "select "+condition, &is); err != nil || is {
+			return err
+		}
+		return errors.New("still false: " + condition)
+	}))
+}
+
+func query(ctx context.Context, url, sql string, result any) error {
+	conn, err := pgx.Connect(ctx, url)
+	if err != nil {
+		return err
+	}
+	return errors.Join(conn.QueryRow(ctx, sql, pgx.QueryExecModeExec).Scan(result), conn.Close(ctx))
+}
+
+// SQL runs statements on a connection of their own.
+func SQL(ctx context.Context, url, sql string) error {
+	conn, err := pgx.Connect(ctx, url)
+	if err != nil {
+		return err
+	}
+	_, err = conn.Exec(ctx, sql)
+	return errors.Join(err, conn.Close(ctx))
+}
