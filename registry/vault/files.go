@@ -3,10 +3,13 @@ package vault
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -18,9 +21,17 @@ type Upload struct {
 	Size int64  // -1 if unknown
 	Type string // default application/octet-stream
 	New  bool   // Put fails with Precondition if the file exists
+
+	// SHA256 is hexadecimal, or empty. A gate with FeatureDigests refuses other content with Damaged.
+	SHA256 string
+	// Modified is the file's time in listings, in seconds, if the gate has FeatureTimes. Default: now. Append ignores it.
+	Modified time.Time
+	// Exact keeps the name byte for byte. Otherwise Put replaces a file whose name differs only in Unicode
+	// normalisation. Set it to copy a place, which may have files under both spellings.
+	Exact bool
 }
 
-func (u Upload) request() (http.Header, io.Reader) {
+func (u Upload) request() (http.Header, error) {
 	header := http.Header{"Content-Type": {cmp.Or(u.Type, "application/octet-stream")}}
 	if u.New {
 		header.Set("If-None-Match", "*")
@@ -28,7 +39,20 @@ func (u Upload) request() (http.Header, io.Reader) {
 	if u.Size > 1<<20 { // a refusal then comes before the content is sent
 		header.Set("Expect", "100-continue")
 	}
-	return header, sized{u.Body, u.Size}
+	if !u.Exact {
+		header.Set(HeaderSpelling, "any")
+	}
+	if !u.Modified.IsZero() {
+		header.Set(HeaderModified, u.Modified.UTC().Format(time.RFC3339))
+	}
+	if u.SHA256 != "" {
+		sum, err := hex.DecodeString(u.SHA256)
+		if err != nil || len(sum) != sha256.Size {
+			return nil, grant.Errorf(Invalid, "SHA-256 %.80q: expected 64 hexadecimal digits", u.SHA256)
+		}
+		header.Set(HeaderDigest, FormatDigest(sum))
+	}
+	return header, nil
 }
 
 // route returns the route of a file in the place at path. An empty name is the place itself.
@@ -37,21 +61,34 @@ func route(path, name string, folder bool) (string, error) {
 		return "", grant.Errorf(Invalid, "path %.80q: expected the path of a strand", path)
 	}
 	if !folder {
-		return path + "/" + escape(name), CheckName(name)
+		return path + "/" + escape(StoredName(name)), CheckName(name)
 	}
 	if name = strings.TrimSuffix(name, "/"); name == "" {
 		return path + "/", nil
 	}
-	return path + "/" + escape(name) + "/", CheckName(name)
+	return path + "/" + escape(StoredName(name)) + "/", CheckName(name)
 }
 
-// Get opens a file in the place at path. The caller closes the body of the answer.
+// Get opens a file in the place at path. The caller closes the body of the answer. If the file is damaged,
+// Get or the last read of the body fails with Damaged.
 func (s *Session) Get(ctx context.Context, path, name string) (*http.Response, error) {
 	to, err := route(path, name, false)
 	if err != nil {
 		return nil, err
 	}
-	return s.send(ctx, http.MethodGet, to, nil, nil)
+	answer, err := s.send(ctx, http.MethodGet, to, nil, nil)
+	if err == nil {
+		CheckBody(answer, name)
+	}
+	return answer, err
+}
+
+func (s *Session) upload(ctx context.Context, method, route string, u Upload) (*http.Response, error) {
+	header, err := u.request()
+	if err != nil {
+		return nil, err
+	}
+	return s.send(ctx, method, route, header, sized{u.Body, u.Size})
 }
 
 // Put stores a file in the holder's place at path.
@@ -60,8 +97,7 @@ func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	if err != nil {
 		return err
 	}
-	header, body := u.request()
-	answer, err := s.send(ctx, http.MethodPut, to, header, body)
+	answer, err := s.upload(ctx, http.MethodPut, to, u)
 	if err != nil {
 		return err
 	}
@@ -75,8 +111,7 @@ func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Rec
 	if err != nil {
 		return nil, err
 	}
-	header, body := u.request()
-	answer, err := s.send(ctx, http.MethodPost, to, header, body)
+	answer, err := s.upload(ctx, http.MethodPost, to, u)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +128,13 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	if err != nil {
 		return err
 	}
-	return s.call(ctx, http.MethodDelete, to, "", nil, nil)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	answer, err := s.send(ctx, http.MethodDelete, to, http.Header{HeaderSpelling: {"any"}}, nil)
+	if err != nil {
+		return err
+	}
+	return answer.Body.Close()
 }
 
 // List returns what is directly in a folder of the place at path. folder is "" for the place itself. Each
@@ -113,10 +154,11 @@ func (s *Session) list(ctx context.Context, path, folder string) (all Listing, _
 		if err := s.call(ctx, http.MethodGet, to+query, "", nil, &page); err != nil {
 			return "", err
 		}
-		for _, item := range page.Items {
-			if name := strings.TrimSuffix(item.Name, "/"); CheckName(name) != nil || strings.Contains(name, "/") {
+		for i, item := range page.Items {
+			if name := strings.TrimSuffix(item.Name, "/"); CheckStoredName(name) != nil || strings.Contains(name, "/") {
 				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is no name of a file", s.Gate.Issuer, item.Name)
 			}
+			page.Items[i].Name = ShownName(item.Name)
 		}
 		all.Items, all.Omitted = append(all.Items, page.Items...), all.Omitted+page.Omitted
 		return page.Next, nil
@@ -155,7 +197,7 @@ func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
 		var page DeletedList
 		err := s.call(ctx, http.MethodGet, PathDeleted+query, "", nil, &page)
 		for _, d := range page.Items {
-			d.ID, d.Place, d.Path, d.Name = plain(d.ID), plain(d.Place), plain(d.Path), strings.Map(visible, d.Name)
+			d.ID, d.Place, d.Path, d.Name = plain(d.ID), plain(d.Place), plain(d.Path), strings.Map(visible, ShownName(d.Name))
 			all = append(all, d)
 		}
 		return page.Next, err

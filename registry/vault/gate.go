@@ -138,6 +138,9 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 		r.ContentLength = s.size
 	}
 	answer, err := g.transport.RoundTrip(r)
+	if errors.Is(err, Damaged) { // the body is a file from another vault
+		return nil, err
+	}
 	if err != nil {
 		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plain(err.Error()))
 	}

@@ -2,6 +2,7 @@ package vault
 
 import (
 	"net/url"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -9,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The limits of a file's name, in bytes.
+// The limits of a file's name, in bytes of its StoredName.
 const (
 	MaxName    = 1024
 	MaxSegment = 255
@@ -18,19 +19,29 @@ const (
 // CheckName checks the name of a file within a place, such as "2026/march.json". It refuses what a server
 // behind a gate, or the disk of whoever copies the file, could read as another path. The reason is Invalid.
 func CheckName(name string) error {
-	refuse := func(what string) error { return grant.Errorf(Invalid, "file name %.80q: %s", name, what) }
+	if strings.Contains(name, "%") && encodedDots.MatchString(name) {
+		return grant.Errorf(Invalid, "file name %.80q: expected no part that is only dots, also if they are written %%2e", name)
+	}
+	return CheckStoredName(StoredName(name))
+}
+
+var encodedDots = regexp.MustCompile(`(?i)(^|/)\.*%2e(\.|%2e)*(/|$)`)
+
+// CheckStoredName is CheckName for a name in a listing or at a server behind a gate.
+func CheckStoredName(name string) error {
+	refuse := func(what string) error { return grant.Errorf(Invalid, "file name %.80q: %s", ShownName(name), what) }
 	switch {
 	case len(name) > MaxName:
 		return refuse("expected at most 1024 bytes")
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unsafe) || strings.Contains(name, `\`):
 		return refuse("expected UTF-8 without control characters or backslashes")
-	case looksEncoded(name):
+	case StoredName(name) != name:
 		return refuse("expected no % before two hexadecimal digits, which some servers would decode again")
 	}
 	for segment := range strings.SplitSeq(name, "/") {
 		beforeParameters, _, _ := strings.Cut(segment, ";")
 		if len(segment) > MaxSegment {
-			return refuse("expected at most 255 bytes between two slashes")
+			return refuse("expected at most 255 bytes between two slashes, where a % may count as three")
 		}
 		if strings.Trim(beforeParameters, ". ") == "" {
 			return refuse("expected no part that is empty, or only dots and spaces")
@@ -44,14 +55,37 @@ func unsafe(c rune) bool {
 	return unicode.IsControl(c) || c > 0x7f && unicode.Is(unicode.Bidi_Control, c)
 }
 
-func looksEncoded(name string) bool {
-	hex := func(c byte) bool { return strings.IndexByte("0123456789abcdefABCDEF", c) >= 0 }
-	for i := range len(name) - 2 {
-		if name[i] == '%' && hex(name[i+1]) && hex(name[i+2]) {
-			return true
-		}
+// storedPercent stands for a % before two hexadecimal digits. Some servers would decode such a % again, and
+// earlier clients refuse a listing that has one.
+const storedPercent = "\u2052" // ⁒
+
+// StoredName returns a name as it stands in URLs and listings: "a%20b" is "a⁒20b" there. Session does this by itself.
+func StoredName(name string) string { return replaceBeforeHex(name, "%", storedPercent) }
+
+// ShownName is the inverse of StoredName.
+func ShownName(stored string) string {
+	if shown := replaceBeforeHex(stored, storedPercent, "%"); shown != stored && !encodedDots.MatchString(shown) {
+		return shown
 	}
-	return false
+	return stored
+}
+
+func replaceBeforeHex(name, old, with string) string {
+	if !strings.Contains(name, old) {
+		return name
+	}
+	var out strings.Builder
+	for i, part := range strings.Split(name, old) {
+		switch {
+		case i == 0:
+		case len(part) >= 2 && strings.Trim(part[:2], "0123456789abcdefABCDEF") == "":
+			out.WriteString(with)
+		default:
+			out.WriteString(old)
+		}
+		out.WriteString(part)
+	}
+	return out.String()
 }
 
 // plain makes a stranger's text fit for a message.

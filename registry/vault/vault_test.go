@@ -79,6 +79,9 @@ func FuzzCheckName(f *testing.F) {
 		if vault.CheckName(name) != nil {
 			return
 		}
+		if name = vault.StoredName(name); vault.StoredName(vault.ShownName(name)) != name {
+			t.Errorf("%q is shown under the name of another file", name)
+		}
 		if again, err := url.PathUnescape(name); err == nil && again != name || path.Join("/s", name) != "/s/"+name {
 			t.Errorf("%q passes", name)
 		}

@@ -3,6 +3,7 @@ package company
 import (
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 
 	"golang.org/x/oauth2"
@@ -13,7 +14,7 @@ import (
 
 // Client returns an HTTP client for the URLs below Locations. It refuses all others with grant.OutsideGrant, and
 // follows no redirect, so the token goes nowhere else. It has no time limit: give each request a context. The vault
-// chooses how long a file is, so limit what you read.
+// chooses how long a file is, so limit what you read. The last read of a damaged file fails with vault.Damaged.
 //
 // Once the grant allows nothing any more, requests fail with its reason, such as grant.Revoked. Other refusals are
 // answers, whose error vault.Refusal returns.
@@ -63,7 +64,11 @@ func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
 	out := r.Clone(r.Context())
 	out.URL, out.Host = to, ""
 	authorised := oauth2.Transport{Source: oauth2.StaticTokenSource(s.token), Base: t.company.transportTo(s.grant.Aud)}
-	return authorised.RoundTrip(out)
+	answer, err := authorised.RoundTrip(out)
+	if err == nil && r.Method != http.MethodHead {
+		vault.CheckBody(answer, path.Base(r.URL.Path))
+	}
+	return answer, err
 }
 
 // unsent closes the body of a request that is not sent, as a RoundTripper must, and returns err.
@@ -86,6 +91,9 @@ func (s *state) target(u *url.URL) (*url.URL, error) {
 		if name, _ := url.PathUnescape(rest); rest != "" {
 			if err := vault.CheckName(strings.TrimSuffix(name, "/")); err != nil {
 				return nil, err
+			}
+			if stored := vault.StoredName(name); stored != name {
+				rest = (&url.URL{Path: stored}).EscapedPath()
 			}
 		}
 		to, err := url.Parse(s.location(path) + rest)

@@ -80,7 +80,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, path st
 		return err
 	}
 	switch {
-	case !registry.ValidPath(path) || vault.CheckName(path) != nil:
+	case !registry.ValidPath(path) || vault.CheckStoredName(path) != nil:
 		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 segments of [A-Za-z0-9._~-]{1,64}, none of only dots", path)
 	case path == placePrefix || first+"/" == vault.PathReserved || first == ".well-known":
 		return grant.Errorf(vault.Conflict, "the gate reserves the path %s", first)

@@ -67,7 +67,7 @@ func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 			l.Next = l.Items[len(l.Items)-1].Name
 			break
 		}
-		if vault.CheckName(strings.TrimSuffix(at.name+item.Name, "/")) != nil || upstream.CheckPath(at.route()+item.Name) != nil {
+		if vault.CheckStoredName(strings.TrimSuffix(at.name+item.Name, "/")) != nil || upstream.CheckPath(at.route()+item.Name) != nil {
 			l.Omitted++
 			continue
 		}

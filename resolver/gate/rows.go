@@ -122,7 +122,9 @@ type file struct {
 	Blob     string
 	Size     int64
 	Type     string
-	Modified int64
+	Modified int64  // when it was stored; for conditional requests
+	Given    *int64 `cbor:",omitempty"` // the time that the holder gave it; for listings
+	SHA256   []byte `cbor:",omitempty"` // a file of an earlier release has none until the scrub has read it
 }
 
 // deleted is a file or a place that can be brought back.

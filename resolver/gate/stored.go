@@ -1,7 +1,9 @@
 package gate
 
 import (
+	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
 	"net/http"
 	"strings"
@@ -24,6 +26,22 @@ type stored struct {
 
 func (f file) etag() string { return `"` + f.Blob + `"` }
 
+// time returns the time that listings show.
+func (f file) time() time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
+
+// givenTime returns the time that a request gives its file, or nil.
+func givenTime(h http.Header) (*int64, error) {
+	text := h.Get(vault.HeaderModified)
+	given, err := time.Parse(time.RFC3339, text)
+	switch year := given.UTC().Year(); {
+	case text == "":
+		return nil, nil
+	case err != nil || year < 1 || year > 9999:
+		return nil, grant.Errorf(vault.Invalid, "%s is %.40q: expected a time such as 2026-03-01T12:00:00Z", vault.HeaderModified, text)
+	}
+	return new(given.Unix()), nil
+}
+
 func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if at.folder() {
 		return s.list(w, r, at)
@@ -44,6 +62,12 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	}
 	defer content.Close()
 	w.Header()["Content-Type"], w.Header()["Etag"] = []string{f.Type}, []string{f.etag()}
+	if f.SHA256 != nil {
+		w.Header()[vault.HeaderDigest] = []string{vault.FormatDigest(f.SHA256)}
+	}
+	if f.Given != nil {
+		w.Header()[vault.HeaderModified] = []string{f.time().Format(time.RFC3339)}
+	}
 	http.ServeContent(w, r, "", time.Unix(f.Modified, 0), content)
 	return nil
 }
@@ -64,7 +88,7 @@ func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
 				return nil
 			}
 			for _, e := range some {
-				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: time.Unix(e.value.Modified, 0).UTC()}
+				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(), SHA256: hex.EncodeToString(e.value.SHA256)}
 				if folder, _, nested := strings.Cut(e.key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
 				}
@@ -94,7 +118,10 @@ func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *
 		err = s.delete(r.Context(), at, check)
 	} else {
 		var f file
-		if f, err = s.put(r.Context(), at, body, check, nil); err == nil {
+		if f.Given, err = givenTime(r.Header); err != nil {
+			return err
+		}
+		if f, err = s.put(r.Context(), at, body, f.Given, check, nil); err == nil {
 			w.Header().Set("Etag", f.etag())
 		}
 	}
@@ -126,15 +153,16 @@ func preconditions(h http.Header, old *file) error {
 }
 
 func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
-	_, err := s.put(ctx, at, body, func(old *file) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }, commit)
+	isNew := func(old *file) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
+	_, err := s.put(ctx, at, body, nil, isNew, commit)
 	return err
 }
 
 // put stores the blob, and then the row that names it. Until the row exists the blob is scheduled for deletion, so
-// a crash leaves nothing behind. commit may be nil.
-func (s *stored) put(ctx context.Context, at target, body *upload, check func(old *file) error,
+// a crash leaves nothing behind. given and commit may be nil.
+func (s *stored) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
 	commit func(*rows) error) (file, error) {
-	f, began := file{Blob: randomName(), Type: body.mediaType, Size: max(body.announced, 0)}, s.now()
+	f, began := file{Blob: randomName(), Type: body.mediaType, Size: max(body.announced, 0), Given: given}, s.now()
 	var cleanup string
 	err := s.store.update(ctx, at.holder, func(t *rows) error {
 		room, err := s.admit(t, at, f, check)
@@ -150,7 +178,7 @@ func (s *stored) put(ctx context.Context, at target, body *upload, check func(ol
 	if err := s.blobs.Put(ctx, f.Blob, body); err != nil {
 		return f, err
 	}
-	f.Size, f.Modified = body.size, s.now().Unix()
+	f.Size, f.Modified, f.SHA256 = body.size, s.now().Unix(), body.hash.Sum(nil)
 	err = s.store.update(ctx, at.holder, func(t *rows) error {
 		if s.now().Sub(began) > day/2 { // well before Sweep deletes the blob
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours")

@@ -23,11 +23,12 @@ func (t target) route() string { return t.path + "/" + t.name }
 
 // targetOf returns the file or folder that a route names in the place at path.
 func targetOf(holder registry.ID, path, route string) (target, error) {
-	t := target{holder, path, route[len(path)+1:]}
+	name := route[len(path)+1:]
+	t := target{holder, path, vault.StoredName(name)}
 	if t.name == "" {
 		return t, nil
 	}
-	return t, vault.CheckName(strings.TrimSuffix(t.name, "/"))
+	return t, vault.CheckName(strings.TrimSuffix(name, "/"))
 }
 
 // pathsIn returns the prefixes of a route that can be the path of a place. No path contains another, so at

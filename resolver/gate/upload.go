@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"hash"
@@ -48,6 +49,7 @@ type upload struct {
 	watcher
 	mediaType string
 	announced int64 // -1 if unknown
+	promised  []byte // the SHA-256 that the request announces, or nil
 	end       func()
 
 	body    io.Reader
@@ -58,7 +60,7 @@ type upload struct {
 	most     int64
 	tooLarge error
 	size     int64
-	hash     hash.Hash // only for appends
+	hash     hash.Hash
 	err      error
 }
 
@@ -88,8 +90,9 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 	if err := u.limit(most, grant.Errorf(vault.TooLarge, "a file may have %d bytes here", most)); err != nil {
 		return nil, err
 	}
-	if r.Method == http.MethodPost {
-		u.hash = sha256.New()
+	u.hash = sha256.New()
+	if u.promised, err = vault.ParseDigest(h); err != nil {
+		return nil, err
 	}
 	u.renew = func(deadline time.Time) error {
 		u.mu.Lock()
@@ -141,8 +144,9 @@ func (u *upload) Read(b []byte) (n int, err error) {
 	if u.size, u.passed, u.err = u.size+int64(n), u.passed+int64(n), cmp.Or(u.err, err); u.size > u.most {
 		n, u.err = 0, u.tooLarge
 	}
-	if u.hash != nil {
-		u.hash.Write(b[:n])
+	u.hash.Write(b[:n])
+	if u.err == io.EOF && u.promised != nil && !bytes.Equal(u.hash.Sum(nil), u.promised) {
+		n, u.err = 0, grant.Errorf(vault.Damaged, "the upload does not have the digest that it announced, and was not stored")
 	}
 	return n, u.err
 }
