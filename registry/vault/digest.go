@@ -20,7 +20,9 @@ const (
 )
 
 // FormatDigest returns the value of HeaderDigest for a SHA-256.
-func FormatDigest(sum []byte) string { return "sha-256=:" + base64.StdEncoding.EncodeToString(sum) + ":" }
+func FormatDigest(sum []byte) string {
+	return "sha-256=:" + base64.StdEncoding.EncodeToString(sum) + ":"
+}
 
 // ParseDigest returns the SHA-256 in HeaderDigest, or nil if there is none. It ignores other algorithms. The reason
 // of an error is Invalid.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // Gate is the handler of a vault. It is safe for concurrent use.
@@ -113,7 +114,7 @@ func (g *Gate) assemble(restored int64) {
 	g.router = &router{
 		provider: g.provider,
 		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
-			places: g.places, now: now},
+			places: g.places, now: now, features: g.features()},
 		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files},
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, 2),
@@ -121,6 +122,14 @@ func (g *Gate) assemble(restored int64) {
 		log:      c.Log,
 		onAnswer: c.OnAnswer,
 	}
+}
+
+// features returns what the gate lists in its metadata.
+func (g *Gate) features() (all []vault.Feature) {
+	if g.config.Upstream == nil {
+		all = append(all, vault.FeatureDigests, vault.FeatureTimes)
+	}
+	return all
 }
 
 // every does work now, and again after each pause.

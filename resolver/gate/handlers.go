@@ -24,6 +24,7 @@ type handlers struct {
 	trash    *trash
 	places   *placeSet
 	now      func() time.Time
+	features []vault.Feature
 }
 
 func (h *handlers) metadata(c *call) error {
@@ -36,7 +37,7 @@ func (h *handlers) metadata(c *call) error {
 		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
 		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
 		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
-		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee},
+		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: h.features,
 	})
 }
 

@@ -48,7 +48,7 @@ func (us *uploads) add(client jws.Multikey, n int) bool {
 type upload struct {
 	watcher
 	mediaType string
-	announced int64 // -1 if unknown
+	announced int64  // -1 if unknown
 	promised  []byte // the SHA-256 that the request announces, or nil
 	end       func()
 
