@@ -20,13 +20,14 @@ import (
 type Device struct {
 	Owner  Owner
 	Wallet *wallet.Wallet // with Dir, Trust, Say and Now
-	Client *client.Client // of the passport's registry; it reads with wire.Linearizable
+	Client *client.Client // of the passport's registry; it reads with wire.Linearizable. Open may replace it
 
 	// Transport returns what reaches the server of an organisation. The organisation has chosen its address.
 	Transport func(organisation registry.ID) (http.RoundTripper, error)
 
 	// Send signs the draft of next and submits it, as wallet.Wallet.Send does: an operation that an earlier call has
-	// left unanswered is sent instead. about is empty for a create. taken is called before the outbox is emptied.
+	// left unanswered is sent instead. It sends to Owner.Registry, which changes if the passport has moved. about is
+	// empty for a create. taken is called before the outbox is emptied.
 	Send func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
 		taken func(registry.ID) error) error
 
@@ -48,6 +49,10 @@ type Device struct {
 	// StallLimit is how long a gate may let a transfer stand still. StallSetting names what changes it, for messages.
 	StallLimit   time.Duration
 	StallSetting string
+
+	// Retry is how long a request waits for a gate that is unavailable and says when to ask again. For a gate that
+	// limits her requests, it waits at least StallLimit.
+	Retry time.Duration
 }
 
 // ErrDeclined says that the person has answered no.
@@ -92,7 +97,7 @@ func newPassport(rec *record) *Passport {
 	store := &grantStore{device: dev, record: rec, parties: orgs}
 	p := new(Passport)
 	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
-	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts}
+	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, map[registry.ID]bool{}}
 	p.Revocations = &Revocations{dev, rec, gs, store, p.Grants}
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
 	p.Trash = &Trash{rec, gs, p.Vaults}
@@ -112,6 +117,27 @@ func (dev *Device) agree(lines []string, question string) error {
 		return ErrDeclined
 	}
 	return err
+}
+
+// history fetches and verifies the passport's history. It follows the passport to another country, and then makes that
+// country's registry the one of this wallet.
+func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
+	home := dev.Client
+	history, err := dev.Wallet.History(ctx, home, dev.Owner.Passport)
+	for next := home.Follow(err); next != nil; next = home.Follow(err) {
+		home = next
+		history, err = dev.Wallet.History(ctx, home, dev.Owner.Passport)
+	}
+	if err != nil || home == dev.Client {
+		return history, err
+	}
+	dev.Client.Close()
+	dev.Client, dev.Owner.Registry = home, home.Base()
+	dev.say("your passport is in country %s now, so this wallet uses %s", inventory.Country(history), home.Base())
+	if dev.Owner.Ready() {
+		_ = dev.Owner.Write(dev.Wallet.Dir) // otherwise the next command follows again
+	}
+	return history, nil
 }
 
 // keptOperations returns the operations in the kept proof of id, if cause is that its registry is out of reach.

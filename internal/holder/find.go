@@ -5,10 +5,12 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // Find returns the grants that words name. A word is the beginning of a grant's name, or the identifier or name of a
@@ -18,12 +20,25 @@ func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
 	return gr.find(ctx, gr.record.providers(), words, (*Grant).toRevoke)
 }
 
-// History is Find with a company's ended grants. Without words, it returns all.
+// History is Find with a company's ended grants. Without words, it returns all. It also asks the vaults that she has left,
+// since another device may have given grants there. Such a vault may be gone for good, so its failure is only a warning.
 func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error) {
+	for _, provider := range gr.record.everyProvider() {
+		if slices.Contains(gr.record.providers(), provider) {
+			continue
+		}
+		brief, cancel := context.WithTimeout(ctx, formerPatience)
+		if err := gr.merge(brief, provider); vault.Temporary(err) {
+			gr.device.say("WARNING: of a vault that you have left, only what this wallet keeps is shown: %v", err)
+		}
+		cancel()
+	}
 	return gr.historyAt(ctx, gr.record.providers(), words)
 }
 
-// WholeHistory is History that also asks the vaults that she has left. What she has earned there is still owed.
+const formerPatience = 10 * time.Second
+
+// WholeHistory is History for which the vaults that she has left must answer too. What she has earned there is still owed.
 func (gr *Grants) WholeHistory(ctx context.Context, words ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), words)
 }

@@ -2,6 +2,8 @@ package holder
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
@@ -15,6 +17,7 @@ type gates struct {
 	record   *record
 	parties  *parties
 	sessions map[registry.ID]*vault.Session
+	warned   []registry.ID // the providers whose losses she was told of
 }
 
 // session returns her session at a provider's gate. The provider need not be active.
@@ -34,12 +37,32 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	if err != nil {
 		return nil, err
 	}
-	gate, err := vault.Discover(ctx, provider, p.Record, stallGuard{transport, gs.device.StallLimit, gs.device.StallSetting})
+	transport = stallGuard{transport, gs.device.StallLimit, gs.device.StallSetting}
+	gate, err := vault.Discover(ctx, provider, p.Record, retrying{transport, gs.device})
 	if err != nil {
 		return nil, err
 	}
 	gs.sessions[provider] = gate.As(by, vault.ScopeHolder)
 	return gs.sessions[provider], nil
+}
+
+// holder returns all that a gate keeps for her. The first time, it warns of the spans in which the vault may have lost files.
+func (gs *gates) holder(ctx context.Context, provider registry.ID) (vault.Holder, error) {
+	s, err := gs.session(ctx, provider)
+	if err != nil {
+		return vault.Holder{}, err
+	}
+	listed, err := s.Holder(ctx)
+	if err != nil || slices.Contains(gs.warned, provider) {
+		return listed, err
+	}
+	gs.warned = append(gs.warned, provider)
+	for _, span := range listed.Lost {
+		gs.device.say("WARNING: %s has gone back to an earlier state: what was stored there between %s and %s may be lost. "+
+			"Store it again if you have it", gs.parties.nameOf(ctx, provider),
+			span.From.UTC().Format(time.RFC3339), span.To.UTC().Format(time.RFC3339))
+	}
+	return listed, nil
 }
 
 // active is session for a provider that is to get something new.

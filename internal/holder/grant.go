@@ -1,6 +1,7 @@
 package holder
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,7 +36,9 @@ type Grant struct {
 	dropped  bool
 	movable  bool             // another vault would take a successor
 	replaced *Grant           // the grant that it replaces, if that was listed with it
-	receipts []*grant.Receipt // verified, in the order of seq
+	receipts []*grant.Receipt // verified, in the order of seq; unless loaded, only the endings and the new ones
+	loaded   bool
+	void     []grant.Name // of receipts that its vault has sent, and whose signatures do not count
 }
 
 // Ended reports whether the grant has ended for good.
@@ -61,6 +64,13 @@ func (g *Grant) end() *grant.Receipt {
 		return g.receipts[at]
 	}
 	return nil
+}
+
+// placeOf returns where a receipt stands in g.receipts, or would stand.
+func (g *Grant) placeOf(r *grant.Receipt) (at int, found bool) {
+	return slices.BinarySearchFunc(g.receipts, r, func(a, b *grant.Receipt) int {
+		return cmp.Or(cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Name, b.Name))
+	})
 }
 
 // ending returns the content of end, or nil.

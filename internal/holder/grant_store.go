@@ -8,26 +8,62 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// grantStore keeps her grants with their receipts in the wallet directory.
+// grantStore keeps her grants with their receipts in the wallet directory. It reads each grant once, so a command has one
+// Grant for each. Of the receipts it reads only the endings, until loadReceipts is called.
 type grantStore struct {
 	device  *Device
 	record  *record
 	parties *parties
+
+	opened     bool
+	list       []*Grant
+	byName     map[grant.Name]*Grant
+	successors map[grant.Name][]*Grant // by the grant that they replace
 }
 
 // grantFile is the content of grants/NAME.json.
-type grantFile struct {
-	V        int      `json:"v"`
-	Grant    string   `json:"grant"`
-	Company  string   `json:"company,omitzero"`
-	Dropped  bool     `json:"dropped,omitzero"`
-	Receipts []string `json:"receipts"`
+type grantFile[R any] struct {
+	V        int    `json:"v"`
+	Grant    string `json:"grant"`
+	Company  string `json:"company,omitzero"`
+	Dropped  bool   `json:"dropped,omitzero"`
+	Receipts R      `json:"receipts"`
+}
+
+// endings decodes a list of receipts as a stream, and keeps only those that end a grant.
+type endings []*grant.Receipt
+
+func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
+	if dec.PeekKind() != '[' {
+		return json.UnmarshalDecode(dec, new([]string)) // null, or an error
+	}
+	if _, err := dec.ReadToken(); err != nil {
+		return err
+	}
+	for dec.PeekKind() != ']' {
+		text, err := dec.ReadToken()
+		if err != nil {
+			return err
+		}
+		r, err := grant.ParseReceipt(text.String())
+		if err != nil {
+			return err
+		}
+		if r.Event.Ends() {
+			*e = append(*e, r)
+		}
+	}
+	_, err := dec.ReadToken()
+	return err
 }
 
 // parse verifies that a key of her passport has signed a grant. Otherwise a vault could make one up, and have
@@ -47,39 +83,72 @@ func (st *grantStore) parse(text string) (*Grant, error) {
 	return nil, registry.Errorf(registry.BadSignature, "no key of your passport has signed grant %s", g.Name)
 }
 
-// all returns the grants in the wallet directory.
-func (st *grantStore) all() (list []*Grant, err error) {
+// open reads the grants in the wallet directory, unless it has. list, byName and successors need it.
+func (st *grantStore) open() error {
+	if st.opened {
+		return nil
+	}
 	entries, err := os.ReadDir(walletfile.Path(st.device.Wallet.Dir, "grants"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return err
 	}
 	for _, entry := range entries {
 		if !strings.HasSuffix(entry.Name(), ".json") {
 			continue
 		}
 		path := walletfile.Path(st.device.Wallet.Dir, "grants", entry.Name())
-		var file grantFile
-		if err := walletfile.Read(path, &file); err != nil {
-			return nil, err
+		var file grantFile[endings]
+		if err := walletfile.Stream(path, &file, &file.V); err != nil {
+			return err
 		}
 		g, err := st.parse(file.Grant)
 		if err != nil {
-			return nil, walletfile.Damaged(path, err)
+			return walletfile.Damaged(path, err)
 		}
-		if g.dropped = file.Dropped; file.Company != "" {
+		if file.Company != "" {
 			st.parties.noteCompany(g.Grantee, file.Company)
 		}
-		g.Company = file.Company
-		for _, text := range file.Receipts {
-			r, err := grant.ParseReceipt(text)
-			if err != nil {
-				return nil, walletfile.Damaged(path, err)
-			}
-			g.receipts = append(g.receipts, r)
-		}
-		list = append(list, g)
+		g.Company, g.dropped, g.receipts = file.Company, file.Dropped, file.Receipts
+		st.index(g)
 	}
-	return list, nil
+	st.opened = true
+	return nil
+}
+
+func (st *grantStore) index(g *Grant) {
+	if st.byName == nil {
+		st.byName, st.successors = map[grant.Name]*Grant{}, map[grant.Name][]*Grant{}
+	}
+	if st.byName[g.Name] == nil {
+		st.list, st.byName[g.Name] = append(st.list, g), g
+		st.successors[g.Replaces] = append(st.successors[g.Replaces], g)
+	}
+}
+
+func (st *grantStore) path(g *Grant) string {
+	return walletfile.Path(st.device.Wallet.Dir, "grants", string(g.Name)+".json")
+}
+
+// loadReceipts gives a grant all its kept receipts.
+func (st *grantStore) loadReceipts(g *Grant) error {
+	if g.loaded {
+		return nil
+	}
+	var file grantFile[[]string]
+	if err := walletfile.Read(st.path(g), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, text := range file.Receipts {
+		r, err := grant.ParseReceipt(text)
+		if err != nil {
+			return walletfile.Damaged(st.path(g), err)
+		}
+		if at, found := g.placeOf(r); !found {
+			g.receipts = slices.Insert(g.receipts, at, r)
+		}
+	}
+	g.loaded = true
+	return nil
 }
 
 // keep writes a grant to the wallet directory. The vault has it too, so a failure is only reported.
@@ -90,12 +159,18 @@ func (st *grantStore) keep(g *Grant) {
 }
 
 func (st *grantStore) write(g *Grant) error {
-	file := grantFile{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped}
+	st.index(g)
+	whole := *g // so that the receipts of many grants are not in memory at once
+	whole.receipts = slices.Clone(g.receipts)
+	if err := st.loadReceipts(&whole); err != nil {
+		return err
+	}
+	file := grantFile[[]string]{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped}
 	if g.Company != string(g.Grantee) {
 		file.Company = g.Company
 	}
-	for _, r := range g.receipts {
+	for _, r := range whole.receipts {
 		file.Receipts = append(file.Receipts, r.Text())
 	}
-	return walletfile.Write(walletfile.Path(st.device.Wallet.Dir, "grants", string(g.Name)+".json"), file)
+	return walletfile.Write(st.path(g), file)
 }

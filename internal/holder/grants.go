@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
-	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -22,117 +20,108 @@ type Grants struct {
 	gates    *gates
 	store    *grantStore
 	receipts *Receipts
+	listed   map[registry.ID]bool // the vaults that have listed their grants during this command
 }
 
 // List returns her grants, oldest first: those that her vaults list, and those that the wallet keeps. The error
-// tells of vaults that were not reached, whose grants are Unknown.
+// tells of vaults that were not reached, whose grants are Unknown, and of a registry that could not name all her vaults.
 func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
 	return gr.listOf(ctx, gr.record.providers())
 }
 
 // listOf is List for these vaults, and for those where the wallet knows of a grant in force.
 func (gr *Grants) listOf(ctx context.Context, providers []registry.ID) (all []*Grant, unreached error) {
-	all, err := gr.store.all()
-	if err != nil {
+	if err := gr.store.open(); err != nil {
 		return nil, err
 	}
-	for _, g := range all {
+	for _, g := range gr.store.list {
 		if g.end() == nil && !g.dropped && gr.device.Wallet.Now().Before(g.Expires) {
 			providers = append(providers, g.Provider)
 		}
 	}
 	for _, provider := range unique(providers) {
-		if all, err = gr.merge(ctx, all, provider); err != nil && !errors.Is(err, vault.WrongGate) {
-			unreached = errors.Join(unreached, err)
-		} else if err != nil { // a provider need not run a gate
+		err := gr.merge(ctx, provider)
+		if errors.Is(err, vault.WrongGate) { // a provider need not run a gate
 			gr.device.say("%v", err)
+			continue
 		}
-		if errors.Is(err, grant.KeyGone) {
+		if unreached = errors.Join(unreached, err); errors.Is(err, grant.KeyGone) {
 			break // all vaults would say so
 		}
 	}
-	byName := map[grant.Name]*Grant{}
-	for _, g := range all {
-		byName[g.Name] = g
+	for _, g := range gr.store.list {
+		g.replaced = gr.store.byName[g.Replaces]
 	}
-	for _, g := range all {
-		g.replaced = byName[g.Replaces]
-	}
-	return gr.describe(ctx, all), unreached
+	return gr.describe(ctx, slices.Clone(gr.store.list)), errors.Join(unreached, gr.record.unsure)
 }
 
 // at is List for one vault.
 func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error) {
-	all, err := gr.store.all()
-	if err == nil {
-		all, err = gr.merge(ctx, slices.DeleteFunc(all, func(g *Grant) bool { return g.Provider != provider }), provider)
-	}
-	if err != nil {
+	if err := gr.merge(ctx, provider); err != nil {
 		return nil, err
 	}
-	return gr.describe(ctx, all), nil
+	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil
 }
 
-// merge adds what a vault lists to the grants.
-func (gr *Grants) merge(ctx context.Context, all []*Grant, provider registry.ID) ([]*Grant, error) {
-	s, err := gr.gates.session(ctx, provider)
-	if err != nil {
-		return all, err
-	}
-	listed, err := s.Holder(ctx)
-	if err != nil {
-		return all, err
-	}
-	byText := map[string]*Grant{}
-	for _, g := range all {
-		if g.Provider == provider {
-			g.held, byText[g.Text] = lifecycle.Missing, g
+// successorsAt returns the grants at a vault that replace old. It asks the vault once in a command, not for each grant:
+// the ending of old decides between devices.
+func (gr *Grants) successorsAt(ctx context.Context, provider registry.ID, old *Grant) ([]*Grant, error) {
+	if !gr.listed[provider] {
+		if err := gr.merge(ctx, provider); err != nil {
+			return nil, err
 		}
+	}
+	return gr.describe(ctx, onlyAt(provider, gr.store.successors[old.Name])), nil
+}
+
+func onlyAt(provider registry.ID, grants []*Grant) []*Grant {
+	return slices.DeleteFunc(slices.Clone(grants), func(g *Grant) bool { return g.Provider != provider })
+}
+
+// merge adds what a vault lists to the store. It ends each grant again that is alive there after its end.
+func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
+	if err := gr.store.open(); err != nil {
+		return err
+	}
+	listed, err := gr.gates.holder(ctx, provider)
+	if err != nil {
+		return err
+	}
+	gr.listed[provider] = true
+	byText := map[string]*Grant{}
+	for _, g := range onlyAt(provider, gr.store.list) {
+		g.held, byText[g.Text] = lifecycle.Missing, g
 	}
 	var unproved []*Grant // that have ended, by the vault's word alone
 	for _, held := range listed.Grants {
-		g := byText[held.Grant]
-		if g == nil {
+		g, known := byText[held.Grant]
+		if !known {
 			if g, err = gr.store.parse(held.Grant); err != nil || g.Provider != provider {
 				gr.device.say("WARNING: %s lists a grant that you have not given there: it is left out", provider)
 				continue
 			}
-			all, byText[g.Text] = append(all, g), g
+			byText[g.Text] = g
+		}
+		if ended := gr.takeEnding(g, held.Receipt); ended || !known {
 			gr.store.keep(g)
 		}
-		if g.held = held.Status; g.atGate() && g.end() != nil {
-			err := fmt.Errorf("%s has signed that grant %s was %s, and lists it as %s", provider, g.Name, g.end().Event, g.held)
-			gr.device.say("WARNING: %v", fact.GrantDisputed.Of(err, g.Name))
-		}
-		if g.held != vault.Live && g.held != string(grant.Paused) {
+		unexpired := gr.device.Wallet.Now().Before(g.Expires)
+		switch g.held = held.Status; {
+		case g.held != vault.Live && g.held != string(grant.Paused):
 			g.held = heldEnded
-			expired := held.Status == string(grant.Expired) && !gr.device.Wallet.Now().Before(g.Expires)
-			if g.end() == nil && !expired {
+			if g.end() == nil && (unexpired || held.Status != string(grant.Expired)) {
 				unproved = append(unproved, g)
 			}
+		case unexpired && (g.end() != nil || g.dropped):
+			gr.endAgain(ctx, g)
 		}
 	}
 	gr.confirmEnds(ctx, provider, unproved)
-	return all, nil
+	return nil
 }
 
 // heldEnded stands for every status that a vault states beside live and paused.
 const heldEnded = "ended"
-
-// confirmEnds looks for the receipts that have ended grants, as when a company or another device has done that.
-func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants []*Grant) {
-	if grants == nil {
-		return
-	}
-	if err := gr.receipts.fetch(ctx, provider, grants); err != nil {
-		gr.device.say("WARNING: %v", err)
-	}
-	for _, g := range grants {
-		if g.end() == nil && gr.device.Wallet.Now().Before(g.Expires) {
-			g.held = lifecycle.Unconfirmed
-		}
-	}
-}
 
 // CheckCompanies proves the companies of grants that have not ended, so that each status also tells if a company was
 // suspended or sold. The registry sees which companies are looked up.

@@ -1,7 +1,6 @@
 package holder
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,7 +62,7 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, fa
 		faults = errors.Join(faults, rc.fetch(ctx, provider, grants))
 	}
 	for _, g := range grants {
-		faults = errors.Join(faults, rc.checkChain(g))
+		faults = errors.Join(faults, rc.store.loadReceipts(g), rc.checkChain(g))
 		for _, r := range g.receipts {
 			strands := g.Strands
 			if r.Path != "" {
@@ -81,7 +80,7 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, fa
 	return out, faults
 }
 
-// fetch adds a vault's receipts to those of grants that it has.
+// fetch adds a vault's receipts to those of grants that it has. A void receipt is a fault, and the list goes on.
 func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*Grant) (faults error) {
 	s, err := rc.gates.session(ctx, provider)
 	if err != nil {
@@ -89,9 +88,13 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	}
 	byName, changed, shown := map[grant.Name]*Grant{}, map[*Grant]bool{}, map[grant.Name]bool{}
 	for _, g := range grants {
-		if g.Provider == provider {
-			byName[g.Name] = g
+		if g.Provider != provider {
+			continue
 		}
+		if err := rc.store.loadReceipts(g); err != nil {
+			return err
+		}
+		byName[g.Name] = g
 	}
 	defer func() {
 		for g := range changed {
@@ -104,8 +107,9 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 		}
 		r, err := grant.ParseReceipt(line.Receipt)
 		if err != nil {
-			return errors.Join(faults,
+			faults = errors.Join(faults,
 				registry.Errorf(registry.Unverifiable, "%s has sent something that is no receipt: %v", provider, err))
+			continue
 		}
 		if g := byName[r.Grant]; g != nil {
 			added, err := rc.add(g, r)
@@ -127,9 +131,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 
 // add verifies a receipt and adds it to its grant, unless the grant has it. It needs the provider's session.
 func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
-	at, found := slices.BinarySearchFunc(g.receipts, r, func(a, b *grant.Receipt) int {
-		return cmp.Or(cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Name, b.Name))
-	})
+	at, found := g.placeOf(r)
 	if found {
 		return false, nil
 	}
@@ -137,6 +139,7 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 		err = fmt.Errorf("it is one of %s", r.Iss)
 	}
 	if err != nil {
+		g.void = append(g.void, r.Name)
 		return false, registry.Errorf(registry.Unverifiable, "receipt %d of grant %s is not signed by %s: %v", r.Seq, g.Name,
 			g.Provider, err)
 	}
@@ -158,7 +161,8 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 		faults = errors.Join(faults, err)
 		for _, g := range grants {
 			line := debts.LineOf(g.Name, &g.grant.Content, g.receipts, rc.device.Wallet.Now())
-			line.Company, line.Complete = g.Company, err == nil && g.held != lifecycle.Unknown && len(g.receipts) > 0
+			begun := len(g.receipts) > 0 && g.receipts[0].Seq == 0
+			line.Company, line.Complete = g.Company, err == nil && g.held != lifecycle.Unknown && begun
 			lines = append(lines, line)
 		}
 	}

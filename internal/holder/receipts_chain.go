@@ -21,6 +21,15 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 			g.held == string(grant.Paused)
 		for _, r := range run {
 			last := chain[g.Name]
+			open := last == nil || !last.Event.Ends()
+			if open && slices.Contains(g.void, r.Prev) { // that one is reported already
+				chain[g.Name], last = r, r
+			}
+			if last == nil && r.Seq > 0 && unlisted { // another device has given the grant
+				rc.device.say("WARNING: grant %s: the receipts before %d are not known: its vault lost them, or was not reached",
+					g.Name, r.Seq)
+				chain[g.Name] = r
+			}
 			gap := last != nil && !last.Event.Ends() && r.Seq > last.Seq+1 && r.Event != grant.EventRestored
 			if gap && (unlisted || lostInRestore(run, last, r)) {
 				rc.device.say("WARNING: grant %s: the receipts between %d and %d are not known: its vault lost them, or "+

@@ -3,6 +3,7 @@ package holder
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -23,18 +24,19 @@ type record struct {
 	current *registry.Record      // in force
 	records []*registry.Record    // of all operations, undone ones too
 	known   []registry.Disclosure // of her strands, past ones too
+	unsure  error                 // why strands of her other devices may be missing in known; its kind is Unavailable
 }
 
 // open is load for a command that can do without the registry: the kept proof stands in.
 func (rec *record) open(ctx context.Context) (err error) {
 	if err = rec.load(ctx); err == nil {
-		_ = rec.findStrands(ctx) // only those of her other devices are missing then
+		rec.seekStrands(ctx)
 		return nil
 	}
 	if rec.records = inventory.Records(rec.device.keptOperations(rec.device.Owner.Passport, err)); rec.records == nil {
 		return err
 	}
-	rec.current = rec.records[len(rec.records)-1]
+	rec.current, rec.unsure = rec.records[len(rec.records)-1], mayLack(err)
 	rec.known, err = rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
 	return err
 }
@@ -45,15 +47,43 @@ func (rec *record) load(ctx context.Context) error {
 	return err
 }
 
+// history is load, and returns the history. If another device has added a strand since the last call, it finds that too.
 func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
-	history, err := rec.device.Wallet.History(ctx, rec.device.Client, rec.device.Owner.Passport)
+	history, err := rec.device.history(ctx)
 	if err != nil {
 		return nil, err
 	}
+	before := rec.current
 	rec.current, rec.records, rec.country = history.InForce(), inventory.Records(history.Operations()), inventory.Country(history)
 	kept, err := rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
-	rec.known = append(history.Held(), kept...)
-	return history, err
+	for _, d := range append(history.Held(), kept...) {
+		if !slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Text == d.Text }) {
+			rec.known = append(rec.known, d)
+		}
+	}
+	if err != nil || before == nil {
+		return history, err
+	}
+	if rec.unsure != nil || slices.ContainsFunc(rec.current.Strands, func(d registry.Digest) bool {
+		return !slices.Contains(before.Strands, d) &&
+			!slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Digest == d })
+	}) {
+		rec.seekStrands(ctx)
+	}
+	return history, rec.unsure
+}
+
+// seekStrands is findStrands for a command that can go on without it. It sets unsure. A refusal does not count: either the
+// registry's release lacks this read, or this device's key was removed, which the vaults report.
+func (rec *record) seekStrands(ctx context.Context) {
+	rec.unsure = nil
+	if err := rec.findStrands(ctx); err != nil && !errors.Is(err, registry.Forbidden) {
+		rec.unsure = mayLack(err)
+	}
+}
+
+func mayLack(cause error) error {
+	return registry.Errorf(registry.Unavailable, "strands and grants from your other devices may be missing here: %v", cause)
 }
 
 // findStrands asks the registry for her granted strands, and keeps those that she has signed.
@@ -70,7 +100,7 @@ func (rec *record) findStrands(ctx context.Context) error {
 		}
 		if rec.known = append(rec.known, d); d.Strand.Visibility == registry.Granted {
 			if err := rec.device.Wallet.Dir.KeepStrand(rec.device.Owner.Passport, d); err != nil {
-				return err
+				rec.device.say("WARNING: strand %s is not kept on this machine: %v", d.Strand.ID, err)
 			}
 		}
 	}
@@ -100,7 +130,8 @@ func (rec *record) strands() (list []registry.Disclosure) {
 	return slices.CompactFunc(list, func(a, b registry.Disclosure) bool { return a.Digest == b.Digest })
 }
 
-// strand returns the strand in force with this name. The error's kind is NotFound.
+// strand returns the strand in force with this name. The error's kind is NotFound, or Unavailable if another device
+// may have added it.
 func (rec *record) strand(name string) (registry.Disclosure, error) {
 	var names []string
 	for _, d := range rec.strands() {
@@ -108,6 +139,9 @@ func (rec *record) strand(name string) (registry.Disclosure, error) {
 			return d, nil
 		}
 		names = append(names, d.Strand.ID)
+	}
+	if rec.unsure != nil {
+		return registry.Disclosure{}, fmt.Errorf("this device knows no strand %.40q, but %w", name, rec.unsure)
 	}
 	if names == nil {
 		return registry.Disclosure{}, fact.NoStrands.Of(registry.Errorf(registry.NotFound, "your passport has no strand yet"))

@@ -64,16 +64,18 @@ func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant
 
 // successors returns the grants that replace g. Another device may have signed one, at a vault that she has left since.
 func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
-	all, err := rv.store.all()
+	err := rv.store.open()
 	end := g.end()
-	named := func(k *Grant) bool { return k.Name == end.Successor && k.Replaces == g.Name }
-	if err == nil && end != nil && end.Event == grant.EventReplaced && !slices.ContainsFunc(all, named) {
-		if all, err = rv.grants.merge(ctx, all, end.Provider); !slices.ContainsFunc(all, named) {
+	found := func() bool {
+		return slices.ContainsFunc(rv.store.successors[g.Name], func(k *Grant) bool { return k.Name == end.Successor })
+	}
+	if err == nil && end != nil && end.Event == grant.EventReplaced && !found() {
+		if err = rv.grants.merge(ctx, end.Provider); !found() {
 			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
 				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list it"))))
 		}
 	}
-	return rv.grants.describe(ctx, slices.DeleteFunc(all, func(k *Grant) bool { return k.Replaces != g.Name })), err
+	return rv.grants.describe(ctx, slices.Clone(rv.store.successors[g.Name])), err
 }
 
 // revokeOne ends a grant, and leaves its successors.

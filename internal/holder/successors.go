@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/internal/plumbing/fact"
@@ -54,14 +53,10 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 
 // firstLife returns the life of the earliest known grant that g goes back to. A move shortens that of a successor.
 func (su *Successors) firstLife(g *Grant) registry.Days {
-	kept, _ := su.store.all() // g was found among them
-	for {
-		at := slices.IndexFunc(kept, func(k *Grant) bool { return k.Name == g.Replaces })
-		if at < 0 {
-			return registry.Days(max(1, (g.grant.Exp-g.grant.Iat)/day))
-		}
-		g = kept[at]
+	for su.store.byName[g.Replaces] != nil {
+		g = su.store.byName[g.Replaces]
 	}
+	return registry.Days(max(1, (g.grant.Exp-g.grant.Iat)/day))
 }
 
 // errOvertaken says that a grant gets no successor, because she has ended it or its successor on another device.
@@ -87,7 +82,7 @@ func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry
 // replace takes the steps of lifecycle.Next. If the successor is live and a later step fails, it returns the successor
 // with the error. After errOvertaken, it has left no successor of its own alive.
 func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
-	there, err := su.grants.at(ctx, want.Aud)
+	there, err := su.grants.successorsAt(ctx, want.Aud, old)
 	if err != nil {
 		return nil, err
 	}

@@ -43,6 +43,16 @@ func (vs *Vaults) Strands(ctx context.Context) (list []Strand) {
 	return list
 }
 
+// Incomplete returns why Strands may lack what her other devices have added, or nil.
+func (vs *Vaults) Incomplete() error { return vs.record.unsure }
+
+// WarnOfLosses tells her when a vault may have lost files. A vault that does not answer fails the caller's next request.
+func (vs *Vaults) WarnOfLosses(ctx context.Context, s *vault.Session) {
+	if s.Gate.Has(vault.FeatureJournal) {
+		_, _ = vs.gates.holder(ctx, s.Gate.Provider)
+	}
+}
+
 // Place returns the path of a strand, and her session at its gate.
 func (vs *Vaults) Place(ctx context.Context, name string) (s *vault.Session, path string, err error) {
 	d, err := vs.record.strand(name)
@@ -99,14 +109,20 @@ func same(a, b registry.Strand) bool {
 		slices.Equal(unique(a.Class), unique(b.Class)) && slices.Equal(unique(a.Tags), unique(b.Tags))
 }
 
-// Edit changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes.
+// Edit changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. edit gets the
+// strand of the newest record, so what another device has just changed holds too.
 func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
 	d, err := vs.record.strand(name)
 	if err != nil {
 		return Strand{}, err
 	}
-	edit(&d.Strand)
-	list, err := vs.setStrands(ctx, d.Strand)
+	list, err := vs.update(ctx, func() (_ []registry.Strand, err error) {
+		if d, err = vs.record.strand(name); err != nil {
+			return nil, err
+		}
+		edit(&d.Strand)
+		return []registry.Strand{d.Strand}, nil
+	})
 	if err != nil {
 		return Strand{}, err
 	}
@@ -120,11 +136,37 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	return list[0], err
 }
 
-// setStrands puts strands into the passport with one operation, each in the place of the one with its name. A gate
-// gets a new disclosure before the registry does. So it knows the strand in the record at every moment, and no grant
-// stops. setStrands returns when the gates have seen the new record.
-func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) (list []Strand, err error) {
-	err = vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
+// setStrands is update for strands that were decided before. It refuses to replace one that another device has changed
+// since then.
+func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) ([]Strand, error) {
+	seen := map[string]registry.Strand{}
+	for _, d := range vs.record.strands() {
+		seen[d.Strand.ID] = d.Strand
+	}
+	return vs.update(ctx, func() ([]registry.Strand, error) {
+		for _, strand := range want {
+			if now, _ := vs.record.strand(strand.ID); !same(now.Strand, seen[strand.ID]) && !same(now.Strand, strand) {
+				return nil, changedMeanwhile(strand.ID)
+			}
+		}
+		return want, nil
+	})
+}
+
+func changedMeanwhile(strand string) error {
+	return registry.Errorf(registry.Conflict, "another device has changed strand %s in the meantime, and that holds: "+
+		"look at the strand, and try again", strand)
+}
+
+// update puts the strands that decide returns into the passport with one operation, each in the place of the one with its
+// name. decide sees the newest record. A gate gets a new disclosure before the registry does. So it knows the strand in
+// the record at every moment, and no grant stops. update returns when the gates have seen the new record.
+func (vs *Vaults) update(ctx context.Context, decide func() ([]registry.Strand, error)) (list []Strand, err error) {
+	var want []registry.Strand
+	err = vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (_ *wallet.Draft, err error) {
+		if want, err = decide(); err != nil {
+			return nil, err
+		}
 		d := wallet.Update(history)
 		placer := inventory.Placer{Inventory: vs.parties.inventory(ctx, history), Client: vs.device.Client,
 			Key: vs.record.keys.rotation, Say: vs.device.say}
@@ -220,12 +262,15 @@ func (vs *Vaults) Remove(ctx context.Context, name string) error {
 		}
 	}
 	err := vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
-		d, err := vs.record.strand(name)
+		now, err := vs.record.strand(name)
 		if err != nil {
 			return nil, errDone
 		}
+		if now.Strand.Provider != d.Strand.Provider || now.Strand.Path != d.Strand.Path {
+			return nil, changedMeanwhile(name)
+		}
 		draft := wallet.Update(history)
-		return draft, draft.RemoveStrand(vs.record.keys.rotation, d.Digest)
+		return draft, draft.RemoveStrand(vs.record.keys.rotation, now.Digest)
 	})
 	if err == nil && !slices.ContainsFunc(vs.record.known, func(d registry.Disclosure) bool { return d.Strand.ID == name }) {
 		return missing

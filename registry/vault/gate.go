@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -157,7 +158,24 @@ func Refusal(answer *http.Response) error {
 	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), &p) != nil {
 		p = Problem{} // a proxy's page
 	}
-	return p.err(answer.StatusCode)
+	refusal := p.err(answer.StatusCode)
+	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
+	return refusal
+}
+
+// RetryAfter returns the wait that the header Retry-After asks for, in seconds or as a date (RFC 9110). It is 0 without one.
+func RetryAfter(h http.Header) time.Duration {
+	if seconds, err := strconv.ParseUint(h.Get("Retry-After"), 10, 31); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	until, err := http.ParseTime(h.Get("Retry-After"))
+	if err != nil {
+		return 0
+	}
+	if now, err := http.ParseTime(h.Get("Date")); err == nil {
+		return max(0, until.Sub(now))
+	}
+	return max(0, time.Until(until))
 }
 
 // decode reads a JSON answer into v, unless that is nil. It closes the body.

@@ -146,6 +146,9 @@ func (s *Session) Holder(ctx context.Context) (all Holder, _ error) {
 		var page Holder
 		err := s.call(ctx, http.MethodGet, PathHolder+query, "", nil, &page)
 		all.Places, all.Grants = page.Places, append(all.Grants, page.Grants...)
+		if page.Lost != nil {
+			all.Lost = page.Lost
+		}
 		return page.Next, err
 	})
 	return all, err

@@ -1,7 +1,9 @@
 package company
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"iter"
 
 	"github.com/dcann/dcann/registry"
@@ -14,14 +16,17 @@ type Receipt struct {
 	*grant.Receipt
 	Cursor string // as after, it selects the receipts that follow this one
 
-	// Fault is not nil if the receipt does not follow the one before it, as grant.Chains.Add says. Keep such a
-	// receipt: it is evidence against the provider.
+	// Fault is not nil if the receipt is void, or does not follow the one before it, as grant.Chains.Add says. Keep
+	// such a receipt: it is evidence against the provider.
 	Fault error
+
+	// Void says that the key did not count at the receipt's time, as after a theft. Such a receipt proves nothing.
+	Void bool
 }
 
 // Receipts yields the receipts of all the company's grants at one provider, oldest first. So a company also learns of
 // revocations. after is a Cursor, or "" for all. A chain is checked from the first of its receipts that is yielded. An
-// error ends the sequence.
+// error ends the sequence. A line that no key of the provider has signed is left out, and its error comes last.
 func (c *Company) Receipts(ctx context.Context, provider registry.ID, after string) iter.Seq2[Receipt, error] {
 	return func(yield func(Receipt, error) bool) {
 		if err := c.receipts(ctx, provider, after, func(r Receipt) bool { return yield(r, nil) }); err != nil {
@@ -35,41 +40,89 @@ func (c *Company) receipts(ctx context.Context, provider registry.ID, after stri
 	if err != nil {
 		return err
 	}
-	var keys registry.Keyring // the provider's, once they have verified a receipt
-	chains := grant.Chains{}
+	list := receiptList{company: c, provider: provider, resumed: after != "", chains: grant.Chains{}, void: grant.Chains{},
+		proved: map[string]bool{}}
+	var forged error
 	for line, err := range gate.As(c.by, vault.ScopeGrantee).Receipts(ctx, after) {
 		if err != nil {
 			return err
 		}
-		r, err := grant.ParseReceipt(line.Receipt)
-		if err != nil {
-			return grant.Errorf(vault.WrongGate, "a receipt from %s: %v", provider, err)
-		}
-		if r.Iss != provider || r.VerifyAt(keys) != nil {
-			if keys, err = c.keysOf(ctx, provider, r); err != nil {
-				return err
-			}
-		}
-		if after != "" && chains[r.Grant] == nil {
-			chains[r.Grant] = r
-		}
-		if !yield(Receipt{r, line.Cursor, chains.Add(r)}) {
-			break
+		r, err := list.check(ctx, line)
+		switch {
+		case errors.Is(err, vault.WrongGate):
+			forged = cmp.Or(forged, err)
+		case err != nil:
+			return err
+		case !yield(r):
+			return nil
 		}
 	}
-	return nil
+	return forged
 }
 
-// keysOf returns the proved keyring of a provider, if a key that counted then has signed r.
+// receiptList checks the receipts of one provider, in their order.
+type receiptList struct {
+	company  *Company
+	provider registry.ID
+	resumed  bool // the list begins after a cursor
+
+	keys   registry.Keyring
+	proved map[string]bool // the ids of keys that have failed against a fresh keyring
+	chains grant.Chains
+	void   grant.Chains // the last void receipt of each grant
+}
+
+// check verifies a line. The error is WrongGate if no key that the provider ever had has signed it.
+func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receipt, error) {
+	r, err := grant.ParseReceipt(line.Receipt)
+	if err != nil {
+		return Receipt{}, grant.Errorf(vault.WrongGate, "a receipt from %s: %v", l.provider, err)
+	}
+	if r.Iss != l.provider {
+		return Receipt{}, grant.Errorf(vault.WrongGate, "%s gave a receipt of %s", l.provider, r.Iss)
+	}
+	unsigned := r.VerifyAt(l.keys)
+	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have taken up a new key
+		if l.keys, err = l.company.keysOf(ctx, l.provider, r); err != nil && !errors.Is(err, vault.WrongGate) {
+			return Receipt{}, err
+		}
+		unsigned = r.VerifyAt(l.keys)
+		l.proved[r.KeyID] = unsigned != nil
+	}
+	if unsigned != nil {
+		if r.VerifyAt(atAnyTime(l.keys)) != nil {
+			return Receipt{}, grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, unsigned)
+		}
+		l.void[r.Grant] = r
+		fault := grant.Errorf(vault.WrongGate, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, unsigned)
+		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
+	}
+	last, void := l.chains[r.Grant], l.void[r.Grant]
+	followsVoid := void != nil && r.Prev == void.Name && (last == nil || !last.Event.Ends())
+	if followsVoid || last == nil && l.resumed {
+		l.chains[r.Grant] = r
+	}
+	return Receipt{Receipt: r, Cursor: line.Cursor, Fault: l.chains.Add(r)}, nil
+}
+
+// atAnyTime returns the keys of a ring without their bounds in time.
+func atAnyTime(ring registry.Keyring) (all registry.Keyring) {
+	for _, k := range ring {
+		all = append(all, registry.KeySpan{ID: k.ID, Key: k.Key})
+	}
+	return all
+}
+
+// keysOf returns the proved keyring of a provider. The error is WrongGate unless a key that counted then has signed r.
 func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Receipt) (keys registry.Keyring, _ error) {
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
+		keys = p.Keyring
 		if r.Iss != provider {
 			return grant.Errorf(vault.WrongGate, "%s gave a receipt of %s", provider, r.Iss)
 		}
 		if err := r.VerifyAt(p.Keyring); err != nil {
 			return grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, err)
 		}
-		keys = p.Keyring
 		return nil
 	})
 	return keys, err

@@ -2,6 +2,7 @@ package company_test
 
 import (
 	"cmp"
+	"fmt"
 	"testing"
 	"time"
 
@@ -22,7 +23,7 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	list := func(after string) (all []company.Receipt, words string, _ error) {
 		for r, err := range s.company.Receipts(t.Context(), s.vault.ID, after) {
 			if err != nil {
-				return nil, "", err
+				return all, words, err
 			}
 			if all, words = append(all, r), words+" "+string(r.Event); r.Fault != nil {
 				words += "!"
@@ -46,8 +47,10 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	forger := s.vault.Signer
 	forger.Key = testkit.Key()
 	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
-	_, _, err := list("")
-	s.is(vault.WrongGate, err)
+	_, words, err := list("")
+	if s.is(vault.WrongGate, err); words != " granted revoked!" {
+		t.Errorf("%q: expected the list to go on after the forged receipt", words)
+	}
 }
 
 func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
@@ -80,6 +83,14 @@ func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
 	v.Update()
 	s.Refresh()
 	s.is(vault.WrongGate, second(signers()))
+	var flags string
+	for r, err := range s.company.Receipts(t.Context(), v.ID, "") {
+		s.is("", err)
+		flags += fmt.Sprintf(" %s:%t:%t", r.Event, r.Void, r.Fault != nil)
+	}
+	if want := " granted:true:true read:true:true revoked:false:false"; flags != want {
+		t.Errorf("event:void:fault are%s: expected%s", flags, want)
+	}
 }
 
 func TestAReceiptForAnotherFileIsRefused(t *testing.T) {

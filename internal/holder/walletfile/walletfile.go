@@ -32,6 +32,22 @@ func Read(path string, into any) error {
 	return nil
 }
 
+// Stream is Read for a file that may be large: it does not hold the text in memory. version points to the member v of into.
+func Stream(path string, into any, version *int) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err = json.UnmarshalRead(f, into); err == nil && *version == Version {
+		return nil
+	}
+	if cause := Read(path, new(struct{})); cause != nil || err == nil { // it knows a file of a newer release
+		return cause
+	}
+	return Damaged(path, err)
+}
+
 // Damaged returns the error for a file that cannot be understood. Its kind is Invalid.
 func Damaged(path string, cause error) error {
 	return registry.Errorf(registry.Invalid, "%s is damaged: %v: put back a copy, or move it away", path, cause)

@@ -19,6 +19,7 @@ type receiptLine struct {
 	Receipt string `json:"receipt"`
 	Cursor  string `json:"cursor,omitzero"`
 	Fault   string `json:"fault,omitzero"`
+	Void    bool   `json:"void,omitzero"`
 }
 
 type fetchReceiptsOptions struct {
@@ -33,7 +34,8 @@ func newFetchReceiptsCommand(s *cli.Session) *cobra.Command {
 		Short: "list the receipts of all your grants at the vault of one of them",
 		Long: `Lists what the vault has signed about your grants, oldest first: given, read, added to,
 revoked, replaced, or restored from a backup. Each signature and each chain is checked. If a receipt
-is missing or out of order, the exit code is 1. With -o json, each receipt is a line.`,
+is missing, out of order, or void because its key was stolen, the list goes on, and the command
+fails at its end. With -o json, each receipt is a line.`,
 		Example: `  dcann fetch receipts --key sign.pem alice.grant`,
 		Args:    cli.Exactly("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -63,7 +65,7 @@ func runFetchReceipts(ctx context.Context, opts *fetchReceiptsOptions) error {
 }
 
 func printReceipt(s *cli.Session, r company.Receipt) error {
-	line := receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text(), Cursor: r.Cursor}
+	line := receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text(), Cursor: r.Cursor, Void: r.Void}
 	if r.Fault != nil {
 		line.Fault = r.Fault.Error()
 	}

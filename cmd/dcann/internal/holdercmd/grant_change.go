@@ -18,7 +18,7 @@ func eachGrant(ctx context.Context, s *cli.Session, p *holder.Passport, words []
 	found, failed := p.Grants.Find(ctx, words...)
 	var done []*holder.Grant
 	for _, g := range found {
-		if slices.ContainsFunc(done, func(d *holder.Grant) bool { return d.Name == g.Name }) {
+		if slices.Contains(done, g) {
 			continue // as the successor of an earlier one
 		}
 		results, err := do(ctx, g)

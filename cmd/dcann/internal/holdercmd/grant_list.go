@@ -55,7 +55,11 @@ as epoch-changed after a sale, show with --check.`,
 }
 
 func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passport) error {
-	list, unreached := p.Grants.List(ctx)
+	find := p.Grants.List
+	if opts.all {
+		find = func(ctx context.Context) ([]*holder.Grant, error) { return p.Grants.History(ctx) }
+	}
+	list, unreached := find(ctx)
 	list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !opts.all })
 	switch {
 	case len(list) > 0 || unreached != nil:

@@ -60,7 +60,7 @@ func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error)
 	if err != nil {
 		return err
 	}
-	defer dev.Client.Close()
+	defer func() { dev.Client.Close() }()
 	err = run(dev)
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -103,11 +103,15 @@ func (a *Access) device(ctx context.Context) (*holder.Device, error) {
 	signing.UseRegistryOf(s, owner)
 	owner.Registry = s.Registry
 	dev := &holder.Device{Owner: owner, Wallet: signing.Wallet(s), ReadKey: s.Keyring().ReadKey, Attended: a.prompt.Attended(),
-		Patience: s.Timeout, StallLimit: s.Timeout, StallSetting: "--timeout"}
+		Patience: s.Timeout, StallLimit: s.Timeout, StallSetting: "--timeout", Retry: s.Retry}
 	if s.Timeout == cli.DefaultTimeout { // a gate may need longer to store a large file
 		dev.StallLimit = time.Minute
 	}
-	dev.Send = a.send
+	dev.Send = func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
+		taken func(registry.ID) error) error {
+		s.Registry = dev.Owner.Registry
+		return a.send(ctx, key, about, next, taken)
+	}
 	dev.Confirm = func(lines []string, question string) (bool, error) { return a.prompt.Confirm(ctx, lines, question) }
 	dev.Preview = func(e inventory.Effects) error { return a.prompt.Approve(ctx, e) }
 	dev.Transport = func(provider registry.ID) (http.RoundTripper, error) {

@@ -107,14 +107,15 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	switch {
 	case opts.deleted:
 		list, unreached := p.Trash.List(ctx, strand, folder)
-		return errors.Join(showDeleted(opts.session, list), unreached)
+		return errors.Join(showDeleted(opts.session, list), unreached, p.Vaults.Incomplete())
 	case strand == "":
-		return showStrands(opts.session, p.Vaults.Strands(ctx))
+		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.Incomplete())
 	}
 	s, path, err := p.Vaults.Place(ctx, strand)
 	if err != nil {
 		return err
 	}
+	p.Vaults.WarnOfLosses(ctx, s)
 	items, err := s.List(ctx, path, folder)
 	if err != nil {
 		return err

@@ -1,0 +1,74 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// takeEnding gives a grant the receipt that its vault lists with it, if that is its first verified ending.
+func (gr *Grants) takeEnding(g *Grant, text string) (taken bool) {
+	if text == "" || g.end() != nil {
+		return false
+	}
+	if r, err := grant.ParseReceipt(text); err == nil && r.Grant == g.Name && r.Event.Ends() {
+		taken, _ = gr.receipts.add(g, r) // confirmEnds reports one that is void
+	}
+	return taken
+}
+
+// confirmEnds looks for the receipts that have ended grants, as when a company or another device has done that.
+func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants []*Grant) {
+	if grants == nil {
+		return
+	}
+	if err := gr.receipts.fetch(ctx, provider, grants); err != nil {
+		gr.device.say("WARNING: %v", err)
+	}
+	for _, g := range grants {
+		if g.end() == nil && gr.device.Wallet.Now().Before(g.Expires) {
+			g.held = lifecycle.Unconfirmed
+		}
+	}
+}
+
+// endAgain repeats the ending of a grant that its vault lists as alive, as after the restore of a snapshot. It asks her
+// nothing, and touches no other grant.
+func (gr *Grants) endAgain(ctx context.Context, g *Grant) {
+	event := grant.EventRevoked
+	if end := g.end(); end != nil {
+		event = end.Event
+	}
+	found := fmt.Sprintf("grant %s was %s, but %s lists it as %s", g.Name, event, gr.parties.nameOf(ctx, g.Provider), g.held)
+	if err := gr.repeatEnding(ctx, g); err != nil {
+		gr.device.say("WARNING: %v", fact.GrantDisputed.Of(fmt.Errorf("%s, and has not ended it again: %w", found, err), g.Name))
+		return
+	}
+	gr.device.say("WARNING: %s. This wallet has ended it again; the company may have read in the meantime", found)
+}
+
+func (gr *Grants) repeatEnding(ctx context.Context, g *Grant) error {
+	s, err := gr.gates.session(ctx, g.Provider)
+	if err != nil {
+		return err
+	}
+	var r *grant.Receipt
+	if end := cmp.Or(g.ending(), new(grant.ReceiptContent)); end.Event == grant.EventReplaced {
+		r, err = s.Replace(ctx, g.Name, &grant.Grant{Name: end.Successor, Content: grant.Content{Aud: end.Provider}})
+	}
+	// A vault refuses to name a successor that it has lost. The old grant must end all the same.
+	if r == nil && (err == nil || errors.Is(err, vault.Conflict) || errors.Is(err, vault.NotFound)) {
+		r, err = s.Revoke(ctx, g.Name)
+	}
+	if err != nil {
+		return err
+	}
+	return gr.answered(ctx, g, string(r.Event), r)
+}
