@@ -85,6 +85,28 @@ type Detail struct {
 type PlaceRequest struct {
 	Invitation string `json:"invitation,omitzero"`
 	Disclosure string `json:"disclosure,omitzero"`
+
+	// The other members are the steps of a move, and need FeatureMoves.
+	From    End    `json:"from,omitzero"`    // the place is to get the files of this one
+	Room    Room   `json:"room,omitzero"`    // with From
+	Path    string `json:"path,omitzero"`    // of the place, with To, Cancel and Arrived
+	To      End    `json:"to,omitzero"`      // the place's files go there
+	Freeze  bool   `json:"freeze,omitzero"`  // with To: the place takes no more writes
+	Cancel  bool   `json:"cancel,omitzero"`  // the place forgets To, and takes writes again
+	Arrived bool   `json:"arrived,omitzero"` // the move from the place's From is finished
+}
+
+// End is the place at the other end of a move.
+type End struct {
+	Provider registry.ID `json:"provider"`
+	Path     string      `json:"path"`
+}
+
+// Room is the size of what a move brings.
+type Room struct {
+	Files   int64 `json:"files"`
+	Bytes   int64 `json:"bytes"`
+	Largest int64 `json:"largest"` // bytes of the largest file
 }
 
 // The states of a place.
@@ -100,6 +122,13 @@ type Place struct {
 	Path       string `json:"path"`
 	State      string `json:"state"`
 	Disclosure string `json:"disclosure,omitzero"` // in Holder: the one in the record, or else the newest
+
+	// The state of a move, with FeatureMoves. From stays after the move, so that each device finds the old vault.
+	From    End  `json:"from,omitzero"`
+	Arrived bool `json:"arrived,omitzero"` // the move from there is finished
+	To      End  `json:"to,omitzero"`
+	Frozen  bool `json:"frozen,omitzero"` // it takes no writes
+	Used    bool `json:"used,omitzero"`   // it was ready once, or the provider has mapped it: it may have more than copies
 }
 
 // Live is the status of a grant that has not ended and is not paused.
@@ -148,6 +177,7 @@ type Item struct {
 	Modified time.Time `json:"modified,omitzero"`
 	SHA256   string    `json:"sha256,omitzero"`  // hexadecimal; empty if the gate does not know it
 	Damaged  bool      `json:"damaged,omitzero"` // the content is missing, or does not have that digest
+	Stored   time.Time `json:"stored,omitzero"`  // when the gate got this version; no client can set it
 }
 
 // Listing is a page of a folder, in the order of names. Next is the value of after= for the next page.
@@ -166,6 +196,8 @@ type Deleted struct {
 	Path    string    `json:"path"`          // of the place
 	Name    string    `json:"name,omitzero"` // of a file; empty for the whole place
 	Size    int64     `json:"size"`
+	SHA256  string    `json:"sha256,omitzero"` // as in Item
+	Stored  time.Time `json:"stored,omitzero"` // as in Item
 	Deleted time.Time `json:"deleted"`
 	Until   time.Time `json:"until"`
 }

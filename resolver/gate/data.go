@@ -17,6 +17,7 @@ type dataHandlers struct {
 	uploads  *uploads
 	contents contents
 	files    *fileSet
+	moves    *moveSet
 }
 
 // serve chooses the handler by the request's token and method.
@@ -50,11 +51,18 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	if err != nil {
 		return err
 	}
+	writable := func() error { return h.moves.writable(c.r.Context(), at) }
 	stillHers := func() error {
 		_, err := h.tokens.verify(c.r.Context(), c.from, recentProof, who.token)
 		return err
 	}
 	w := &transfer{call: c}
+	if !reading && h.moves.upstream { // an upstream does not write under the holder's lock, so check before and after
+		if err := writable(); err != nil {
+			return err
+		}
+		w.begin = writable
+	}
 	w.watch(nil, stillHers)
 	switch method := c.r.Method; {
 	case reading:
@@ -72,7 +80,12 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return err
 	}
 	defer body.end()
-	body.watch(nil, stillHers)
+	body.watch(nil, func() error {
+		if err := stillHers(); err != nil {
+			return err
+		}
+		return writable()
+	})
 	return body.result(w.result(h.contents.write(w, c.r, at, body)))
 }
 

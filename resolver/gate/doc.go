@@ -16,6 +16,7 @@
 //	backup.go restore.go                the backup format
 //	sweep.go                            upkeep: runs scheduled work
 //	places.go places_admin.go           placeSet: places and their disclosures
+//	moves.go                            moveSet: the state of moves between vaults
 //	customers.go                        customers: invitations and blocking
 //	accept.go                           acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant

@@ -46,7 +46,13 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, body *upload) (at tar
 	}
 	body.watch(fs.access.watches(ctx, a))
 	at = target{a.row.Content.Iss, a.facts.Path, fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()}
+	if err := fs.store.view(ctx, func(t *rows) error { return t.writable(at) }); err != nil {
+		return at, "", err
+	}
 	err := fs.contents.add(ctx, at, body, func(t *rows) (err error) {
+		if err := t.writable(at); err != nil {
+			return err
+		}
 		if err := fs.access.recheck(t, a); err != nil {
 			return err
 		}

@@ -106,8 +106,9 @@ func (g *Gate) assemble(restored int64) {
 
 	g.customers = &customers{store: s, now: now, byInvitation: c.Invitations}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
+	moves := &moveSet{store: s, limits: c.Limits, upstream: c.Upstream != nil}
 	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, contents: contents,
-		acceptor: acceptor, customers: g.customers, now: now, limits: c.Limits}
+		acceptor: acceptor, customers: g.customers, moves: moves, now: now, limits: c.Limits}
 	g.upkeep = &upkeep{store: s, blobs: c.Blobs, revocations: g.revocations, provider: g.provider, grants: grants, trash: trash,
 		places: g.places, now: now}
 
@@ -115,7 +116,7 @@ func (g *Gate) assemble(restored int64) {
 		provider: g.provider,
 		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
 			places: g.places, now: now, features: g.features()},
-		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files},
+		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files, moves: moves},
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, 2),
 		now:      now,

@@ -60,18 +60,35 @@ func (h *handlers) place(c *call, id string) error {
 	if err := jws.DecodeJSON(body, &asked); err != nil {
 		return err
 	}
-	if asked.Disclosure != "" {
+	switch err := checkMove(asked); {
+	case err != nil:
+		return err
+	case asked.Disclosure != "":
 		return h.disclose(c, id, asked.Disclosure)
+	case asked.Path != "":
+		return h.moveStep(c, id, asked)
 	}
-	return h.newPlace(c, id, asked.Invitation)
+	return h.newPlace(c, id, asked)
 }
 
-func (h *handlers) newPlace(c *call, id, invitation string) error {
+func (h *handlers) moveStep(c *call, id string, asked vault.PlaceRequest) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
-	p, created, err := h.places.create(c.r.Context(), who.party, id, invitation)
+	p, err := h.places.moves.step(c.r.Context(), who.party, id, asked)
+	if err != nil {
+		return err
+	}
+	return c.json(http.StatusOK, p)
+}
+
+func (h *handlers) newPlace(c *call, id string, asked vault.PlaceRequest) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	p, created, err := h.places.create(c.r.Context(), who.party, id, asked)
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ type placeSet struct {
 	contents  contents
 	acceptor  *acceptor
 	customers *customers
+	moves     *moveSet
 	now       func() time.Time
 	limits    Limits
 }
@@ -37,7 +38,8 @@ func checkPlaceID(id string) error {
 }
 
 // create returns the holder's place with this id. If she has none, it makes one at a random path.
-func (ps *placeSet) create(ctx context.Context, holder *party, id, invitation string) (_ vault.Place, created bool, _ error) {
+func (ps *placeSet) create(ctx context.Context, holder *party, id string,
+	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
 	if err := ps.provider.requireActive(ctx); err != nil {
 		return vault.Place{}, false, err
 	}
@@ -46,15 +48,18 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id, invitation st
 		for _, old := range t.placesOf(holder.id) {
 			if old.ID == id && old.Deleted == "" {
 				p, created = old, false
-				return nil
+				return ps.moves.asked(t, &p, r)
 			}
 		}
 		a := t.account(holder.id)
-		if err := ps.customers.admit(t, a, invitation); err != nil {
+		if err := ps.customers.admit(t, a, r.Invitation); err != nil {
 			return err
 		}
 		a.prove(holder)
 		t.schedule(ps.now().Add(day), workUnused, p.Path)
+		if err := ps.moves.asked(t, &p, r); err != nil {
+			return err
+		}
 		return ps.add(t, a, p)
 	})
 	return p.shown(holder.Party), created, err
@@ -80,7 +85,14 @@ func (p *place) shown(holder grant.Party) vault.Place {
 	} else if p.inRecord(holder.Record) != nil {
 		state = vault.Ready
 	}
-	return vault.Place{ID: p.ID, Path: p.Path, State: state}
+	shown := vault.Place{ID: p.ID, Path: p.Path, State: state, Arrived: p.Arrived, Frozen: p.Frozen, Used: p.Used}
+	if p.From != nil {
+		shown.From = *p.From
+	}
+	if p.To != nil {
+		shown.To = *p.To
+	}
+	return shown
 }
 
 // disclose stores the disclosure of a place's strand, and accepts the strand if it is public. d is text, parsed.
@@ -92,6 +104,9 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 		var ok bool
 		if p, ok = t.placeOf(holder.id, d.Strand.Path); !ok || p.ID != id {
 			return errNotYours
+		}
+		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) { // as in moveSet.asked
+			p.Frozen = false
 		}
 		if strand.Public && !strand.In(holder.Record) {
 			t.schedule(ps.now().Add(time.Minute), workAccept, p.Path)
@@ -165,6 +180,7 @@ func (ps *placeSet) remove(ctx context.Context, p place) error {
 			done = a.Day == before.Day && a.Deposits == before.Deposits
 			if now, ok := t.placeOf(p.Holder, p.Path); ok && done {
 				now.Deleted = ps.trash.keep(t, now, "", file{Size: now.Usage.Bytes})
+				now.Frozen = false
 				a.Live.add(-1, now.Usage)
 				t.putAccount(p.Holder, a)
 				t.put(places+p.Path, now)
@@ -178,7 +194,7 @@ func (ps *placeSet) remove(ctx context.Context, p place) error {
 	return ps.contents.clear(ctx, p.Path)
 }
 
-// dropUnused removes the place at a path for good, if it is empty and has never been ready.
+// dropUnused removes the place at a path for good, if it is empty, has never been ready, and is not the target of a move.
 func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	var p place
 	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
@@ -195,7 +211,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	}
 	return ps.store.update(ctx, p.Holder, func(t *rows) error {
 		now, ok := t.placeOf(p.Holder, p.Path)
-		if ok && !now.Used && now.Usage.Files == 0 && len(now.Strands) == len(p.Strands) && !t.hasDeleted(now) {
+		if ok && !now.Used && now.From == nil && now.Usage.Files == 0 && len(now.Strands) == len(p.Strands) && !t.hasDeleted(now) {
 			ps.trash.dropPlace(t, now)
 		}
 		return nil

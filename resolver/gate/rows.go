@@ -89,6 +89,10 @@ type place struct {
 	Created  int64
 	Used     bool   `cbor:",omitempty"` // it was ready once, or the provider has mapped it
 	Deleted  string `cbor:",omitempty"` // the id under which it can be brought back
+
+	// The state of a move, as in vault.Place.
+	From, To        *vault.End `cbor:",omitempty"`
+	Arrived, Frozen bool       `cbor:",omitempty"`
 }
 
 func (p place) belongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }

@@ -201,8 +201,8 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 
 // admit checks that f may become the file at a target. It returns the greatest size that the quota allows.
 func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) (room int64, _ error) {
-	if _, ok := t.placeOf(at.holder, at.path); !ok {
-		return 0, errNotYours
+	if err := t.writable(at); err != nil {
+		return 0, err
 	}
 	old, added := t.file(at), usage{Files: 1, Bytes: f.Size}
 	if err := check(old); err != nil {
@@ -224,7 +224,7 @@ func (s *stored) delete(ctx context.Context, at target, check func(old *file) er
 		if old == nil {
 			return errNoFile
 		}
-		if err := check(old); err != nil {
+		if err := cmp.Or(t.writable(at), check(old)); err != nil {
 			return err
 		}
 		s.trash.replace(t, at, nil, usage{})

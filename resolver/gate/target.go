@@ -54,6 +54,20 @@ func (t *rows) file(at target) *file {
 	return nil
 }
 
+var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, and takes no writes until its holder "+
+	"finishes or cancels the move. With an earlier wallet, she cancels by editing the strand or by adding it again")
+
+// writable checks that the place of a target exists, and that no move has frozen it.
+func (t *rows) writable(at target) error {
+	switch p, ok := t.placeOf(at.holder, at.path); {
+	case !ok:
+		return errNotYours
+	case p.Frozen:
+		return errMoving
+	}
+	return nil
+}
+
 // checkFolders refuses a name that is both a file and a folder. Such a place could not be copied to a disk.
 func (t *rows) checkFolders(at target) error {
 	if len(scan[anyValue](t, files+at.route()+"/", "", 1)) > 0 {

@@ -18,7 +18,7 @@ const smallFile = 16 << 10
 type transfer struct {
 	*call
 	watcher
-	begin func() error // nil for a holder
+	begin func() error // may be nil
 	err   error
 }
 

@@ -83,6 +83,9 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 			t.put(places+p.Path, p)
 			return nil
 		}
+		if p.Frozen {
+			return errMoving
+		}
 		at := target{who.id, d.Path, d.Name}
 		if err := t.checkFolders(at); err != nil {
 			return err

@@ -67,8 +67,10 @@ paths:
       - {name: id, in: path, required: true, description: The id of the strand, schema: {type: string}}
     put:
       operationId: putPlace
-      summary: Ask for a place, or show the disclosure of its strand
-      description: It can be repeated. The gate chooses the path.
+      summary: Ask for a place, show the disclosure of its strand, or take a step of a move
+      description: >-
+        It can be repeated. The gate chooses the path. A request has at most one of `disclosure`, `from`, `to`, `cancel`
+        and `arrived`. The last four need the feature `moves`; see "Moving a strand" in FORMAT.md.
       security: [{token: [holder]}]
       requestBody:
         required: true
@@ -76,7 +78,19 @@ paths:
           application/json:
             schema:
               type: object
-              properties: {invitation: {type: string}, disclosure: {type: string}}
+              properties:
+                invitation: {type: string}
+                disclosure: {type: string}
+                from: {$ref: "#/components/schemas/End"}
+                room:
+                  type: object
+                  description: With `from`. The request is refused if the quota lacks this room.
+                  properties: {files: {type: integer}, bytes: {type: integer}, largest: {type: integer}}
+                path: {type: string, description: "The path of the place, with `to`, `cancel` and `arrived`"}
+                to: {$ref: "#/components/schemas/End"}
+                freeze: {type: boolean, description: With `to`. The place refuses writes with the reason `moving`.}
+                cancel: {type: boolean, description: The place forgets `to` and takes writes again.}
+                arrived: {type: boolean, description: The move from the place's `from` is finished.}
       responses:
         "200": {description: The place, content: {application/json: {schema: {$ref: "#/components/schemas/Place"}}}}
         "201": {description: A new place, content: {application/json: {schema: {$ref: "#/components/schemas/Place"}}}}
@@ -340,6 +354,16 @@ components:
           enum: [waiting, ready, unknown]
           description: A place is `ready` while the passport's proved record has one of its disclosures.
         disclosure: {type: string}
+        from: {$ref: "#/components/schemas/End"}
+        arrived: {type: boolean, description: The move from there is finished.}
+        to: {$ref: "#/components/schemas/End"}
+        frozen: {type: boolean, description: The place takes no writes.}
+        used: {type: boolean, description: "It was ready once, or the provider has mapped it."}
+    End:
+      type: object
+      description: The place at the other end of a move.
+      required: [provider, path]
+      properties: {provider: {$ref: "#/components/schemas/ID"}, path: {type: string}}
     Holder:
       type: object
       required: [places, grants]

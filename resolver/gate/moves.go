@@ -1,0 +1,108 @@
+package gate
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// moveSet keeps the state of moves between vaults (FORMAT.md, "Moving a strand"). It contacts no other gate, and no
+// timer ends a move.
+type moveSet struct {
+	store    store
+	limits   Limits
+	upstream bool // the gate does not count files and bytes
+}
+
+func checkEnd(member string, e vault.End) error {
+	if _, err := registry.ParseID(string(e.Provider)); err != nil || !registry.ValidPath(e.Path) {
+		return grant.Errorf(vault.Invalid, "%s: expected a provider's identifier and the path of a place there", member)
+	}
+	return nil
+}
+
+// checkMove refuses a request that mixes the steps of a move, or lacks what its step needs.
+func checkMove(r vault.PlaceRequest) error {
+	var none vault.End
+	steps := 0
+	for _, given := range []bool{r.Disclosure != "", r.From != none, r.To != none, r.Cancel, r.Arrived} {
+		if given {
+			steps++
+		}
+	}
+	switch {
+	case steps > 1:
+		return grant.Errorf(vault.Invalid, "expected at most one of disclosure, from, to, cancel and arrived")
+	case r.Freeze && r.To == none, r.Room != vault.Room{} && r.From == none:
+		return grant.Errorf(vault.Invalid, "expected freeze only with to, and room only with from")
+	case (r.To != none || r.Cancel || r.Arrived) != registry.ValidPath(r.Path):
+		return grant.Errorf(vault.Invalid, "path: expected the place's path with to, cancel and arrived, and not otherwise")
+	case min(r.Room.Files, r.Room.Bytes, r.Room.Largest) < 0 || max(r.Room.Files, r.Room.Bytes) > 1<<60:
+		return grant.Errorf(vault.Invalid, "room: expected numbers from 0 to 2^60")
+	case r.From != none:
+		return checkEnd("from", r.From)
+	case r.To != none:
+		return checkEnd("to", r.To)
+	}
+	return nil
+}
+
+// asked updates a place that its holder has asked for. With a From, the place becomes the target of a move, if her
+// quota has the room. Any such request lets the place take writes again: earlier wallets have no other way to cancel.
+func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
+	if r.From != (vault.End{}) {
+		if err := ms.checkRoom(t.account(p.Holder), *p, r.Room); err != nil {
+			return err
+		}
+		p.From, p.To, p.Arrived = &r.From, nil, false
+	}
+	p.Frozen = false
+	t.put(places+p.Path, p)
+	return nil
+}
+
+// checkRoom checks that a place can grow to the size of room. It reserves nothing.
+func (ms *moveSet) checkRoom(a account, p place, room vault.Room) error {
+	if room.Largest > ms.limits.FileBytes {
+		return grant.Errorf(vault.TooLarge, "a file may have %d bytes here, and the move brings one of %d",
+			ms.limits.FileBytes, room.Largest)
+	}
+	if ms.upstream {
+		return nil
+	}
+	growth := usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
+	if err := ms.limits.admit(a, growth, growth); err != nil {
+		return grant.Errorf(vault.Quota, "the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
+	}
+	return nil
+}
+
+// step takes a step of a move at a place that exists. It holds the holder's lock, as every write does when it
+// commits. So no write is acknowledged after a freeze.
+func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.PlaceRequest) (vault.Place, error) {
+	var p place
+	err := ms.store.update(ctx, holder.id, func(t *rows) error {
+		var ok bool
+		if p, ok = t.placeOf(holder.id, r.Path); !ok || p.ID != id {
+			return errNotYours
+		}
+		switch {
+		case r.Arrived:
+			p.Arrived = p.From != nil
+		case r.Cancel:
+			p.To, p.Frozen = nil, false
+		default:
+			p.To, p.Frozen = &r.To, r.Freeze
+		}
+		t.put(places+p.Path, p)
+		return nil
+	})
+	return p.shown(holder.Party), err
+}
+
+// writable checks that the place of a target takes writes now.
+func (ms *moveSet) writable(ctx context.Context, at target) error {
+	return ms.store.view(ctx, func(t *rows) error { return t.writable(at) })
+}
