@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // This file has the provider's operations. A refusal is a *grant.Error with a reason of package vault.
@@ -41,15 +42,33 @@ func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) er
 // place, "/" and its name.
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.remove(ctx, route) }
 
+// Scrub reads all files now, at full speed, and brings the list of damaged ones up to date. It also gives the files
+// and grants of earlier releases their digests and checksums. A gate does the same slowly, once a week.
+func (g *Gate) Scrub(ctx context.Context) error { return newScrub(g.damages, false).all(ctx) }
+
+// DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
+func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
+	return g.damages.each(ctx, func(_ version, f DamagedFile) error { return fn(f) })
+}
+
+// DamagedCount returns the number of those files as of the last minute. It does no I/O.
+func (g *Gate) DamagedCount() int64 { return g.damages.count.Load() }
+
+// HasPlaces reports whether the rows of a gate have a place of a customer. It changes nothing.
+func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
+	err := newStore(r).view(ctx, func(t *rows) error { found = len(scan[anyValue](t, places, "", 1)) > 0; return nil })
+	return found, err
+}
+
 // Sweep does the work that is due, such as removing what can no longer be brought back. A gate calls it every
 // minute. Work that fails is tried again ten minutes later.
 func (g *Gate) Sweep(ctx context.Context) error { return g.upkeep.sweep(ctx) }
 
 // Backup writes all places, grants and receipts as of one moment, while the gate serves. With withFiles, and
 // without an upstream, it also has the content of all files. A backup has personal data, and no secret of
-// the gate.
+// the gate. A damaged file stops no backup: Restored.Damaged counts those files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	header := backupHeader{Format: format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil}
-	return writeBackup(ctx, w, g.store, g.config.Blobs, header)
+	return writeBackup(ctx, w, g.damages, header)
 }

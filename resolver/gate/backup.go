@@ -2,6 +2,7 @@ package gate
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -52,7 +53,7 @@ func (f *frameWriter) frame(kind byte, key string, value []byte) {
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that those rows name.
-func writeBackup(ctx context.Context, w io.Writer, s store, blobs storage.Blobs, h backupHeader) error {
+func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err
@@ -67,11 +68,11 @@ func writeBackup(ctx context.Context, w io.Writer, s store, blobs storage.Blobs,
 	out := &frameWriter{w: bufio.NewWriterSize(w, partBytes), sum: sha256.New()}
 	_, out.err = out.w.WriteString(backupMagic)
 	out.frame(frameHeader, "", header)
-	if err := backUpRows(ctx, s, out, names); err != nil {
+	if err := backUpRows(ctx, d.store, out, names, h.Files); err != nil {
 		return err
 	}
 	if h.Files {
-		if err := backUpBlobs(ctx, s, blobs, out, names); err != nil {
+		if err := backUpBlobs(ctx, d, out, names); err != nil {
 			return err
 		}
 	}
@@ -81,58 +82,66 @@ func writeBackup(ctx context.Context, w io.Writer, s store, blobs storage.Blobs,
 	return out.w.Flush()
 }
 
-// backUpRows writes the rows to out. For each blob it writes a line to names: the blob's name and its row's key.
-func backUpRows(ctx context.Context, s store, out *frameWriter, names io.Writer) error {
-	lines := bufio.NewWriter(names)
+// listedFile is a file whose blob a backup has yet to copy.
+type listedFile struct {
+	Key  []byte
+	File file
+}
+
+// backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files leaves out the
+// marks, since it checks each file itself.
+func backUpRows(ctx context.Context, s store, out *frameWriter, names io.Writer, withFiles bool) error {
+	buffered := bufio.NewWriter(names)
+	list := cbor.NewEncoder(buffered)
 	return s.Snapshot(ctx, func(r storage.Reader) error {
-		t := &rows{reader: r}
+		var unlisted error
 		err := r.Scan("", "", func(key string, value []byte) bool {
-			if key == keyGate || strings.HasPrefix(key, assertions) {
+			if key == keyGate || key == keyScrub || strings.HasPrefix(key, assertions) || withFiles && strings.HasPrefix(key, marks) {
 				return true
 			}
-			var d deleted
-			if strings.HasPrefix(key, files) {
-				t.decode(key, value, &d.File)
-			} else if strings.HasPrefix(key, deletedOf) {
-				t.decode(key, value, &d)
+			if v, ok := versionIn(key, value); ok {
+				unlisted = list.Encode(listedFile{[]byte(key), v.File})
 			}
-			if d.File.Blob != "" {
-				fmt.Fprintln(lines, d.File.Blob, key)
+			if err := cbor.Wellformed(value); err != nil { // a restore takes it as a string of bytes, which is no valid row either
+				s.decoded.damaged(key, err)
+				value, _ = cbor.Marshal(value)
 			}
 			out.frame(frameRow, key, value)
-			return out.err == nil && t.err == nil
+			return out.err == nil && unlisted == nil
 		})
-		return errors.Join(err, t.err, out.err, lines.Flush())
+		return errors.Join(err, unlisted, out.err, buffered.Flush())
 	})
 }
 
-func backUpBlobs(ctx context.Context, s store, blobs storage.Blobs, out *frameWriter, names io.ReadSeeker) error {
+// backUpBlobs copies each blob. Of a damaged one it copies what is left, and adds a mark.
+func backUpBlobs(ctx context.Context, d *damages, out *frameWriter, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	lines, part := bufio.NewScanner(names), make([]byte, partBytes)
-	for out.err == nil && lines.Scan() {
-		name, key, _ := strings.Cut(lines.Text(), " ")
-		content, err := blobs.Open(ctx, name)
-		if errors.Is(err, storage.ErrNotFound) {
-			if still, err := s.read(ctx, key, new(anyValue)); err == nil && !still {
-				continue // it was removed for good since the snapshot
-			}
+	list, part := cbor.NewDecoder(names), make([]byte, partBytes)
+	for out.err == nil {
+		var next listedFile
+		if err := list.Decode(&next); err == io.EOF {
+			break
+		} else if err != nil {
+			return err
 		}
-		if err != nil {
+		key, name := string(next.Key), next.File.Blob
+		_, err := d.copy(ctx, writerFunc(func(b []byte) (int, error) {
+			out.frame(frameBlob, name, b)
+			return len(b), cmp.Or(out.err, ctx.Err())
+		}), next.File, part)
+		why, damaged := errors.AsType[flaw](err)
+		if err != nil && !damaged {
 			return fmt.Errorf("back up the blob %s: %w", name, err)
 		}
-		for err == nil {
-			var n int
-			if n, err = content.Read(part); n > 0 {
-				out.frame(frameBlob, name, part[:n])
-			}
-			err = errors.Join(out.err, ctx.Err(), err)
+		if why != flawMissing {
+			out.frame(frameBlob, name, nil)
 		}
-		if content.Close(); !errors.Is(err, io.EOF) {
-			return fmt.Errorf("back up the blob %s: %w", name, err)
+		if damaged && (d.note(ctx, key, name, why) || why != flawMissing) { // or else it was removed since the snapshot
+			value, _ := cbor.Marshal(mark{name, why, d.now().Unix()}) // texts and numbers always encode
+			out.frame(frameRow, marks+key, value)
 		}
-		out.frame(frameBlob, name, nil)
 	}
-	return lines.Err()
+	return out.err
 }

@@ -28,6 +28,8 @@ type contents interface {
 	remove(ctx context.Context, at target) error
 	// clear is called when a place was deleted.
 	clear(ctx context.Context, path string) error
+	// has reports whether there is a file, or a folder with something in it, under exactly this name.
+	has(ctx context.Context, at target) (bool, error)
 	isEmpty(ctx context.Context, p place) (bool, error)
 }
 

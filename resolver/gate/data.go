@@ -51,6 +51,12 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	if err != nil {
 		return err
 	}
+	// An earlier wallet's move writes both spellings of a name, and must not replace one with the other.
+	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
+		if at, err = spell(c.r.Context(), h.contents, at); err != nil {
+			return err
+		}
+	}
 	writable := func() error { return h.moves.writable(c.r.Context(), at) }
 	stillHers := func() error {
 		_, err := h.tokens.verify(c.r.Context(), c.from, recentProof, who.token)
@@ -113,6 +119,9 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 // read sends a file or a listing. begin runs before the first byte of a successful answer.
 func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() error) error {
 	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
+	if err == nil {
+		at, err = spell(c.r.Context(), h.contents, at)
+	}
 	if err != nil {
 		return err
 	}

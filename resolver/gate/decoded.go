@@ -2,6 +2,8 @@ package gate
 
 import (
 	"hash/maphash"
+	"log/slog"
+	"strings"
 	"sync/atomic"
 )
 
@@ -16,6 +18,15 @@ const (
 type decodedRows struct {
 	seed  maphash.Seed
 	slots [decodedSlots]atomic.Pointer[decodedRow]
+	log   *slog.Logger // may be nil
+}
+
+// damaged logs a row that cannot be believed.
+func (d *decodedRows) damaged(key string, err error) {
+	if d != nil && d.log != nil {
+		parts := strings.SplitN(key, "/", 3) // the rest may be the name of a file
+		d.log.Error("a row of the store is damaged, and allows nothing", "row", strings.Join(parts[:min(len(parts), 2)], "/"), "error", err)
+	}
 }
 
 type decodedRow struct {

@@ -15,12 +15,14 @@
 //	call.go                             call: one request and its answer
 //	backup.go restore.go                the backup format
 //	sweep.go                            upkeep: runs scheduled work
+//	scrub.go                            scrub: checks all files
 //	places.go places_admin.go           placeSet: places and their disclosures
 //	moves.go                            moveSet: the state of moves between vaults
 //	customers.go                        customers: invitations and blocking
 //	accept.go                           acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant
-//	contents.go stored.go proxied.go    contents: the gate's own files, or those of an upstream
+//	contents.go stored.go proxied.go spelling.go    contents: the gate's own files, or those of an upstream
+//	damage.go                           damages: checks of blobs, and the list of damaged files
 //	upload.go watcher.go                uploads: limits and checks during a transfer
 //	trash.go                            trash: what was deleted and can be brought back
 //	grants.go revoke.go                 grantSet: deposits and revocations
@@ -32,7 +34,7 @@
 //	parties.go                          parties: proved records of holders and grantees
 //	revocations.go                      revocations: the file that a restore replays
 //	rows.go target.go quota.go work.go  row keys, row types and their queries
-//	store.go decoded.go                 store: typed views and updates
+//	store.go decoded.go checksum.go     store: typed views and updates
 //	config.go                           Config
 //
 // Below call.go, only contents takes an http.ResponseWriter, to stream files and listings to it.

@@ -18,6 +18,15 @@ func (g *Gate) bearer(c *call) (bearer, error) {
 	return (&tokens{secret: g.secret, now: g.now}).open(c.caller().authorization)
 }
 
+// ResumeScrub does what the scrub in the background does each minute.
+func (g *Gate) ResumeScrub(ctx context.Context) error { return newScrub(g.damages, true).resume(ctx) }
+
+// ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
+func ReadsAsLive(key string, value []byte) bool {
+	var row grantRow
+	return new(rows).decode(key, value, &row) && row.counts()
+}
+
 // CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
 // another name. It returns tokens for the first copies.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (tokens []string, _ error) {

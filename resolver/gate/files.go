@@ -89,5 +89,8 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 	if at.folder() {
 		return grant.Errorf(vault.NotFound, "%.120q is not a file in a place: expected the place's path, a slash and a name", route)
 	}
+	if at, err = spell(ctx, fs.contents, at); err != nil {
+		return err
+	}
 	return fs.contents.remove(ctx, at)
 }

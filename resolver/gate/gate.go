@@ -24,6 +24,7 @@ type Gate struct {
 	parties     *parties
 	provider    *provider
 	files       *fileSet
+	damages     *damages
 	customers   *customers
 	places      *placeSet
 	upkeep      *upkeep
@@ -40,6 +41,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		return nil, err
 	}
 	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
+	g.store.decoded.log = c.Log
 	own, last, err := claimStore(ctx, g.store, c.Provider)
 	if err != nil {
 		return nil, err
@@ -59,6 +61,12 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error { g.provider.record(ctx); return nil })
+	})
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
+	g.stopped.Go(func() {
+		if s := newScrub(g.damages, true); s.pause(ctx, scrubDelay) == nil {
+			g.every(ctx, time.Minute, s.resume)
+		}
 	})
 	return g, nil
 }
@@ -98,7 +106,8 @@ func (g *Gate) assemble(restored int64) {
 
 	trash := &trash{store: s, now: now}
 	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}
-	var contents contents = &stored{store: s, blobs: c.Blobs, trash: trash, now: now, limits: c.Limits}
+	g.damages = &damages{store: s, blobs: c.Blobs, now: now, log: c.Log}
+	var contents contents = &stored{store: s, blobs: c.Blobs, damages: g.damages, trash: trash, now: now, limits: c.Limits}
 	if c.Upstream != nil {
 		contents = proxied{c.Upstream, s}
 	}
@@ -183,6 +192,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	if err != nil {
 		warnings = append(warnings, err.Error())
 	}
+	warnings = append(warnings, g.damages.warnings()...)
 	if !g.config.HasRoom() {
 		warnings = append(warnings, "the disk is nearly full: uploads are refused")
 	}

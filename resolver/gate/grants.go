@@ -122,6 +122,8 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	switch a.Grants, a.Deposits = a.Grants+1, a.Deposits+1; {
 	case a.Blocked:
 		return "", errBlocked
+	case t.get(texts+name, new(anyValue)): // its row is lost, and may have said that it has ended
+		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant: give a new one")
 	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):
 		return "", grant.Errorf(vault.Quota, "a passport may have %d live grants here: revoke some", l.Grants)
 	case a.Deposits > l.Deposits:

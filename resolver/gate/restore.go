@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"slices"
@@ -30,6 +29,9 @@ type Restored struct {
 
 	// Paused is the number of grants that wait for their holders, because a file of revocations was missing.
 	Paused int `json:"paused"`
+
+	// Damaged is the number of files that were damaged or missing when the backup was made.
+	Damaged int `json:"damaged,omitzero"`
 }
 
 // Restore fills empty rows from a backup. No gate may use them meanwhile. blobs may be nil if the backup has no
@@ -170,6 +172,9 @@ func (r *restore) copy(ctx context.Context) error {
 		switch key, value := r.key, r.value; {
 		case err != nil:
 		case r.kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
+			if strings.HasPrefix(key, marks) {
+				r.done.Damaged++
+			}
 			err = r.change(ctx, func(t *rows) { t.put(key, anyValue(value)) })
 		case r.kind == frameBlob && r.blobs != nil:
 			err = r.blobs.Put(ctx, key, &blobFrames{restore: r, ended: len(value) == 0})
@@ -244,10 +249,7 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 		if strings.Contains(key, "/") { // the accesses of a grant
 			return nil
 		}
-		if err := cbor.Unmarshal(value, &row); err != nil {
-			return fmt.Errorf("%w: %w", errDamaged, err)
-		}
-		if !row.counts() {
+		if decodeRow(grants+key, value, &row) != nil || !row.counts() { // a damaged row counts as revoked
 			return nil
 		}
 		row.Deposit.Stopped = grant.Paused

@@ -20,6 +20,7 @@ const format = 1
 const (
 	keyGate     = "!gate"     // gateRow; sorts first
 	keyIdentity = "!identity" // identity
+	keyScrub    = "!scrub"    // scrubRow
 
 	accounts    = "a/" // + identifier: account
 	due         = "d/" // + time + "/" + kind + "/" + subject: work for Sweep
@@ -36,6 +37,7 @@ const (
 	deletedOf   = "t/" // + passport + "/" + id: deleted
 	assertions  = "u/" // + hash of client and jti: until when it could be used
 	revokedIn   = "v/" // + id of a file of revocations: when a gate last had it open
+	marks       = "x/" // + the key of a file or a deleted file: mark
 )
 
 type gateRow struct {
@@ -67,6 +69,13 @@ type account struct {
 	Live, Held        usage // Held includes what was deleted and can be brought back
 	Grants            int64 // live or paused
 	Day, Deposits     int64 // the day of the last deposit, counted from 1970, and the deposits on that day
+}
+
+func (account) validUnchecked([]byte) bool { return true }
+
+// failClosed blocks the customer until the provider unblocks her. Her keys are proved anew.
+func (a *account) failClosed() {
+	a.Blocked, a.Customer, a.Keys, a.Seq, a.Proved = true, true, nil, 0, 0
 }
 
 var errBlocked = grant.Errorf(vault.Blocked,
@@ -131,6 +140,9 @@ type file struct {
 	SHA256   []byte `cbor:",omitempty"` // a file of an earlier release has none until the scrub has read it
 }
 
+// failClosed leaves a file whose content is missing.
+func (f *file) failClosed() { *f = file{} }
+
 // deleted is a file or a place that can be brought back.
 type deleted struct {
 	Place, Path, Name string // Name is empty for a place
@@ -147,6 +159,14 @@ type grantRow struct {
 	Appended usage
 	Restored int64 `cbor:",omitempty"` // the last restore that its receipts know of
 }
+
+// validUnchecked demands the member Stopped. With a flipped bit in that name, an ended grant would decode as a live one.
+func (grantRow) validUnchecked(value []byte) bool {
+	var probe struct{ Deposit struct{ Stopped *string } }
+	return decodeRow("", value, &probe) == nil && probe.Deposit.Stopped != nil
+}
+
+func (r *grantRow) failClosed() { *r = grantRow{Deposit: grant.Deposit{Stopped: grant.Revoked}} }
 
 // counts reports whether the grant is among the live ones of its holder's account.
 func (r *grantRow) counts() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }

@@ -81,7 +81,11 @@ func (t *rows) bytes(key string) ([]byte, bool) {
 }
 
 func (t *rows) decode(key string, value []byte, v any) bool {
-	if err := cbor.Unmarshal(value, v); err != nil && t.err == nil {
+	err := decodeRow(key, value, v)
+	if row, ok := v.(failsClosed); ok && err != nil {
+		t.decoded.damaged(key, err)
+		row.failClosed()
+	} else if err != nil && t.err == nil {
 		t.err = fmt.Errorf("a row below %.2s is damaged: %w", key, err)
 	}
 	return t.err == nil
@@ -90,7 +94,7 @@ func (t *rows) decode(key string, value []byte, v any) bool {
 func (t *rows) put(key string, v any) {
 	if t.err == nil {
 		var value []byte
-		if value, t.err = cbor.Marshal(v); t.err == nil {
+		if value, t.err = encodeRow(key, v); t.err == nil {
 			t.err = t.tx.Put(key, value)
 		}
 	}

@@ -17,11 +17,12 @@ import (
 // stored are the contents of a gate that is a whole vault. A file is a row that names a blob. A blob never
 // changes and has a random name, so no name of a customer ever reaches a disk or a bucket.
 type stored struct {
-	store  store
-	blobs  storage.Blobs
-	trash  *trash
-	now    func() time.Time
-	limits Limits
+	store   store
+	blobs   storage.Blobs
+	damages *damages
+	trash   *trash
+	now     func() time.Time
+	limits  Limits
 }
 
 func (f file) etag() string { return `"` + f.Blob + `"` }
@@ -56,11 +57,37 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if err != nil {
 		return err
 	}
-	content, err := s.blobs.Open(r.Context(), f.Blob)
+	err = s.serve(w, r, at, f)
+	why, damaged := errors.AsType[flaw](err)
+	switch {
+	case !damaged:
+		return err
+	case !s.damages.note(r.Context(), files+at.route(), f.Blob, why):
+		return errNoFile
+	}
+	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
+		"or ask the provider for a copy from a backup", vault.ShownName(at.name), why)
+}
+
+// serve sends a file. If the error is a flaw, it has not touched w.
+func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file) error {
+	if m := (mark{}); f.Size > checkedFirst {
+		if _, err := s.store.read(r.Context(), marks+files+at.route(), &m); err != nil {
+			return err
+		}
+		if m.Blob == f.Blob && m.Why == flawDigest {
+			return m.Why
+		}
+	}
+	blob, err := s.damages.openBlob(r.Context(), f)
 	if err != nil {
 		return err
 	}
-	defer content.Close()
+	defer blob.Close()
+	content, err := f.checked(blob)
+	if err != nil {
+		return err
+	}
 	w.Header()["Content-Type"], w.Header()["Etag"] = []string{f.Type}, []string{f.etag()}
 	if f.SHA256 != nil {
 		w.Header()[vault.HeaderDigest] = []string{vault.FormatDigest(f.SHA256)}
@@ -79,6 +106,7 @@ func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
 	}
 	var l vault.Listing
 	err = s.store.view(r.Context(), func(t *rows) error {
+		anyMarked := len(scan[anyValue](t, marks+files+at.route(), "", 1)) > 0
 		for len(l.Items) < page {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // beyond all that is in that folder
@@ -91,6 +119,8 @@ func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
 				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(), SHA256: hex.EncodeToString(e.value.SHA256)}
 				if folder, _, nested := strings.Cut(e.key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
+				} else if m := (mark{}); anyMarked && t.get(marks+files+at.route()+e.key, &m) {
+					item.Damaged = m.Blob == e.value.Blob
 				}
 				if item.Name != after {
 					l.Items, after = append(l.Items, item), item.Name

@@ -59,7 +59,7 @@ func (up *upkeep) sweep(ctx context.Context) error {
 func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 	switch kind {
 	case workBlob:
-		if up.blobs == nil {
+		if up.blobs == nil || storage.CheckName(subject) != nil { // a damaged row names no blob
 			return nil
 		}
 		return up.blobs.Delete(ctx, subject)

@@ -28,6 +28,7 @@ const (
 	pathRemovePlace = "/v1/places/remove"
 	pathBlock       = "/v1/block"
 	pathRemoveFile  = "/v1/files/remove"
+	pathDamaged     = "/v1/files/damaged" // answers with an array of gate.DamagedFile
 	pathBackup      = "/v1/backup"
 )
 
@@ -46,6 +47,7 @@ type call struct {
 	Gone         bool        `json:"gone,omitzero"`
 	Blocked      bool        `json:"blocked,omitzero"`
 	WithoutFiles bool        `json:"withoutFiles,omitzero"`
+	Scrub        bool        `json:"scrub,omitzero"`
 }
 
 // invitation is the answer to pathInvite.
@@ -89,6 +91,7 @@ func adminHandler(g *gate.Gate) http.Handler {
 			return err
 		})
 	})
+	route(pathDamaged, func(ctx context.Context, c call, w io.Writer) error { return listDamaged(ctx, g, c.Scrub, w) })
 	route(pathBackup, func(ctx context.Context, c call, w io.Writer) error { return g.Backup(ctx, w, !c.WithoutFiles) })
 	return mux
 }

@@ -26,6 +26,7 @@ func newBackupCommand(a *cli.Session) *cobra.Command {
 		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. What comes
 is verified while it is written, and the file gets its name only when it is whole and on disk. With
 --to -, the exit code says whether it is whole. The files in the vault of --upstream are not in it.
+A damaged file stops no backup of the others: the command warns, and does not say "verified".
 
 A backup has all your customers' data, and none of the gate's keys. It lacks later revocations: a
 restore takes them from the gate's file of --revocations.`,
@@ -52,7 +53,7 @@ restore takes them from the gate's file of --revocations.`,
 			return cmp.Or(out.err, body.failure, err)
 		})
 		if err == nil {
-			a.Say("%s, %s, verified", describe(got), cli.ByteCount(size))
+			a.Say("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got))
 		}
 		return err
 	})
@@ -117,6 +118,9 @@ file that is missing, all grants are paused until their holders confirm them.`,
 		}
 		if done.Paused > 0 {
 			a.Say("WARNING: a file of revocations is missing, so %d grants are paused until their holders confirm them", done.Paused)
+		}
+		if done.Damaged > 0 {
+			a.Say("%s", verdict(done))
 		}
 		if !done.Files && r.stores.upstream == "" {
 			a.Say("WARNING: the gate can serve files only if its bucket or its directory of files still has them")

@@ -49,6 +49,9 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, err
 	}
+	if err := r.stores.checkSwitch(ctx, data, stores.rows); err != nil {
+		return nil, errors.Join(err, stores.close())
+	}
 	if r.stores.store != "" && r.stores.bucket == "" && r.stores.upstream == "" {
 		env.Log.Warn("the files are under --data, so no second gate may use --store: give several gates --bucket or --upstream")
 	}
@@ -68,6 +71,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, errors.Join(err, stores.close())
 	}
+	env.Metrics.MustRegister(damagedGauge(g))
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
 		Run:      server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),

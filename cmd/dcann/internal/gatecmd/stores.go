@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"path/filepath"
 
 	"github.com/spf13/pflag"
@@ -12,6 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 	"github.com/dcann/dcann/resolver/gate/storage/bucket"
@@ -101,6 +104,30 @@ func (s *storeSettings) openRows(ctx context.Context, data string) (storage.Rows
 		return nil, remoteError("--store", err)
 	}
 	return rows, nil
+}
+
+// checkSwitch refuses a --store without places while the data directory has some. All customers would find their
+// data gone.
+func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows storage.Rows) error {
+	path := filepath.Join(data, rowsFile)
+	if _, err := os.Stat(path); s.store == "" || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if used, err := gate.HasPlaces(ctx, rows); err != nil {
+		return remoteError("--store", err)
+	} else if used {
+		return nil
+	}
+	own, err := boltdb.Open(path)
+	if err != nil {
+		return err
+	}
+	defer own.Close()
+	if used, err := gate.HasPlaces(ctx, own); !used {
+		return err
+	}
+	return cli.Usagef(`--store has no places, but %s has some. To take them along, run the gate without --store, make a backup `+
+		`with "dcann gate backup", and restore that with --store. To begin without them, move %s away`, path, rowsFile)
 }
 
 // loadUpstream reads the settings of --upstream, if there is one. It makes no request.

@@ -2,6 +2,7 @@ package gatecmd
 
 import (
 	"context"
+	"fmt"
 	"io"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -16,6 +17,14 @@ func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
 		_, err = io.Copy(io.Discard, backup)
 	}
 	return got, err
+}
+
+// verdict says what the check of a whole backup has found.
+func verdict(r gate.Restored) string {
+	if r.Damaged == 0 {
+		return "verified"
+	}
+	return fmt.Sprintf(`WARNING: it has no good copy of %d of the files: "dcann gate file damaged" lists them`, r.Damaged)
 }
 
 // noRows is a storage.Rows, and its storage.Tx, that stays empty.
@@ -49,6 +58,6 @@ func ShowBackup(ctx context.Context, a *cli.Session, backup io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return a.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files},
-		func(w io.Writer) { _ = cli.PrintLine(w, "a gate's %s, verified", describe(got)) })
+	return a.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files,
+		"damaged": got.Damaged}, func(w io.Writer) { _ = cli.PrintLine(w, "a gate's %s, %s", describe(got), verdict(got)) })
 }

@@ -1,0 +1,70 @@
+package gatecmd
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+func newDamagedCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "damaged",
+		Short: "list the files whose content is missing or has changed",
+		Long: `Lists what reads, backups and the weekly scrub have found: since when, why, the blob, the passport
+and the file. To mend a file, put a good copy of its blob back into the bucket or below DATA/files.
+The gate checks it again within an hour. With --upstream, the gate knows of no damage.`,
+		Example: "  dcann gate file damaged --config gate.yaml --scrub",
+		Args:    cli.Exactly(),
+	}
+	scrub := c.Flags().Bool("scrub", false, "first read all files now, at full speed")
+	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+		body, err := o.send(ctx, pathDamaged, call{Scrub: *scrub})
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		var all []gate.DamagedFile
+		if err := json.UnmarshalRead(body, &all); err != nil {
+			return cmp.Or(body.failure, err)
+		}
+		return a.Show(all, func(w io.Writer) {
+			if len(all) == 0 {
+				a.Say("the gate knows of no damaged file")
+			}
+			for _, f := range all {
+				if f.Deleted {
+					f.Name += " (a deleted version)"
+				}
+				_ = cli.PrintLine(w, "%s  %-10s  %s  %s  %s/%s", f.Since.Format(time.DateOnly), f.Why, f.Blob, f.Passport, f.Path, f.Name)
+			}
+		})
+	})
+}
+
+// listDamaged answers pathDamaged.
+func listDamaged(ctx context.Context, g *gate.Gate, scrub bool, w io.Writer) error {
+	if scrub {
+		if err := g.Scrub(ctx); err != nil {
+			return err
+		}
+	}
+	var all []gate.DamagedFile
+	if err := g.DamagedFiles(ctx, func(f gate.DamagedFile) error { all = append(all, f); return nil }); err != nil {
+		return err
+	}
+	return json.MarshalWrite(w, all, jsontext.AllowInvalidUTF8(true))
+}
+
+func damagedGauge(g *gate.Gate) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_gate_damaged_files",
+		Help: "Files whose content is missing or has changed."}, func() float64 { return float64(g.DamagedCount()) })
+}

@@ -1,0 +1,197 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// The pace of the scrub in the background.
+const (
+	scrubDelay   = 10 * time.Second      // after the gate's start
+	scrubRest    = 7 * day               // between two passes
+	scrubRecheck = time.Hour             // between two checks of a damaged file, which the provider may have put back
+	scrubPause   = 10 * time.Millisecond // for each file, and for each row that gets its checksum
+	scrubRate    = 16 << 20              // bytes a second
+	scrubPage    = 100                   // rows between two notes of the position
+)
+
+// scrubRow is the position of the scrub in the background. Sibling gates share it.
+type scrubRow struct {
+	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
+	Finished int64  // the last pass
+}
+
+// scrub reads all files to find damage. It gives what earlier releases have stored its digest or checksum. It is
+// for one goroutine.
+type scrub struct {
+	*damages
+	slow      bool
+	buffer    []byte
+	rechecked time.Time
+}
+
+func newScrub(d *damages, slow bool) *scrub {
+	return &scrub{damages: d, slow: slow, buffer: make([]byte, partBytes), rechecked: d.now()}
+}
+
+// all makes a whole pass. It goes on after a failure, and returns the first.
+func (s *scrub) all(ctx context.Context) (failure error) {
+	for after := ""; ; {
+		next, err := s.page(ctx, after)
+		if failure = cmp.Or(failure, err); next == "" || next == after {
+			return errors.Join(failure, s.recount(ctx))
+		}
+		after = next
+	}
+}
+
+// resume goes on with the pass that is under way or due, until that ends or a check fails.
+func (s *scrub) resume(ctx context.Context) error {
+	for {
+		if s.now().Sub(s.rechecked) > scrubRecheck {
+			s.rechecked = s.now()
+			if err := s.each(ctx, func(v version, _ DamagedFile) error { return s.checkFile(ctx, v) }); err != nil {
+				return err
+			}
+		}
+		var at scrubRow
+		_, err := s.store.read(ctx, keyScrub, &at)
+		if err != nil || at.After == "" && s.now().Sub(time.Unix(at.Finished, 0)) < scrubRest {
+			return err
+		}
+		next, failure := s.page(ctx, at.After)
+		if failure != nil && next == at.After {
+			return failure
+		}
+		if at.After = next; next == "" {
+			at.Finished = s.now().Unix()
+		}
+		err = s.store.update(ctx, keyScrub, func(t *rows) error { t.put(keyScrub, at); return nil })
+		if err = errors.Join(failure, err); err != nil {
+			return err
+		}
+	}
+}
+
+// page checks some rows after a key, and returns the key of the last, or "" if there was none. It ends at a row whose
+// check fails, and counts that row as done, so that one file cannot stop the scrub.
+func (s *scrub) page(ctx context.Context, after string) (string, error) {
+	for _, prefix := range []string{accounts, files, grants, deletedOf} { // in the order of keys
+		from, within := strings.CutPrefix(after, prefix)
+		if !within && after > prefix {
+			continue
+		} else if !within {
+			from = ""
+		}
+		var some []entry[anyValue]
+		if err := s.store.view(ctx, func(t *rows) error { some = scan[anyValue](t, prefix, from, scrubPage); return nil }); err != nil {
+			return after, err
+		}
+		for _, e := range some {
+			err := s.checkRow(ctx, prefix+e.key, e.value)
+			if ctx.Err() != nil {
+				return after, ctx.Err()
+			}
+			if after = prefix + e.key; err != nil {
+				return after, fmt.Errorf("scrub: %w", err)
+			}
+		}
+		if len(some) > 0 {
+			return after, s.pause(ctx, scrubPause)
+		}
+	}
+	return "", nil
+}
+
+func (s *scrub) checkRow(ctx context.Context, key string, value []byte) error {
+	if v, ok := versionIn(key, value); ok {
+		return s.checkFile(ctx, v)
+	}
+	if id, ok := strings.CutPrefix(key, accounts); ok {
+		return addChecksum(ctx, s, key, value, func(*account) registry.ID { return registry.ID(id) })
+	}
+	if name, ok := strings.CutPrefix(key, grants); ok && !strings.Contains(name, "/") {
+		return addChecksum(ctx, s, key, value, func(row *grantRow) registry.ID { return row.Content.Iss })
+	}
+	return nil
+}
+
+// addChecksum writes a row again if it has no checksum. It reports a damaged row, and leaves it as it is.
+func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte, lock func(*V) registry.ID) error {
+	var row V
+	if err := decodeRow(key, value, &row); err != nil {
+		s.store.decoded.damaged(key, err)
+		return nil
+	}
+	if hasChecksum(value) {
+		return nil
+	}
+	err := s.store.update(ctx, lock(&row), func(t *rows) error {
+		if now, _ := t.bytes(key); string(now) == string(value) {
+			t.put(key, &row)
+		}
+		return nil
+	})
+	return cmp.Or(err, s.pause(ctx, scrubPause))
+}
+
+// checkFile reads a file, and brings its mark and its digest up to date.
+func (s *scrub) checkFile(ctx context.Context, v version) error {
+	if s.blobs == nil { // the gate has an upstream now
+		return nil
+	}
+	if err := s.pause(ctx, scrubPause); err != nil {
+		return err
+	}
+	paced := writerFunc(func(b []byte) (int, error) { return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate) })
+	sum, err := s.copy(ctx, paced, v.File, s.buffer)
+	if why, ok := errors.AsType[flaw](err); ok {
+		s.note(ctx, v.key, v.File.Blob, why)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if v.File.SHA256 == nil {
+		if err := s.addDigest(ctx, v, sum); err != nil {
+			return err
+		}
+	}
+	if marked, err := s.store.read(ctx, marks+v.key, new(anyValue)); !marked {
+		return err
+	}
+	return s.unmark(ctx, v.key)
+}
+
+func (s *scrub) addDigest(ctx context.Context, v version, sum []byte) error {
+	var holder registry.ID
+	if err := s.store.view(ctx, func(t *rows) error { _, holder, _ = t.version(v.key, v.File.Blob); return nil }); err != nil {
+		return err
+	}
+	return s.store.update(ctx, holder, func(t *rows) error {
+		now, _, current := t.version(v.key, v.File.Blob)
+		switch now.File.SHA256 = sum; {
+		case !current:
+		case strings.HasPrefix(v.key, files):
+			t.put(v.key, now.File)
+		default:
+			t.put(v.key, now.deleted)
+		}
+		return nil
+	})
+}
+
+func (s *scrub) pause(ctx context.Context, d time.Duration) error {
+	if s.slow {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
+}

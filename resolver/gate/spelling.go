@@ -1,0 +1,99 @@
+package gate
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// spell returns the target under the name that its file or folder has in the place. Unicode has two spellings of
+// "é": keyboards give NFC, and a Mac's files have NFD. The exact name wins, so both files stay reachable where a place
+// has both. A new file goes into the folders that exist, and keeps its spelling unless that mixes the two forms.
+func spell(ctx context.Context, in contents, at target) (target, error) {
+	if norm.NFD.IsNormalString(at.name) && norm.NFC.IsNormalString(at.name) {
+		return at, nil
+	}
+	if found, err := in.has(ctx, at); found || err != nil {
+		return at, err
+	}
+	name, _, err := spellBelow(ctx, in, target{at.holder, at.path, ""}, at.name)
+	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // another spelling may be too long
+		at.name = name
+	}
+	return at, err
+}
+
+// spellBelow returns the whole name for rest in a folder that exists, and whether there is such a file or folder.
+func spellBelow(ctx context.Context, in contents, folder target, rest string) (name string, found bool, _ error) {
+	if rest == "" {
+		return folder.name, true, nil
+	}
+	first := strings.SplitAfterN(rest, "/", 2)[0]
+	forms := []string{first, norm.NFC.String(first), norm.NFD.String(first)}
+	for i, form := range forms {
+		at := target{folder.holder, folder.path, folder.name + form}
+		if slices.Index(forms, form) < i || vault.CheckName(strings.TrimSuffix(at.name, "/")) != nil {
+			continue
+		}
+		exists, err := in.has(ctx, at)
+		if err != nil {
+			return "", false, err
+		}
+		if !exists {
+			continue
+		}
+		below, found, err := spellBelow(ctx, in, at, rest[len(first):])
+		if found || err != nil {
+			return below, found, err
+		}
+		if name == "" {
+			name = below
+		}
+	}
+	if name == "" {
+		name = folder.name + unmixed(rest)
+	}
+	return name, false, nil
+}
+
+// unmixed returns a name whose parts are each in NFC or in NFD, so that spellBelow finds it by any spelling.
+func unmixed(name string) string {
+	parts := strings.Split(name, "/")
+	for i, part := range parts {
+		if !norm.NFD.IsNormalString(part) {
+			parts[i] = norm.NFC.String(part)
+		}
+	}
+	return strings.Join(parts, "/")
+}
+
+func (s *stored) has(ctx context.Context, at target) (found bool, _ error) {
+	err := s.store.view(ctx, func(t *rows) error {
+		if at.folder() {
+			found = len(scan[anyValue](t, files+at.route(), "", 1)) > 0
+		} else {
+			_, found = t.bytes(files + at.route())
+		}
+		return nil
+	})
+	return found, err
+}
+
+func (p proxied) has(ctx context.Context, at target) (bool, error) {
+	if at.folder() {
+		items, err := p.vault.ListAll(ctx, at.route())
+		return len(items) > 0, failed(err)
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodHead, "/", nil)
+	if err != nil {
+		return false, err
+	}
+	w := &statusOnly{header: http.Header{}}
+	err = p.forward(w, r, at)
+	return w.status/100 == 2, err
+}

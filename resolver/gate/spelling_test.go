@@ -1,0 +1,80 @@
+package gate_test
+
+import (
+	"errors"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"golang.org/x/net/webdav"
+
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+func TestNamesAsPeopleHaveThem(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()})
+	t.Cleanup(server.Close)
+	for name, configure := range map[string]func(*gate.Config){
+		"own store": nil,
+		"upstream":  func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t, configure)
+			s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+			checkSpellings(s)
+			checkPercent(s)
+		})
+	}
+}
+
+func (s *scene) names() string {
+	var all []string
+	for _, f := range must(s.holder().Files(s.Context(), s.path)) {
+		all = append(all, f.Name)
+	}
+	return strings.Join(all, " ")
+}
+
+func checkSpellings(s *scene) {
+	const typed, mac = "caf\u00e9", "cafe\u0301"
+	ctx, shop := s.Context(), s.under(s.give(nil))
+	s.is("", s.put(mac+"/"+mac, "first"))
+	s.equal(must(s.get(shop, typed+"/"+typed)), "first")
+	s.is("", errors.Join(s.put(typed+"/"+typed, "second"), s.put(typed+"/b", "b")))
+	s.equal(s.names(), mac+"/b "+mac+"/"+mac)
+	s.equal(must(s.get(shop, mac+"/"+mac)), "second")
+	s.equal(len(must(shop.List(ctx, s.path, typed))), 2)
+	s.is("", errors.Join(s.holder().Delete(ctx, s.path, typed+"/b"), s.holder().Delete(ctx, s.path, typed+"/"+typed)))
+
+	s.is("", s.put(typed+mac, "mixed"))
+	s.equal(must(s.get(shop, mac+typed)), "mixed")
+	s.is("", s.holder().Delete(ctx, s.path, mac+mac))
+
+	// An earlier wallet, or a move, stores both spellings.
+	s.send(s.holder(), "PUT", s.path+"/"+mac+".txt", "mac")
+	s.send(s.holder(), "PUT", s.path+"/"+typed+".txt", "typed")
+	s.is("", s.put(typed+".txt", "typed again"))
+	s.equal(must(s.get(shop, mac+".txt"))+", "+must(s.get(shop, typed+".txt")), "mac, typed again")
+	s.is("", s.holder().Delete(ctx, s.path, typed+".txt"))
+	exact := text("copied")
+	exact.Exact = true
+	s.is("", s.holder().Put(ctx, s.path, typed+".txt", exact))
+	s.equal(s.names(), mac+".txt "+typed+".txt")
+	s.is("", errors.Join(s.holder().Delete(ctx, s.path, mac+".txt"), s.holder().Delete(ctx, s.path, typed+".txt")))
+}
+
+func checkPercent(s *scene) {
+	s.is("", errors.Join(s.put("Annual%20Report.pdf", "encoded"), s.put("Annual Report.pdf", "plain")))
+	s.equal(s.names(), "Annual Report.pdf Annual%20Report.pdf")
+	s.equal(must(s.get(s.holder(), "Annual%20Report.pdf")), "encoded")
+	_, got := s.send(s.holder(), "GET", s.path+"/Annual%2520Report.pdf", "")
+	s.equal(got, "encoded")
+	// Earlier clients refuse a listing with %20 in a name. They get a name under which they can read the file.
+	_, listing := s.send(s.holder(), "GET", s.path+"/", "")
+	s.equal(strings.Contains(listing, `"Annual⁒20Report.pdf"`) && !strings.Contains(listing, "%"), true)
+	s.equal(must(s.get(s.holder(), "Annual⁒20Report.pdf")), "encoded")
+	s.is(vault.Invalid, s.put("%2e%2E/x", "x"))
+}
