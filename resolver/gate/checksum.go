@@ -28,7 +28,7 @@ type failsClosed interface{ failClosed() }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-func checksum(key string, value []byte) uint32 {
+func rowSum(key string, value []byte) uint32 {
 	return crc32.Update(crc32.Checksum([]byte(key), castagnoli), castagnoli, value)
 }
 
@@ -43,7 +43,7 @@ func encodeRow(key string, v any) ([]byte, error) {
 	}
 	value[0]++ // the number of members
 	value = append(value, checksumMember...)
-	return binary.BigEndian.AppendUint32(value, checksum(key, value)), nil
+	return binary.BigEndian.AppendUint32(value, rowSum(key, value)), nil
 }
 
 // decodeRow returns an error if the row is damaged.
@@ -61,7 +61,7 @@ func decodeRow(key string, value []byte, v any) error {
 		if !row.validUnchecked(value) {
 			return errors.New("it lacks a member")
 		}
-	case binary.BigEndian.Uint32(value[end:]) != checksum(key, value[:end]):
+	case binary.BigEndian.Uint32(value[end:]) != rowSum(key, value[:end]):
 		return errors.New("its checksum is wrong")
 	}
 	return nil

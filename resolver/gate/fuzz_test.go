@@ -48,6 +48,7 @@ func FuzzRestore(f *testing.F) {
 		return rows
 	}
 	g, to := &Gate{store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}, open()
+	g.damages = &damages{store: g.store}
 	var backup bytes.Buffer
 	err := g.store.update(f.Context(), "", func(t *rows) error { t.put(grants+"a", grantRow{}); return nil })
 	if err != nil || g.Backup(f.Context(), &backup, false) != nil {

@@ -1,14 +1,33 @@
 // The files of one place at a gate.
 import { utf8 } from './bytes.js'
+import { hashedAtOnce, sha256Of } from './digest.js'
 import { demand, isPath, plain, quote, Refusal } from './form.js'
 
-/** @typedef {{name: string, size: number, modified?: string}} Item A file, or a folder if its name ends in a slash. */
+/**
+ * @typedef {{name: string, size: number, modified?: string, sha256?: string, damaged?: boolean}} Item
+ *   A file, or a folder if its name ends in a slash. sha256 is hexadecimal, if the gate knows it.
+ */
+
+const encodedDots = /(^|\/)\.*%2e(\.|%2e)*(\/|$)/i
+
+/** A name as it stands in URLs and listings: U+2052 replaces a % that a server could decode again. @param {string} name */
+const storedName = (name) => name.replace(/%(?=[0-9a-f]{2})/gi, '\u2052')
+
+/** The inverse of storedName. @param {string} stored */
+export function shownName(stored) {
+  const shown = stored.replace(/\u2052(?=[0-9a-f]{2})/gi, '%')
+  return encodedDots.test(shown) ? stored : shown
+}
 
 /** Whether a text can name a file, such as 2026/march.json. No server or disk can read such a name as another path.
  * @param {unknown} name */
 export function isFileName(name) {
-  if (typeof name !== 'string' || utf8(name).length > 1024 || plain(name) !== name || /\\|%[0-9a-f]{2}|\p{Cs}/iu.test(name))
-    return false
+  return typeof name === 'string' && !encodedDots.test(name) && isStoredName(storedName(name))
+}
+
+/** @param {string} name */
+function isStoredName(name) {
+  if (utf8(name).length > 1024 || plain(name) !== name || /\\|%[0-9a-f]{2}|\p{Cs}/iu.test(name)) return false
   return name.split('/').every((segment) => utf8(segment).length <= 255 && !/^[. ]*(;|$)/.test(segment))
 }
 
@@ -27,11 +46,8 @@ export class Files {
   /** @param {string} name */
   #route(name) {
     if (!isFileName(name))
-      throw new Refusal(
-        'file-name',
-        `file name ${quote(name)}: expected no control characters, backslashes, %-codes or parts of dots alone`,
-      )
-    return `${this.#path}/${name.split('/').map(encodeURIComponent).join('/')}`
+      throw new Refusal('file-name', `file name ${quote(name)}: expected no control codes, backslashes or parts of dots alone`)
+    return `${this.#path}/${storedName(name).split('/').map(encodeURIComponent).join('/')}`
   }
 
   /** All files, also those in folders. omitted counts what a vault behind the gate has under names that the gate cannot pass
@@ -44,23 +60,32 @@ export class Files {
     for (const folder of folders) {
       for (const page of await this.#session.pages(`${folder ? this.#route(folder.slice(0, -1)) : this.#path}/`, 'items')) {
         omitted += Number(page.omitted) || 0
-        for (const { name, size, modified } of page.items) {
-          if (typeof name !== 'string' || !isFileName(name.replace(/\/$/, '')) || /\/./su.test(name))
+        for (const { name, size, modified, sha256, damaged } of page.items) {
+          if (typeof name !== 'string' || !isStoredName(name.replace(/\/$/, '')) || /\/./su.test(name))
             throw this.#session.gate.wrong(`lists ${quote(name)}, which is no name of a file`)
-          if (name.endsWith('/')) folders.push(folder + name)
-          else files.push({ name: folder + name, size: Number(size) || 0, modified: Date.parse(modified) ? modified : undefined })
+          const whole = folder + shownName(name)
+          const time = Date.parse(modified) ? modified : undefined
+          const known = { ...(/^[0-9a-f]{64}$/.test(sha256) && { sha256 }), ...(damaged === true && { damaged }) }
+          if (name.endsWith('/')) folders.push(whole)
+          else files.push({ name: whole, size: Number(size) || 0, modified: time, ...known })
         }
       }
     }
     return { files, omitted }
   }
 
-  /** A file's content, with the media type that it was stored with. With most, only its first bytes.
+  /** A file's content, with the media type that it was stored with. With most, only its first bytes. A damaged file is
+   * refused with the reason damaged, and the refusal's member file has its name.
    * @param {string} name @param {{most?: number}} [options] */
   async get(name, { most } = {}) {
     const call = most ? { headers: { range: `bytes=0-${most - 1}` }, most: 8 * most } : { most: Infinity }
-    const { headers, body } = await this.#session.send(this.#route(name), call)
-    return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers) }
+    try {
+      const { headers, body } = await this.#session.send(this.#route(name), call)
+      await checkDigest(name, headers, body)
+      return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers) }
+    } catch (error) {
+      throw error instanceof Refusal && error.reason === 'damaged' ? Object.assign(error, { file: name }) : error
+    }
   }
 
   /** A file's ETag, if that changes with its content. @param {string} name */
@@ -69,9 +94,17 @@ export class Files {
   }
 
   /** Stores a file, whole or not at all. With isNew, a file that exists is refused with the reason precondition.
-   * @param {string} name @param {Blob} content @param {{isNew?: boolean}} [options] */
-  async put(name, content, { isNew = false } = {}) {
-    const headers = { 'content-type': content.type || 'application/octet-stream', ...(isNew && { 'if-none-match': '*' }) }
+   * It replaces a file whose name differs only in Unicode normalisation, unless exact is set, as a copy of a place needs.
+   * modified becomes the file's time in listings, at a gate with the feature times.
+   * @param {string} name @param {Blob} content @param {{isNew?: boolean, exact?: boolean, modified?: Date}} [options] */
+  async put(name, content, { isNew = false, exact = false, modified } = {}) {
+    const headers = {
+      'content-type': content.type || 'application/octet-stream',
+      ...(content.size <= hashedAtOnce && { 'repr-digest': `sha-256=:${await digestText(content)}:` }),
+      ...(isNew && { 'if-none-match': '*' }),
+      ...(!exact && anySpelling),
+      ...(modified && { 'dcann-modified': modified.toISOString() }),
+    }
     await this.#session.send(this.#route(name), { method: 'PUT', headers, body: content })
   }
 
@@ -84,8 +117,22 @@ export class Files {
 
   /** @param {string} name */
   async delete(name) {
-    await this.#session.send(this.#route(name), { method: 'DELETE' })
+    await this.#session.send(this.#route(name), { method: 'DELETE', headers: anySpelling })
   }
+}
+
+const anySpelling = { 'dcann-spelling': 'any' }
+
+/** A SHA-256 as Repr-Digest has it (RFC 9530). @param {Blob} content */
+const digestText = async (content) => btoa(String.fromCharCode(...(await sha256Of(content))))
+
+/** Throws unless a body has the digest in its answer. A part of a file passes.
+ * @param {string} name @param {Headers} headers @param {Blob} body */
+async function checkDigest(name, headers, body) {
+  const digest = headers.get('repr-digest')?.match(/(?:^|,)\s*sha-256=:([^:]*):/)?.[1]
+  const range = headers.get('content-range')
+  if (digest !== undefined && (!range || range.endsWith(`/${body.size}`)) && digest !== (await digestText(body)))
+    throw new Refusal('damaged', `the file ${quote(name)} is damaged: it does not have the digest with which it was stored`)
 }
 
 /** @param {Headers} headers */

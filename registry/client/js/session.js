@@ -1,4 +1,5 @@
 // The calls of one client in one scope at a gate: places, grants and receipts. files.js has those for files.
+import { shownName } from './files.js'
 import { isPath, quote, Refusal } from './form.js'
 import { ends, readReceipt } from './receipts.js'
 
@@ -100,7 +101,8 @@ export class GateSession {
 
   /** What the holder can bring back, oldest first. @returns {Promise<Deleted[]>} */
   async deleted() {
-    return (await this.pages('dcann/deleted', 'items')).flatMap((page) => page.items)
+    const all = (await this.pages('dcann/deleted', 'items')).flatMap((page) => page.items)
+    return all.map((item) => (typeof item.name === 'string' ? { ...item, name: shownName(item.name) } : item))
   }
 
   /** Brings a file or a place back. A file that has the name now is deleted in turn. @param {string} id of a Deleted */

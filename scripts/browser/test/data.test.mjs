@@ -34,7 +34,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await p.page.getByText('The file is in your vault').waitFor();
   await check(p.page, 'folder');
   for (const [name, text] of [[`${markup}.html`, '<script>alert(1)</script>'], ['drawing.svg', '<svg onload'],
-    ['export.csv', 'Brötchen;0,45'], ['backup.bin', 'only text and pictures'], ['a_20b_.txt', 'second']]) {
+    ['export.csv', 'Brötchen;0,45'], ['backup.bin', 'only text and pictures'], ['a%20b_.txt', 'second']]) {
     await follow(p, name);
     await shows(p, name);
     await says(p, text);
@@ -52,7 +52,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await visit(p, '#/data', 'My data');
   const zip = await saved(p, 'Download everything');
   assert.match(execFileSync('unzip', ['-t', zip], { encoding: 'utf8' }), /(OK\s+.*){5}No errors/s);
-  assert.equal(execFileSync('unzip', ['-p', zip, 'my-cafe/a_20b_.txt'], { encoding: 'utf8' }), 'second');
+  assert.equal(execFileSync('unzip', ['-p', zip, 'my-cafe/a%20b_.txt'], { encoding: 'utf8' }), 'second');
 
   await follow(p, 'My cafe');
   await press(p, 'Delete folder');
@@ -71,11 +71,11 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await follow(p, 'Open to everyone');
   const address = await p.page.locator('main code').innerText();
   assert.ok(address.startsWith(world.vault.url));
-  assert.equal((await fetch(`${address}a_20b_.txt`)).status, 401);
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).status, 401);
   await check(p.page, 'publish');
   await press(p, 'Open it to everyone');
   await says(p, 'Who has permission');
-  const open = await fetch(`${address}a_20b_.txt`);
+  const open = await fetch(`${address}a%2520b_.txt`);
   assert.deepEqual([await open.text(), open.headers.get('link')],
     ['second', '<https://creativecommons.org/licenses/by/4.0/>; rel="license"']);
 
@@ -86,7 +86,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await p.page.locator(`input[value="${uri}"]`).check();
   await press(p, 'Open it to everyone');
   await says(p, 'Who has permission');
-  assert.equal((await fetch(`${address}a_20b_.txt`)).headers.get('link'), `<${uri}>; rel="license"`);
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).headers.get('link'), `<${uri}>; rel="license"`);
   await visit(p, '#/permissions', 'Permissions');
   await says(p, 'Current (1)');
   await visit(p, '#/data', 'My data');
@@ -98,12 +98,12 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await press(p, 'Save');
   await answer(p, 'Save');
   await shows(p, /^My cafe$/);
-  assert.equal((await fetch(`${address}a_20b_.txt`)).ok, false);
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false);
 
   // To list it in public opens no files.
   await visit(p, '#/data/my-cafe/edit', 'Edit “My cafe”');
   await p.page.getByLabel('Listed in public').check();
   await press(p, 'Save');
   await shows(p, /^My cafe$/);
-  assert.equal((await fetch(`${address}a_20b_.txt`)).ok, false);
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false);
 });

@@ -1,5 +1,7 @@
 // A holder and a company at a real gate. client_gate_test.go sets the scene, and passes it as JSON.
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { sha256Of } from '../digest.js'
 import * as client from '../index.js'
 
 const { Chains, Files, Gate, GateSession, GrantRequest, readReceipt, signGrant, successorOf, verifyReceipt } = client
@@ -33,6 +35,31 @@ await refused('not-found', files.get(odd))
 await holder.undelete((await holder.deleted())[0].id)
 const { content, etag } = await files.get(odd, { most: 2 })
 assert.deepEqual([await content.text(), content.type, etag], ['od', 'text/csv', await files.etag(odd)])
+
+// Names, times and digests.
+const [typed, mac, modified] = ['caf\u00e9%20.txt', 'cafe\u0301%20.txt', '2020-02-02T02:02:02Z']
+await files.put(mac, new Blob(['first']))
+await files.put(typed, new Blob(['second']), { modified: new Date(modified) })
+assert.deepEqual(
+  (await files.list()).files.filter((f) => f.name.startsWith('caf')),
+  [{ name: mac, size: 6, modified, sha256: createHash('sha256').update('second').digest('hex') }],
+)
+await files.put(typed, new Blob(['twin']), { exact: true })
+assert.equal(await (await files.get(mac)).content.text(), 'second')
+await files.delete(mac)
+assert.equal((await holder.deleted()).at(-1).name, mac)
+const changing = async (url, init) => {
+  if (init.method === 'PUT') return fetch(url, { ...init, body: 'other' })
+  const answer = await fetch(url, init)
+  return url.endsWith('a.txt') ? new Response('hallo', answer) : answer
+}
+const far = new Files(new GateSession(await Gate.discover(scene.vault, { fetch: changing }), auth), place.path)
+await refused('damaged', far.put('b.txt', new Blob(['sent'])))
+for (const options of [{}, { most: 100 }]) await assert.rejects(far.get('a.txt', options), { reason: 'damaged', file: 'a.txt' })
+for (let size = 60; size < 270; size++) {
+  const bytes = Uint8Array.from({ length: size }, (_, i) => i * size)
+  assert.deepEqual(Buffer.from(await sha256Of(new Blob([bytes]), 64)), createHash('sha256').update(bytes).digest())
+}
 
 const request = GrantRequest.fromLink(scene.link)
 await request.check(scene.shop)

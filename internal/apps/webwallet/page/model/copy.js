@@ -85,7 +85,7 @@ export class Transfer {
   /** @param {string} name @param {string} as */
   async #copy(name, as) {
     const { content, etag } = await this.#source.get(name)
-    await this.#target.put(as, content)
+    await this.#target.put(as, content, { exact: true })
     this.#copied.set(name, { etag, digest: await digestOf(content) })
   }
 }

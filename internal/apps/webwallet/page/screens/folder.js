@@ -112,7 +112,7 @@ async function store(place, file) {
 
 /** A name that vaults take, as near as possible to the one on her device. @param {string} name */
 function fitName(name) {
-  let fit = name.toWellFormed().normalize().replace(/[\p{Cc}\p{Bidi_Control}\\/]|%(?=[0-9a-f]{2})|^(?=[. ]*(;|$))/giu, '_')
+  let fit = name.toWellFormed().normalize().replace(/[\p{Cc}\p{Bidi_Control}\\/]|%(?=2e(\.|%2e)*$)|^(?=[. ]*(;|$))/giu, '_')
   while (!isFileName(fit)) fit = fit.replace(/.(\.\w{1,8})?$/su, '$1') // it is too long
   return fit
 }

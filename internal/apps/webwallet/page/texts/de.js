@@ -1066,6 +1066,11 @@ export default {
     'Der Tresor hat diesen Ordner nicht bereit. Versuchen Sie es in einer Minute noch einmal oder sehen Sie unter Kürzlich ' +
     'gelöscht nach.',
   'error.gate.file-name': 'So kann keine Datei heißen. Gehen Sie zurück zum Ordner.',
+  'error.file.damaged':
+    'Die Datei „{name}“ ist in Ihrem Tresor beschädigt. Fügen Sie sie neu hinzu, oder bitten Sie den Tresor um eine Kopie aus ' +
+    'seiner Sicherung.',
+  'error.gate.damaged':
+    'Die Datei wurde unterwegs beschädigt, daher hat der Tresor sie nicht gespeichert. Versuchen Sie es erneut.',
   'error.gate.conflict': 'Der Tresor hat unter diesem Namen etwas anderes. Wählen Sie einen anderen Namen.',
   'error.gate.invitation':
     'Dieser Tresor nimmt neue Kundschaft nur mit gültigem Einladungscode an. Geben Sie Ihren ein oder wählen Sie einen ' +

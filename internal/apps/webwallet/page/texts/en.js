@@ -981,6 +981,8 @@ export default {
   'error.gate.not-found': 'The vault does not have this, or no longer. Load the list again, or look under Recently deleted.',
   'error.gate.not-yours': 'The vault does not have this folder ready. Try again in a minute, or look under Recently deleted.',
   'error.gate.file-name': 'No file can have that name. Go back to the folder.',
+  'error.file.damaged': 'The file “{name}” is damaged at your vault. Add it again, or ask the vault for a copy from its backup.',
+  'error.gate.damaged': 'The file was damaged on its way, so the vault has not stored it. Try again.',
   'error.gate.conflict': 'The vault has something else under that name. Choose another name.',
   'error.gate.invitation':
     'This vault takes new customers only with a valid invitation code. Enter yours, or choose another vault.',

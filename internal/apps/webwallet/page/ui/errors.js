@@ -12,6 +12,7 @@ export function explain(error) {
   if (error instanceof Problem) return t(error.key, error.parameters)
   if (error instanceof SheetError) return t(`error.sheet.${error.fault}`, { place: error.place, next: (error.place ?? 0) + 1 })
   if (error instanceof PassportFull) return t(`error.full.${error.list}`)
+  if (error?.reason === 'damaged' && error.file) return t('error.file.damaged', { name: error.file })
   const wait = span((error?.retryAfter || 60) * 1000)
   const key = error instanceof RegistryError ? `error.registry.${error.kind}` : `error.gate.${error?.reason}`
   if (hasText(key)) return t(key, { wait })
