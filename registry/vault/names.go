@@ -20,7 +20,7 @@ const (
 // behind a gate, or the disk of whoever copies the file, could read as another path. The reason is Invalid.
 func CheckName(name string) error {
 	if strings.Contains(name, "%") && encodedDots.MatchString(name) {
-		return grant.Errorf(Invalid, "file name %.80q: expected no part that is only dots, also if they are written %%2e", name)
+		return grant.Errorf(Invalid, "file name %.80q: expected no part of %%2e alone, which some servers would decode again", name)
 	}
 	return CheckStoredName(StoredName(name))
 }
