@@ -24,6 +24,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	name := c.mustGive()
 	s.says(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))
 	s.stop(syscall.SIGTERM)
+	s.says(cli.ExitUsage, "gate.db has some", shared...)
 	s.check(os.RemoveAll(s.file("data")))
 	s.says(cli.ExitOK, "restored", append([]string{"restore", s.file("backup")}, shared...)...)
 

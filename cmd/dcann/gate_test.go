@@ -102,7 +102,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 	s.check(err)
 	s.says(cli.ExitUnavailable, "is in use by process", "restore", backup)
 
-	// A file that the disk has lost fails the backup after its first bytes.
+	// A file that the disk has lost stops no backup, and is named.
 	s.check(c.put("long", strings.Repeat("x", 3<<20)))
 	blobs, _ := filepath.Glob(s.dataFile("files/*/*"))
 	for _, blob := range blobs {
@@ -111,10 +111,11 @@ func TestGateBackupAndRestore(t *testing.T) {
 			s.check(c.put("a.txt", "again"))
 		}
 	}
-	s.says(cli.ExitRefused, "back up the blob", "backup", "--to", s.file("failed"))
-	if left, _ := filepath.Glob(s.file("failed*")); len(left) > 0 {
-		t.Errorf("a failed backup has left %v", left)
+	said := s.says(cli.ExitOK, "no good copy of 1 of the files", "backup", "--to", s.file("partial"))
+	if said += s.must("backup", "show", s.file("partial")); strings.Contains(said, "verified") {
+		t.Errorf("a backup that lacks a file: %s", said)
 	}
+	s.says(cli.ExitOK, s.path+"/a.txt (a deleted version)", "file", "damaged", "--scrub")
 	s.stop(syscall.SIGKILL)
 	s.says(cli.ExitRefused, "a gate has used this store", "restore", backup)
 

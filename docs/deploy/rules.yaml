@@ -301,6 +301,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps refusing requests for the reason {{ $labels.reason }}."
           runbook: runbook.md#requests-fail
+      - alert: DcannFilesDamaged
+        expr: dcann_gate_damaged_files > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged files of customers."
+          runbook: runbook.md#files-are-damaged
       - alert: DcannOffersNotCollected
         expr: >-
           sum by (job, instance) (rate(dcann_offer_fetches_total{result=~"unreachable|unproved"}[1h]))

@@ -108,6 +108,7 @@ DcannGateFails:
   at: 12
   fires: ['dcann_gate_requests_total{reason="upstream"} 0+1x12']
   quiet: ['dcann_gate_requests_total{reason="quota"} 0+1x12']
+DcannFilesDamaged: {at: 1, fires: [dcann_gate_damaged_files 0 1], quiet: [dcann_gate_damaged_files 0 0]}
 DcannOffersNotCollected:
   at: 62
   fires: ['dcann_offer_fetches_total{result="unreachable"} 0+9x62 & dcann_offer_fetches_total{result="ok"} 5x62']

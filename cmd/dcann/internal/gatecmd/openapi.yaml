@@ -246,7 +246,10 @@ paths:
     put:
       operationId: write
       summary: Store a file, whole or not at all
-      description: "`If-Match` and `If-None-Match` are as in RFC 9110."
+      description: >-
+        `If-Match` and `If-None-Match` are as in RFC 9110. Content that differs from the `sha-256` in `Repr-Digest` is refused
+        as `damaged`. `Dcann-Modified` (RFC 3339) gives the file its time in listings. With `Dcann-Spelling: any`, a PUT or
+        DELETE also means a file whose name differs only in Unicode normalisation, as a GET always does.
       security: [{token: [holder]}]
       requestBody: {$ref: "#/components/requestBodies/File"}
       responses:
@@ -290,6 +293,10 @@ components:
         Content-Security-Policy: {required: true, schema: {type: string, pattern: sandbox}}
         X-Content-Type-Options: {required: true, schema: {const: nosniff}}
         ETag: {schema: {type: string}}
+        Repr-Digest:
+          description: SHA-256 of the whole file (RFC 9530). Check it, since the gate does so only up to 256 KiB
+          schema: {type: string}
+        Dcann-Modified: {description: The time that the holder gave the file, schema: {type: string}}
         Link: {description: The licence of an open grant, schema: {type: string}}
       content: {"*/*": {}}
     Receipted:
@@ -327,6 +334,7 @@ components:
         scopes_supported: {$ref: "#/components/schemas/Texts"}
         authorization_details_types_supported: {$ref: "#/components/schemas/Texts"}
         dcann_provider: {$ref: "#/components/schemas/ID"}
+        dcann_features: {$ref: "#/components/schemas/Texts"}
     Token:
       type: object
       required: [access_token, token_type, expires_in]
@@ -398,9 +406,11 @@ components:
             type: object
             required: [name, size]
             properties:
-              name: {type: string, description: That of a folder ends in a slash}
+              name: {type: string, description: "That of a folder ends in a slash. U+2052 before two hexadecimal digits is a %"}
               size: {type: integer}
               modified: {$ref: "#/components/schemas/Time"}
+              sha256: {type: string, pattern: "^[0-9a-f]{64}$", description: Absent if the gate does not know it}
+              damaged: {type: boolean, description: The gate has found the content missing or changed}
         next: {type: string}
         omitted: {type: integer, description: How many files of an upstream vault have names that the gate cannot pass on}
     DeletedList:
@@ -454,7 +464,7 @@ components:
             bad-signature, wrong-scope, invitation, blocked, quota]
         - {title: "404", enum: [not-found]}
         - {title: "405", enum: [method]}
-        - {title: "409", enum: [conflict]}
+        - {title: "409", enum: [conflict, damaged]}
         - {title: "412", enum: [precondition]}
         - {title: "413", enum: [too-large]}
         - {title: "416", enum: [range]}

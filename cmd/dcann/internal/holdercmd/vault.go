@@ -124,6 +124,9 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 		if strings.HasSuffix(f.Name, "/") {
 			return []string{"", "", f.Name}
 		}
+		if f.Damaged {
+			f.Name += "  (DAMAGED)"
+		}
 		return []string{cli.ByteCount(f.Size), render.When(f.Modified), f.Name}
 	})
 }
