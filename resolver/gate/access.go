@@ -15,6 +15,7 @@ import (
 // a receipt.
 type access struct {
 	store    store
+	guard    *guard
 	parties  *parties
 	provider *provider
 	receipts *receiptLog
@@ -32,14 +33,15 @@ type allowed struct {
 // allow runs the check for one strand of a grant. choose picks its path from those of the grant.
 func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*allowed, error) {
-	a := &allowed{name: name, facts: grant.Facts{Now: ac.now(), Action: action, TokenKey: key}}
+	a := new(allowed)
 	f, content := &a.facts, &a.row.Content
 	var holder account
-	err := ac.store.view(ctx, func(t *rows) error {
+	gather := func(t *rows) error {
+		*a = allowed{name: name, facts: grant.Facts{Now: ac.now(), Action: action, TokenKey: key}}
 		if !recall(t, grants+string(name), &a.row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
-		f.Deposit, f.Path = a.row.Deposit, choose(content.Paths)
+		f.Deposit, f.Path = ac.guard.deposit(name, &a.row), choose(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
 		}
@@ -54,8 +56,8 @@ func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, 
 		}
 		recall(t, a.accessesKey(), &f.Accesses)
 		return nil
-	})
-	if err != nil {
+	}
+	if err := ac.guard.believe(ctx, func() error { return ac.store.view(ctx, gather) }); err != nil {
 		return nil, err
 	}
 	age := ac.outage
@@ -119,7 +121,7 @@ func (ac *access) recheck(t *rows, a *allowed) error {
 	a.row, a.facts.Accesses = grantRow{}, grant.Accesses{}
 	recall(t, grants+string(a.name), &a.row)
 	t.get(a.accessesKey(), &a.facts.Accesses)
-	a.facts.Now, a.facts.Deposit = ac.now(), a.row.Deposit
+	a.facts.Now, a.facts.Deposit = ac.now(), ac.guard.deposit(a.name, &a.row)
 	return grant.Check(&a.row.Content, &a.facts)
 }
 
@@ -156,10 +158,12 @@ func (ac *access) watches(ctx context.Context, a *allowed) (ended, allowed func(
 	content, path, key := a.row.Content, a.facts.Path, a.facts.TokenKey
 	ended = func() error {
 		var row grantRow
-		if err := ac.store.view(ctx, func(t *rows) error { recall(t, grants+string(a.name), &row); return nil }); err != nil {
-			return err
-		}
-		return grant.CheckScope(&content, &grant.Facts{Now: ac.now(), Deposit: row.Deposit, Path: path})
+		return ac.guard.believe(ctx, func() error {
+			if err := ac.store.view(ctx, func(t *rows) error { recall(t, grants+string(a.name), &row); return nil }); err != nil {
+				return err
+			}
+			return grant.CheckScope(&content, &grant.Facts{Now: ac.now(), Deposit: ac.guard.deposit(a.name, &row), Path: path})
+		})
 	}
 	return ended, func() error {
 		_, err := ac.allow(ctx, a.name, key, "", func([]string) string { return path })

@@ -44,8 +44,9 @@ type Config struct {
 	Blobs    storage.Blobs
 	Upstream *upstream.Vault
 
-	// Revocations is the path of a file to which each revocation is appended. Without that file, Restore pauses
-	// all grants. Put it on another disk than Rows.
+	// Revocations is the path of the gate's journal, which gets each revocation, deletion and block. Put it on another
+	// disk than Rows, and give each gate its own. The gate also writes a small file with ".seen" after that name.
+	// Without a journal, the gate does not notice a store that has gone back, and Restore pauses all grants.
 	Revocations string
 
 	// Invitations lets only passports with an invitation get their first place.

@@ -64,11 +64,16 @@ func (cs *customers) useInvitation(t *rows, code string) error {
 // block blocks or unblocks a customer.
 func (cs *customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
 	return cs.store.update(ctx, passport, func(t *rows) error {
-		a := t.account(passport)
-		if !a.Customer {
+		if !t.account(passport).Customer {
 			return grant.Errorf(vault.NotFound, "%.80s has never had a place here", passport)
 		}
-		a.Blocked = blocked
+		kind := actUnblock
+		if blocked {
+			kind = actBlock
+		}
+		counter := t.record(passport, cs.now(), act{kind: kind, subject: alias(string(passport))})
+		a := t.account(passport)
+		a.Blocked, a.BlockAct = blocked, counter
 		t.putAccount(passport, a)
 		return nil
 	})

@@ -3,7 +3,7 @@
 //
 // A gate keeps its state in a storage.Rows. Files lie in a storage.Blobs, or in a vault behind the gate. Several
 // gates of one provider may share both: a gate keeps nothing in memory that a request depends on, except
-// proved records.
+// proved records, and endings that the store has failed to take.
 //
 // A Gate is assembled from parts, in gate.go. Each line below is one part. A file uses only what is declared on
 // its own line and on later lines. TestCallsGoDownwards checks the code against this list.
@@ -24,6 +24,7 @@
 //	contents.go stored.go proxied.go spelling.go    contents: the gate's own files, or those of an upstream
 //	damage.go                           damages: checks of blobs, and the list of damaged files
 //	upload.go watcher.go                uploads: limits and checks during a transfer
+//	replay.go                           replay: applies a journal to a store
 //	trash.go                            trash: what was deleted and can be brought back
 //	grants.go revoke.go                 grantSet: deposits and revocations
 //	tokens.go client.go                 tokens: issues tokens, and authenticates clients
@@ -32,7 +33,9 @@
 //	receipts.go                         receiptLog: signs and lists receipts
 //	provider.go                         provider: the provider's record and key
 //	parties.go                          parties: proved records of holders and grantees
-//	revocations.go                      revocations: the file that a restore replays
+//	guard.go compare.go                 guard: journals each act, and notices a store that has gone back
+//	endings.go                          how an ending changes rows
+//	journal.go acts.go stamps.go        journal: the file of acts; stamps: what the gate has seen committed
 //	rows.go target.go quota.go work.go  row keys, row types and their queries
 //	store.go decoded.go checksum.go     store: typed views and updates
 //	config.go                           Config
@@ -41,4 +44,6 @@
 //
 // Each change of a passport's rows holds the lock of that passport. A change that writes a receipt then takes
 // the lock of one grantee. No change takes them in the other order.
+//
+// A change that takes access away, or undoes that, calls rows.record, and replay.go must know how to repeat it.
 package gate

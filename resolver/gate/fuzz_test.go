@@ -26,10 +26,11 @@ func FuzzBearer(f *testing.F) {
 
 func FuzzRevocations(f *testing.F) {
 	f.Add(fmt.Sprintf("\na %s ;\n\nb c d %s ;\r\ne", checksum("a"), checksum("b c d")))
+	f.Add("undelete 7 a b c " + checksum("undelete 7 a b c") + " ;")
 	f.Fuzz(func(t *testing.T, text string) {
-		_ = readRevocations(strings.NewReader(text), func(e ending) error {
-			if e.Grant == "" || (e.Provider == "") != (e.Successor == "") {
-				t.Errorf("%+v", e)
+		_ = readActs(strings.NewReader(text), func(a act) error {
+			if again, err := parseAct(strings.Fields(a.String())); err != nil || again != a {
+				t.Errorf("%+v is read again as %+v, %v", a, again, err)
 			}
 			return nil
 		})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"io"
 	"net/http"
 	"sync"
 	"time"
@@ -20,15 +21,15 @@ type Gate struct {
 	store  store
 	secret []byte // of tokens; the same at all gates of the provider
 
-	revocations *revocations
-	parties     *parties
-	provider    *provider
-	files       *fileSet
-	damages     *damages
-	customers   *customers
-	places      *placeSet
-	upkeep      *upkeep
-	router      *router
+	guard     *guard
+	parties   *parties
+	provider  *provider
+	files     *fileSet
+	damages   *damages
+	customers *customers
+	places    *placeSet
+	upkeep    *upkeep
+	router    *router
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
@@ -47,18 +48,28 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		return nil, err
 	}
 	g.secret = own.Secret
-	if g.revocations, err = openRevocations(c.Revocations, g.store, g.now); err != nil {
+	if g.guard, err = newGuard(g.store, c, own.Restored); err != nil {
 		return nil, err
 	}
-	if err := g.revocations.noteInUse(ctx); err != nil {
-		return nil, errors.Join(err, g.revocations.close())
+	g.store.Rows = g.guard
+	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
+		r := newReplay(s, g.now)
+		err := r.run(ctx, lines)
+		return r.endings + r.rest, err
 	}
-	g.assemble(own.Restored)
+	if _, err := g.guard.check(ctx); err != nil { // as with a full store; no company is served before the replay
+		c.Log.Error("the gate is not ready", "error", err)
+	}
+	g.assemble()
 	if last.Issuer != "" && last.Key == c.Key.Public().Multikey() {
 		g.provider.self.Store(&last)
 	}
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
+	g.stopped.Go(func() { g.guard.stamps.keepSaved(ctx) })
+	g.stopped.Go(func() { // Ready reports a failure
+		g.every(ctx, time.Second, func(ctx context.Context) error { _, _ = g.guard.check(ctx); return nil })
+	})
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error { g.provider.record(ctx); return nil })
 	})
@@ -94,14 +105,15 @@ func claimStore(ctx context.Context, s store, provider registry.ID) (own gateRow
 }
 
 // assemble builds the parts from the bottom up. Each part gets only parts that were built before it.
-func (g *Gate) assemble(restored int64) {
+func (g *Gate) assemble() {
 	c, s, now := g.config, g.store, g.now
 	g.parties = newParties(s, c)
 	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
-	receipts := &receiptLog{store: s, provider: g.provider, now: now, restored: restored}
-	access := &access{store: s, parties: g.parties, provider: g.provider, receipts: receipts, now: now, outage: c.Outage}
-	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, restored: restored}
-	grants := &grantSet{store: s, revocations: g.revocations, parties: g.parties, provider: g.provider, receipts: receipts,
+	receipts := &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
+	access := &access{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
+		outage: c.Outage}
+	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, guard: g.guard}
+	grants := &grantSet{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
 		now: now, log: c.Log, limits: c.Limits}
 
 	trash := &trash{store: s, now: now}
@@ -118,7 +130,7 @@ func (g *Gate) assemble(restored int64) {
 	moves := &moveSet{store: s, limits: c.Limits, upstream: c.Upstream != nil}
 	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, contents: contents,
 		acceptor: acceptor, customers: g.customers, moves: moves, now: now, limits: c.Limits}
-	g.upkeep = &upkeep{store: s, blobs: c.Blobs, revocations: g.revocations, provider: g.provider, grants: grants, trash: trash,
+	g.upkeep = &upkeep{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider, grants: grants, trash: trash,
 		places: g.places, now: now}
 
 	g.router = &router{
@@ -136,6 +148,9 @@ func (g *Gate) assemble(restored int64) {
 
 // features returns what the gate lists in its metadata.
 func (g *Gate) features() (all []vault.Feature) {
+	if g.config.Revocations != "" {
+		all = append(all, vault.FeatureJournal)
+	}
 	if g.config.Upstream == nil {
 		all = append(all, vault.FeatureDigests, vault.FeatureTimes)
 	}
@@ -161,7 +176,7 @@ func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
 	g.parties.close()
-	return g.revocations.close()
+	return g.guard.close()
 }
 
 // ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with their paths unchanged. It
@@ -176,10 +191,11 @@ func (g *Gate) Issuer() string {
 	return ""
 }
 
-// Ready returns an error if the gate can answer nothing. Otherwise it returns a warning for each thing that
-// the gate cannot do now. Holders can still revoke then, so the gate should stay in service.
+// Ready returns an error if the gate can answer nothing, or can store no revocation. Otherwise it returns a warning
+// for each thing that the gate cannot do now. Holders can still revoke then, so it should stay in service.
 func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
-	if err := g.store.view(ctx, func(t *rows) error { t.get(keyGate, new(gateRow)); return nil }); err != nil {
+	warnings, err := g.guard.check(ctx)
+	if err != nil {
 		return nil, err
 	}
 	p, err := g.provider.record(ctx)
@@ -195,9 +211,6 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings = append(warnings, g.damages.warnings()...)
 	if !g.config.HasRoom() {
 		warnings = append(warnings, "the disk is nearly full: uploads are refused")
-	}
-	if g.revocations.failing.Load() {
-		warnings = append(warnings, "the file of revocations cannot be written: a restore now would miss some")
 	}
 	return warnings, nil
 }

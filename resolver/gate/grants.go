@@ -14,14 +14,14 @@ import (
 
 // grantSet keeps the grants. It takes deposits, lists grants, and ends them (revoke.go).
 type grantSet struct {
-	store       store
-	revocations *revocations
-	parties     *parties
-	provider    *provider
-	receipts    *receiptLog
-	now         func() time.Time
-	log         *slog.Logger
-	limits      Limits
+	store    store
+	guard    *guard
+	parties  *parties
+	provider *provider
+	receipts *receiptLog
+	now      func() time.Time
+	log      *slog.Logger
+	limits   Limits
 }
 
 // deposit stores a holder's grant, and returns its first receipt. known is true if the grant was here already.
@@ -175,9 +175,14 @@ func (gs *grantSet) confirm(t *rows, given *grant.Grant, row grantRow) (string, 
 		row.Deposit.Stopped = ""
 		t.put(grants+string(given.Name), row)
 	}
+	if gs.guard.deposit(given.Name, &row).Stopped == grant.Paused {
+		if err := gs.receipts.noteRestore(t, given.Name, &row); err != nil {
+			return "", err
+		}
+	}
 	var signed grantTexts
 	t.get(texts+string(given.Name), &signed)
-	f := grant.Facts{Now: gs.now(), Deposit: row.Deposit}
+	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.deposit(given.Name, &row)}
 	if !given.LinksAlone() {
 		f.Path = given.Paths[0]
 	}
@@ -192,7 +197,7 @@ func (gs *grantSet) list(t *rows, holder registry.ID, after string) (all []vault
 		var signed grantTexts
 		t.get(grants+e.key, &row)
 		t.get(texts+e.key, &signed)
-		d := row.Deposit
+		d := gs.guard.deposit(grant.Name(e.key), &row)
 		if row.counts() && gs.now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}

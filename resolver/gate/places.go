@@ -179,11 +179,8 @@ func (ps *placeSet) remove(ctx context.Context, p place) error {
 			a := t.account(p.Holder)
 			done = a.Day == before.Day && a.Deposits == before.Deposits
 			if now, ok := t.placeOf(p.Holder, p.Path); ok && done {
-				now.Deleted = ps.trash.keep(t, now, "", file{Size: now.Usage.Bytes})
-				now.Frozen = false
-				a.Live.add(-1, now.Usage)
-				t.putAccount(p.Holder, a)
-				t.put(places+p.Path, now)
+				now.Act = t.record(p.Holder, ps.now(), now.act(actDelete, ""))
+				ps.trash.deletePlace(t, now)
 			}
 			return nil
 		})
@@ -221,7 +218,8 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 // holdings returns a holder's places and a page of her grants, from one view of the store.
 func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (vault.Holder, error) {
 	var all vault.Holder
-	err := ps.store.view(ctx, func(t *rows) error {
+	list := func(t *rows) error {
+		all = vault.Holder{Lost: t.lost()}
 		for _, p := range t.placesOf(holder.id) {
 			if p.Deleted != "" {
 				continue
@@ -237,6 +235,10 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 		}
 		all.Grants, all.Next = ps.grants.list(t, holder.id, after)
 		return nil
-	})
-	return all, err
+	}
+	if err := ps.grants.guard.believe(ctx, func() error { return ps.store.view(ctx, list) }); err != nil {
+		return vault.Holder{}, err
+	}
+	ps.grants.mendEndings(ctx, all.Grants)
+	return all, nil
 }

@@ -15,20 +15,14 @@ type receiptLog struct {
 	store    store
 	provider *provider
 	now      func() time.Time
-	restored int64 // when the store was last restored; 0 if never
+	guard    *guard
 }
 
 // add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
 // grant's row. The caller holds the holder's lock, and add takes the grantee's.
 func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.ReceiptContent) (string, error) {
-	if row.Restored < rl.restored {
-		// Holder and grantee may have receipts that the backup lacked. No number may be used twice.
-		if row.Restored = rl.restored; row.Seq > 0 {
-			row.Seq = max(row.Seq, uint64(rl.restored)*1000)
-			if _, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored}); err != nil {
-				return "", err
-			}
-		}
+	if err := rl.noteRestore(t, name, row); err != nil {
+		return "", err
 	}
 	now, receipt := rl.now(), t.signed
 	if c = rl.next(name, row, c, now); receipt == nil || receipt.ReceiptContent != c {
@@ -46,6 +40,21 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 		t.listReceipt(row.Content.Grantee.ID, text, now)
 	}
 	return text, nil
+}
+
+// noteRestore adds the receipt "restored", if the store was restored since the grant's last receipt.
+func (rl *receiptLog) noteRestore(t *rows, name grant.Name, row *grantRow) error {
+	restored := rl.guard.state.Load().restored
+	if row.Restored >= restored {
+		return nil
+	}
+	if row.Restored = restored; row.Seq == 0 {
+		return nil
+	}
+	// Holder and grantee may have receipts that the store has lost. No number may be used twice.
+	row.Seq = max(row.Seq, uint64(restored)*1000)
+	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
+	return err
 }
 
 // next completes c as the next receipt of a grant.

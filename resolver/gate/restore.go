@@ -27,7 +27,10 @@ type Restored struct {
 	Files    bool        `json:"files"`   // whether the backup had the content of files
 	Revoked  int         `json:"revoked"` // grants that had ended since the backup
 
-	// Paused is the number of grants that wait for their holders, because a file of revocations was missing.
+	// Replayed is the number of other acts since the backup: deletions, removals and blocks, and those that undo one.
+	Replayed int `json:"replayed"`
+
+	// Paused is the number of grants that wait for their holders, because a journal was missing.
 	Paused int `json:"paused"`
 
 	// Damaged is the number of files that were damaged or missing when the backup was made.
@@ -35,8 +38,9 @@ type Restored struct {
 }
 
 // Restore fills empty rows from a backup. No gate may use them meanwhile. blobs may be nil if the backup has no
-// files. revocations are the files of revocations of all gates that ran since the backup. If the backup names
-// a file that is not among them, all grants are paused until their holders confirm them.
+// files. revocations are the journals of all gates that ran since the backup. If the backup names a journal that
+// is not among them, all grants are paused until their holders confirm them. The frequencies of grants count anew:
+// accesses since the backup are forgotten.
 //
 // After a failure no gate starts on the rows, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
@@ -46,16 +50,16 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	var lines []io.Reader
 	for _, f := range revocations {
 		rest := bufio.NewReader(f)
-		id, err := readRevocationsHeader(rest)
+		id, err := readJournalHeader(rest)
 		if err != nil {
 			return Restored{}, err
 		}
-		ids, lines = append(ids, id), append(lines, rest, strings.NewReader("\n"))
+		ids, lines = append(ids, id), append(lines, rest)
 	}
 	for _, step := range []func(context.Context) error{
 		r.begin,
 		r.copy,
-		func(ctx context.Context) error { return r.replay(ctx, io.MultiReader(lines...)) },
+		func(ctx context.Context) error { return r.replay(ctx, ids, lines) },
 		func(ctx context.Context) error { return r.pauseUnless(ctx, ids) },
 		func(ctx context.Context) error { return r.mark(ctx, false) },
 	} {
@@ -171,6 +175,7 @@ func (r *restore) copy(ctx context.Context) error {
 		err := r.next()
 		switch key, value := r.key, r.value; {
 		case err != nil:
+		case r.kind == frameRow && strings.HasPrefix(key, reached): // each gate replays its whole journal at its start
 		case r.kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
 			if strings.HasPrefix(key, marks) {
 				r.done.Damaged++
@@ -211,34 +216,32 @@ func (b *blobFrames) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// replay ends the grants that have ended since the backup. A grant that the backup lacks gets a row, so that
-// it cannot be deposited again.
-func (r *restore) replay(ctx context.Context, lines io.Reader) error {
-	err := readRevocations(lines, func(how ending) error {
-		return r.change(ctx, func(t *rows) {
-			var row grantRow
-			known := t.get(grants+string(how.Grant), &row)
-			if row.ended() {
-				return
-			}
-			t.applyEnding(how, &row)
-			t.put(grants+string(how.Grant), row)
-			if r.done.Revoked++; known {
-				t.schedule(time.Unix(1, 0), workReceipt, string(how.Grant))
-			}
-		})
-	})
-	if err != nil {
-		return err
+// replay repeats the acts since the backup, and notes that all else since then is lost.
+func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) error {
+	all := newReplay(r.store, time.Now)
+	for _, lines := range inputs {
+		if err := all.run(ctx, lines); err != nil {
+			return err
+		}
 	}
-	return r.change(ctx, nil)
+	r.done.Revoked, r.done.Replayed = all.endings, all.rest
+	return r.store.update(ctx, keyGate, func(t *rows) error {
+		var past rollbacks
+		t.get(keyRollbacks, &past)
+		past.lose(r.done.Time.Unix(), max(time.Now().Unix(), r.done.Time.Unix())+1)
+		for _, id := range ids {
+			delete(past.Waiting, id)
+		}
+		t.put(keyRollbacks, past)
+		return nil
+	})
 }
 
-// pauseUnless pauses all live grants, unless ids has every file of revocations that was in use at the backup.
+// pauseUnless pauses all live grants, unless ids has every journal that was in use at the backup.
 func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	complete := len(ids) > 0
-	err := each(ctx, r.store, revokedIn, func(id string, noted int64) error {
-		complete = complete && (slices.Contains(ids, id) || r.done.Time.Sub(time.Unix(noted, 0)) > fileInUse)
+	err := each(ctx, r.store, journals, func(id string, noted int64) error {
+		complete = complete && (slices.Contains(ids, id) || r.done.Time.Sub(time.Unix(noted, 0)) > journalInUse)
 		return nil
 	})
 	if err != nil || complete {

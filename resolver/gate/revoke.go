@@ -2,11 +2,13 @@ package gate
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // revoke ends a grant at the request of its holder or its grantee, and returns the receipt. With replace, how must
@@ -51,34 +53,31 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending,
 	return nil
 }
 
-// end ends a grant for good, and returns its last receipt. A repeated call returns the same receipt.
+// end ends a grant for good, and returns its last receipt. A repeated call returns the same receipt, unless that
+// was signed with a key that has ended.
 func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ error) {
 	var row grantRow
 	var signed grantTexts
 	key := string(how.Grant)
-	err := gs.store.view(ctx, func(t *rows) error {
-		t.get(grants+key, &row)
-		t.get(texts+key, &signed)
-		return nil
+	err := gs.guard.believe(ctx, func() error {
+		row, signed = grantRow{}, grantTexts{}
+		return gs.store.view(ctx, func(t *rows) error {
+			t.get(grants+key, &row)
+			t.get(texts+key, &signed)
+			return nil
+		})
 	})
-	if err != nil || signed.Ended != "" {
+	if err != nil || signed.Ended != "" && !gs.void(ctx, signed.Ended) {
 		return signed.Ended, err
 	}
-	// The file of revocations is written first, so that after a crash it has every ended grant. If that write
-	// fails, the grant still ends, and Sweep retries the write.
-	var uncopied error
-	if !row.ended() {
-		if uncopied = gs.revocations.append(how); uncopied != nil {
-			gs.log.Error("a revocation could not be copied, and is tried again", "error", uncopied)
-		}
-	}
+	void, live := signed.Ended, !row.ended()
 	err = gs.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
-		if t.get(texts+key, &signed); signed.Ended != "" || !t.get(grants+key, &row) {
+		if t.get(texts+key, &signed); signed.Ended != "" && signed.Ended != void || !t.get(grants+key, &row) {
 			return nil
 		}
-		t.applyEnding(how, &row)
-		if uncopied != nil {
-			t.schedule(gs.now(), workCopy, key)
+		if !row.ended() {
+			t.record(row.Content.Iss, gs.now(), act{ending: how})
+			t.applyEnding(how, &row)
 		}
 		d := row.Deposit
 		signed.Ended, err = gs.receipts.add(t, how.Grant, &row,
@@ -86,32 +85,39 @@ func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ erro
 		t.put(texts+key, signed)
 		return err
 	})
+	if err != nil && live && gs.guard.hold(how) {
+		gs.log.Error("the store did not take a revocation; it is in the journal, and holds at this gate", "error", err)
+		reason := vault.Unavailable
+		if errors.Is(err, storage.ErrFull) {
+			reason = vault.Full
+		}
+		return "", grant.Errorf(reason, "the vault has noted that the grant has ended, but cannot store the receipt now: ask again later")
+	}
 	return signed.Ended, err
 }
 
-// applyEnding marks a grant as revoked or replaced, unless it has ended. The caller stores the row.
-func (t *rows) applyEnding(how ending, row *grantRow) {
-	if row.ended() {
-		return
-	}
-	t.release(how.Grant, row)
-	if row.Deposit.Stopped = grant.Revoked; how.Successor != "" {
-		row.Deposit.Stopped, row.Deposit.Provider, row.Deposit.Successor = grant.Replaced, how.Provider, how.Successor
-	}
+// void reports whether the provider's record no longer vouches for a receipt, while it does for the gate's key.
+func (gs *grantSet) void(ctx context.Context, receipt string) bool {
+	p, unproved := gs.provider.record(ctx)
+	r, err := grant.ParseReceipt(receipt)
+	return unproved == nil && (err != nil || r.Verify(p.Record) != nil)
 }
 
-// release takes a grant that is about to end out of its holder's quota, and out of the open grants.
-func (t *rows) release(name grant.Name, row *grantRow) {
-	if row.Content.Iss == "" || !row.counts() {
-		return
-	}
-	a := t.account(row.Content.Iss)
-	a.Grants--
-	t.putAccount(row.Content.Iss, a)
-	for _, path := range row.Content.Paths {
-		if row.Content.Open() {
-			t.delete(openGrants + path + " " + string(name))
+// mendEndings signs the endings in a holder's list again, if another key signed them and they are void. After a
+// failure the rest stay as they are, until she lists them again.
+func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
+	for i, held := range list {
+		if held.Receipt == "" {
+			continue
 		}
+		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.provider.identity().KeyID {
+			continue
+		}
+		receipt, err := gs.end(ctx, ending{held.Name, held.Provider, held.Successor})
+		if err != nil {
+			return
+		}
+		list[i].Receipt = receipt
 	}
 }
 

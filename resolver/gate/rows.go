@@ -12,15 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// format is the version of the rows, of backups and of the file of revocations.
+// format is the version of the rows, of backups and of the journal.
 const format = 1
 
 // The keys of all rows. Values are CBOR maps with the names of the fields, so renaming a field needs a new
 // format. Times are seconds since 1970. In keys, timeKey formats them.
 const (
-	keyGate     = "!gate"     // gateRow; sorts first
-	keyIdentity = "!identity" // identity
-	keyScrub    = "!scrub"    // scrubRow
+	keyGate      = "!gate"      // gateRow; sorts first
+	keyIdentity  = "!identity"  // identity
+	keyScrub     = "!scrub"     // scrubRow
+	keyRollbacks = "!rollbacks" // rollbacks
 
 	accounts    = "a/" // + identifier: account
 	due         = "d/" // + time + "/" + kind + "/" + subject: work for Sweep
@@ -36,7 +37,8 @@ const (
 	disclosures = "s/" // + path + " " + digest: its text
 	deletedOf   = "t/" // + passport + "/" + id: deleted
 	assertions  = "u/" // + hash of client and jti: until when it could be used
-	revokedIn   = "v/" // + id of a file of revocations: when a gate last had it open
+	journals    = "v/" // + id of a journal: when its gate last compared it with the store
+	reached     = "w/" // + id of a journal: the byte up to which the store has it; + id + "/" + slot: a stamp
 	marks       = "x/" // + the key of a file or a deleted file: mark
 )
 
@@ -69,6 +71,9 @@ type account struct {
 	Live, Held        usage // Held includes what was deleted and can be brought back
 	Grants            int64 // live or paused
 	Day, Deposits     int64 // the day of the last deposit, counted from 1970, and the deposits on that day
+
+	Counter  int64 `cbor:",omitempty"` // orders its acts and the versions of its files
+	BlockAct int64 `cbor:",omitempty"` // the counter of the last block or unblock
 }
 
 func (account) validUnchecked([]byte) bool { return true }
@@ -98,6 +103,7 @@ type place struct {
 	Created  int64
 	Used     bool   `cbor:",omitempty"` // it was ready once, or the provider has mapped it
 	Deleted  string `cbor:",omitempty"` // the id under which it can be brought back
+	Act      int64  `cbor:",omitempty"` // the counter of its last delete or undelete
 
 	// The state of a move, as in vault.Place.
 	From, To        *vault.End `cbor:",omitempty"`
@@ -138,6 +144,9 @@ type file struct {
 	Modified int64  // when it was stored; for conditional requests
 	Given    *int64 `cbor:",omitempty"` // the time that the holder gave it; for listings
 	SHA256   []byte `cbor:",omitempty"` // a file of an earlier release has none until the scrub has read it
+
+	Counter int64 `cbor:",omitempty"` // of the account, when this version was stored
+	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
 }
 
 // failClosed leaves a file whose content is missing.
@@ -150,7 +159,7 @@ type deleted struct {
 	Time              int64
 }
 
-// grantRow is the state of a grant. Content is empty if a restore found the grant only in the file of revocations.
+// grantRow is the state of a grant. Content is empty if only a journal knew of the grant.
 type grantRow struct {
 	Content  grant.Content
 	Deposit  grant.Deposit

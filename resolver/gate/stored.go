@@ -275,10 +275,11 @@ func (s *stored) remove(ctx context.Context, at target) error {
 				found = true
 			}
 		}
-		if !found {
-			return errNoFile
+		if p := (place{}); found && t.get(places+at.path, &p) {
+			t.record(at.holder, s.now(), p.act(actRemove, at.name))
+			return nil
 		}
-		return nil
+		return errNoFile
 	})
 }
 

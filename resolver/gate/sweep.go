@@ -14,14 +14,14 @@ import (
 
 // upkeep runs the scheduled work (work.go), and deletes expired rows.
 type upkeep struct {
-	store       store
-	blobs       storage.Blobs // nil with an upstream
-	revocations *revocations
-	provider    *provider
-	grants      *grantSet
-	trash       *trash
-	places      *placeSet
-	now         func() time.Time
+	store    store
+	blobs    storage.Blobs // nil with an upstream
+	journal  *journal
+	provider *provider
+	grants   *grantSet
+	trash    *trash
+	places   *placeSet
+	now      func() time.Time
 }
 
 var errNotDue = errors.New("not due")
@@ -53,7 +53,7 @@ func (up *upkeep) sweep(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.Join(failure, up.dropExpired(ctx, assertions), up.dropExpired(ctx, invitations), up.revocations.noteInUse(ctx))
+	return errors.Join(failure, up.dropExpired(ctx, assertions), up.dropExpired(ctx, invitations))
 }
 
 func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
@@ -63,6 +63,8 @@ func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 			return nil
 		}
 		return up.blobs.Delete(ctx, subject)
+	case workJournal:
+		return up.journal.append(subject)
 	case workPurge:
 		return up.trash.purge(ctx, subject)
 	case workUnused:
@@ -79,7 +81,7 @@ func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 	case workExpire:
 		return up.grants.expire(ctx, how.Grant, row.Content.Iss)
 	case workCopy:
-		return up.revocations.append(how)
+		return up.journal.append(act{ending: how}.String())
 	case workReceipt:
 		if err := up.provider.requireIdentity(ctx); err != nil {
 			return err

@@ -16,12 +16,12 @@ import (
 
 // tokens issues access tokens, and authenticates the requests that carry them.
 type tokens struct {
-	store    store
-	parties  *parties
-	access   *access
-	now      func() time.Time
-	secret   []byte // seals tokens
-	restored int64  // assertions from before this time may have been used
+	store   store
+	parties *parties
+	access  *access
+	now     func() time.Time
+	secret  []byte // seals tokens
+	guard   *guard
 }
 
 // errNotGrantee is the only answer to a client that fails to prove that it is the grantee. It does not reveal
@@ -39,10 +39,6 @@ type tokenRequest struct {
 
 // issue authenticates the client, and returns its token.
 func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Token, err error) {
-	if req.assertion.Issued.Unix() < tk.restored {
-		return answer, grant.Errorf(vault.Unauthorised, "the assertion is from before the vault was restored; the time here is %s",
-			tk.now().UTC().Format(time.RFC3339))
-	}
 	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(TokenLife / time.Second)}
 	b := bearer{scope: req.scope, client: req.assertion.Client, expires: tk.now().Add(TokenLife).Unix()}
 	if name, ok := b.grant(); ok {
@@ -163,6 +159,10 @@ func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
 	key := assertions + jws.EncodeBase64(sum[:18])
 	return tk.store.update(ctx, registry.ID(key), func(t *rows) error {
+		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost that it was used
+			return grant.Errorf(vault.Unauthorised, "the assertion is from before the vault was restored; the time here is %s",
+				tk.now().UTC().Format(time.RFC3339))
+		}
 		if t.get(key, new(int64)) {
 			return grant.Errorf(vault.Unauthorised, "the assertion was used before: make one with a new jti for each token")
 		}

@@ -29,11 +29,24 @@ func (tr *trash) keep(t *rows, p place, name string, f file) (id string) {
 // replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash. held
 // is the growth of the account's total usage.
 func (tr *trash) replace(t *rows, at target, f *file, held usage) {
+	var counter int64
+	if p := (place{}); f == nil && t.get(places+at.path, &p) {
+		counter = t.record(at.holder, tr.now(), p.act(actDelete, at.name))
+	} else if f != nil && f.Act == 0 { // a new version, and not one that is brought back
+		f.Counter = t.nextCounter(at.holder, tr.now())
+	}
+	tr.swap(t, at, f, held, counter)
+}
+
+// swap is replace without an entry in the journal. counter is that of the delete, or 0. It returns the key of the
+// old version in the trash.
+func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (key string) {
 	var p place
 	var change usage
 	t.get(places+at.path, &p)
 	if old := t.file(at); old != nil {
-		tr.keep(t, p, at.name, *old)
+		old.Act = max(old.Act, counter)
+		key = deletedOf + string(p.Holder) + "/" + tr.keep(t, p, at.name, *old)
 		change.add(-1, usage{Files: 1, Bytes: old.Size})
 	}
 	if f == nil {
@@ -43,6 +56,26 @@ func (tr *trash) replace(t *rows, at target, f *file, held usage) {
 		change.add(1, usage{Files: 1, Bytes: f.Size})
 	}
 	t.count(p, change, held)
+	return key
+}
+
+// deletePlace moves a place into the trash, and stores it.
+func (tr *trash) deletePlace(t *rows, p place) {
+	a := t.account(p.Holder)
+	a.Live.add(-1, p.Usage)
+	p.Deleted, p.Frozen = tr.keep(t, p, "", file{Size: p.Usage.Bytes}), false
+	t.putAccount(p.Holder, a)
+	t.put(places+p.Path, p)
+}
+
+// undeletePlace takes a place out of the trash, and stores it.
+func (tr *trash) undeletePlace(t *rows, p place) {
+	t.delete(deletedOf + string(p.Holder) + "/" + p.Deleted)
+	a := t.account(p.Holder)
+	a.Live.add(1, p.Usage)
+	p.Deleted = ""
+	t.putAccount(p.Holder, a)
+	t.put(places+p.Path, p)
 }
 
 // list returns a page of what a holder can bring back.
@@ -76,11 +109,8 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 		}
 		t.delete(key)
 		if d.Name == "" {
-			a := t.account(who.id)
-			a.Live.add(1, p.Usage)
-			p.Deleted = ""
-			t.putAccount(who.id, a)
-			t.put(places+p.Path, p)
+			p.Act = t.record(who.id, tr.now(), p.act(actUndelete, ""))
+			tr.undeletePlace(t, p)
 			return nil
 		}
 		if p.Frozen {
@@ -90,6 +120,9 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 		if err := t.checkFolders(at); err != nil {
 			return err
 		}
+		back := p.act(actUndelete, d.Name)
+		back.version = d.File.Blob
+		d.File.Act = t.record(who.id, tr.now(), back)
 		tr.replace(t, at, &d.File, usage{})
 		return nil
 	})

@@ -13,8 +13,9 @@ const (
 	workUnused  work = "unused"  // remove a place that is empty and never became ready: its path
 	workAccept  work = "accept"  // accept a public strand that was disclosed before its update: the path
 	workExpire  work = "expire"  // free the quota of an expired grant: its name
-	workCopy    work = "copy"    // append an ended grant to the file of revocations: its name
-	workReceipt work = "receipt" // sign the last receipt of a grant that a restore has ended: its name
+	workCopy    work = "copy"    // append an ended grant to the journal, as earlier releases ask: its name
+	workJournal work = "journal" // append an act to the journal: its text
+	workReceipt work = "receipt" // sign the last receipt of a grant that a replay has ended: its name
 )
 
 // schedule adds work, and returns the key of its row.

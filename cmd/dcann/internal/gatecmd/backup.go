@@ -28,8 +28,8 @@ is verified while it is written, and the file gets its name only when it is whol
 --to -, the exit code says whether it is whole. The files in the vault of --upstream are not in it.
 A damaged file stops no backup of the others: the command warns, and does not say "verified".
 
-A backup has all your customers' data, and none of the gate's keys. It lacks later revocations: a
-restore takes them from the gate's file of --revocations.`,
+A backup has all your customers' data, and none of the gate's keys. It lacks later revocations,
+deletions and blocks: a restore takes them from the gate's journal, the file of --revocations.`,
 		Example: `  dcann gate backup --config gate.yaml --to vault-2026-07-01.backup
   dcann gate backup --config gate.yaml --to - | age -r age1… > vault.backup.age`,
 		Args: cli.Exactly(),
@@ -93,10 +93,11 @@ func newRestoreCommand(a *cli.Session) *cobra.Command {
 		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. BACKUP is a file,
 or - for standard input. No gate may run there meanwhile. After a failure, run the command again.
 
-A backup lacks later revocations. So the restore replays the gate's file of --revocations, if that
-exists, and the files of --replay. Give it the files of all gates that have run since the backup,
-as they were last written: an older copy lets revoked grants live again. If the backup knows of a
-file that is missing, all grants are paused until their holders confirm them.`,
+A backup lacks later revocations, deletions and blocks. So the restore replays the gate's journal
+(--revocations), if that exists, and the journals of --replay. Give it those of all gates that have
+run since the backup, as they were last written: an older copy lets revoked grants live again. If
+the backup knows of a journal that is missing, all grants are paused until their holders confirm
+them. Accesses since the backup are forgotten, so the frequencies of grants count anew.`,
 		Example: `  dcann gate restore --config gate.yaml vault-2026-07-01.backup
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
 		Args: cli.Exactly("BACKUP"),
@@ -104,7 +105,7 @@ file that is missing, all grants are paused until their holders confirm them.`,
 	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
 	r := s.Role.(*role)
-	replay := c.Flags().StringArray("replay", nil, "another gate's file of revocations; can be repeated")
+	replay := c.Flags().StringArray("replay", nil, "another gate's journal; can be repeated")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := cmp.Or(s.Configure(), r.stores.check()); err != nil {
 			return err
@@ -117,7 +118,8 @@ file that is missing, all grants are paused until their holders confirm them.`,
 			return cli.ConfigError(err)
 		}
 		if done.Paused > 0 {
-			a.Say("WARNING: a file of revocations is missing, so %d grants are paused until their holders confirm them", done.Paused)
+			a.Say("WARNING: a journal is missing, so %d grants are paused until their holders confirm them; "+
+				"its deletions, removals and blocks are undone", done.Paused)
 		}
 		if done.Damaged > 0 {
 			a.Say("%s", verdict(done))
@@ -125,7 +127,9 @@ file that is missing, all grants are paused until their holders confirm them.`,
 		if !done.Files && r.stores.upstream == "" {
 			a.Say("WARNING: the gate can serve files only if its bucket or its directory of files still has them")
 		}
-		return a.Did(done, "restored the %s; later revocations replayed: %d", describe(done), done.Revoked)
+		a.Say("frequencies count anew: a company may repeat the accesses that it has made since the backup")
+		return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked,
+			done.Replayed)
 	}
 	return c
 }
@@ -138,7 +142,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 	if _, err := os.Stat(r.revocationsPath(s)); !errors.Is(err, fs.ErrNotExist) {
 		replay = append(replay, r.revocationsPath(s))
 	}
-	var inputs []io.Reader // the backup, and then the revocations
+	var inputs []io.Reader // the backup, and then the journals
 	for i, name := range append([]string{path}, replay...) {
 		if i == 0 && name == "-" {
 			inputs = append(inputs, s.Session.Stdin)

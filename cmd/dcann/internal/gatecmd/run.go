@@ -3,6 +3,7 @@ package gatecmd
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -54,6 +55,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}
 	if r.stores.store != "" && r.stores.bucket == "" && r.stores.upstream == "" {
 		env.Log.Warn("the files are under --data, so no second gate may use --store: give several gates --bucket or --upstream")
+	}
+	if r.stores.store == "" && sameDisk(data, filepath.Dir(r.revocationsPath(env.Settings))) {
+		env.Log.Warn("the journal and the store share a disk, so a snapshot or a failure of it can undo revocations: " +
+			"put --revocations on another")
 	}
 	m := newMonitor(env)
 	g, err := gate.New(ctx, gate.Config{

@@ -34,7 +34,7 @@ func (r *role) Add(s *server.Settings) {
 	f.DurationVar(&r.outage, "outage", gate.DefaultOutage,
 		"how long reads under a grant go on while a country is unreachable: 5m to 12h")
 	f.StringVar(&r.revocations, "revocations", "",
-		"file that gets each revocation, for a restore; put it on another disk (default DATA/"+revocationsFile+")")
+		"the journal, which gets each revocation, deletion and block; put it on another disk (default DATA/"+revocationsFile+")")
 	f.BoolVar(&r.invitations, "invitations", false, "take new customers only with a code from dcann gate invite")
 	process.Mark(f, process.IsPath, "revocations")
 }

@@ -1,0 +1,268 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const (
+	// noteEvery is how often an idle gate writes to its store. That shows whether it could store a revocation.
+	noteEvery = 10 * time.Second
+	// journalInUse is how long after its last note a journal counts as in use.
+	journalInUse = time.Hour
+	// maxLost is the number of lost spans that a store keeps apart.
+	maxLost = 16
+	// unreadable stands in rollbacks.Waiting for a journal that could not be replayed whole.
+	unreadable = "unreadable"
+)
+
+// rollbacks says what the store has lost, by restores and by going back.
+type rollbacks struct {
+	Lost    [][2]int64       `cbor:",omitempty"` // spans of time, oldest first
+	Waiting map[string]int64 `cbor:",omitempty"` // the journals that were not yet replayed: since which restore
+}
+
+// lose adds a span that ends after all others.
+func (r *rollbacks) lose(from, to int64) {
+	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
+		from, to, r.Lost = min(from, r.Lost[last][0]), max(to, r.Lost[last][1]), r.Lost[:last]
+	}
+	if r.Lost = append(r.Lost, [2]int64{from, to}); len(r.Lost) > maxLost {
+		r.Lost[1][0] = r.Lost[0][0]
+		r.Lost = r.Lost[1:]
+	}
+}
+
+// lost returns the spans of time whose writes the store may have lost.
+func (t *rows) lost() (all []vault.Span) {
+	var r rollbacks
+	t.get(keyRollbacks, &r)
+	for _, span := range r.Lost {
+		all = append(all, vault.Span{From: time.Unix(span[0], 0).UTC(), To: time.Unix(span[1], 0).UTC()})
+	}
+	return all
+}
+
+// check compares, and notes how far the store has the journal. The error says that no revocation can be stored.
+func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
+	err := gd.inTurn(ctx, func() error {
+		if err := gd.compare(ctx); err != nil {
+			return err
+		}
+		if gd.trouble != "" {
+			warnings = append(warnings, gd.trouble)
+		}
+		if err := gd.storeHeld(ctx); err != nil {
+			return err
+		}
+		if !gd.dirty.Load() && gd.now().Sub(gd.noted).Abs() < noteEvery {
+			return nil
+		}
+		return gd.note(ctx, nil)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("no revocation can be stored: %w", err)
+	}
+	if gd.journal.failing.Load() {
+		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions")
+	}
+	return warnings, nil
+}
+
+// compare replays the journal if the store may lack some of it. The caller has the turn.
+func (gd *guard) compare(ctx context.Context) error {
+	for {
+		doubt := gd.doubt()
+		seen, known := gd.stamps.snapshot()
+		var own gateRow
+		var past rollbacks
+		var offset int64
+		var behind bool
+		err := gd.stamps.store.view(ctx, func(t *rows) error {
+			behind = gd.stamps.behind(t, seen)
+			t.get(keyGate, &own) // before the rollbacks, which change with it
+			t.get(keyRollbacks, &past)
+			t.get(reached+gd.journal.id, &offset)
+			return nil
+		})
+		_, waited := past.Waiting[gd.journal.id]
+		switch {
+		case err != nil:
+			return err
+		case behind:
+			gd.doubts.Add(1)
+			err = gd.wentBack(ctx, seen, known)
+		case gd.unreplayed || waited && gd.journal.file != nil:
+			gd.doubts.Add(1)
+			err = gd.catchUp(ctx, offset, waited)
+		default:
+			gd.follow(own.Restored, past)
+			gd.settled.Store(doubt)
+			return nil
+		}
+		if err != nil && !errors.Is(err, errWentBack) {
+			return fmt.Errorf("replay the journal: %w", err)
+		}
+	}
+}
+
+// follow takes over what the store says of its restores.
+func (gd *guard) follow(restored int64, past rollbacks) {
+	state := restoreState{restored: restored}
+	for _, since := range past.Waiting {
+		state.paused = max(state.paused, since)
+	}
+	old := gd.state.Load()
+	if state == *old {
+		return
+	}
+	gd.state.Store(&state)
+	gd.stamps.forget(nil, restored)
+	if state.paused > old.paused {
+		gd.log.Warn("grants are paused until these journals are replayed, or their holders confirm them",
+			"journals", slices.Sorted(maps.Keys(past.Waiting)))
+	}
+}
+
+// wentBack notes in the store that it counts as restored, and that it waits for the journals in use. known is the
+// last restore that this gate has seen.
+func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error {
+	var own gateRow
+	var from int64
+	var first bool
+	err := gd.stamps.store.update(ctx, keyGate, func(t *rows) error {
+		past := rollbacks{Waiting: map[string]int64{}}
+		if t.get(keyRollbacks, &past); !t.get(keyGate, &own) || own.Restoring {
+			return errors.New("the store was emptied, or is being restored: start the gate again afterwards")
+		}
+		if first = own.Restored <= known; first { // otherwise a sibling or a restore has noted it already
+			own.Restored = max(gd.now().Unix(), known+1)
+			notes := scan[int64](t, journals, "", 1<<30)
+			// This gate's last note is older than all that is lost. A sibling's note may be newer.
+			if !t.get(journals+gd.journal.id, &from) && len(notes) > 0 {
+				from = slices.MinFunc(notes, func(a, b entry[int64]) int { return int(a.value - b.value) }).value
+			}
+			for _, n := range notes {
+				if from-n.value <= int64(journalInUse/time.Second) {
+					past.Waiting[n.key] = own.Restored
+				}
+			}
+			past.lose(from, own.Restored+1)
+			t.put(keyGate, own)
+		}
+		past.Waiting[gd.journal.id] = own.Restored
+		t.put(keyRollbacks, past)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if gd.stamps.forget(seen, own.Restored); first {
+		gd.log.Error("the store has gone back: it counts as restored, and frequencies count anew", "lost_since", time.Unix(from, 0).UTC())
+	}
+	return nil
+}
+
+// catchUp replays the journal from an offset. If the store waited for that, it then waits no longer.
+func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
+	size, err := gd.journal.size()
+	if err != nil {
+		return err
+	}
+	short := size < offset
+	if short {
+		offset, gd.trouble = 0, "the journal is older than the store: make a backup now, since older ones lack its lost acts"
+	}
+	changed, err := gd.replay(ctx, gd.own(), gd.journal.after(offset))
+	gd.state.Store(new(*gd.state.Load()))
+	unread, damaged := errors.AsType[*lineError](err)
+	if damaged {
+		gd.trouble = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
+		gd.log.Error("the journal was replayed without a line", "after_byte", offset, "error", unread)
+	} else if err != nil {
+		return err
+	}
+	if changed > 0 {
+		gd.log.Warn("the store lacked acts of the journal, which were replayed", "acts", changed)
+	}
+	if gd.unstamped && changed > 0 && !waited { // with stamps, these would be known to be endings that the store never took
+		seen, known := gd.stamps.snapshot()
+		return gd.wentBack(ctx, seen, known)
+	}
+	if waited {
+		err := gd.note(ctx, func(past *rollbacks) {
+			if damaged || short {
+				past.Waiting[unreadable] = past.Waiting[gd.journal.id]
+			}
+			delete(past.Waiting, gd.journal.id)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	gd.unreplayed, gd.unstamped = false, false
+	return nil
+}
+
+// storeHeld gives the store the endings that it has failed to take.
+func (gd *guard) storeHeld(ctx context.Context) error {
+	for name, how := range gd.held.Range {
+		if _, err := replayEnding(ctx, gd.own(), how.(ending)); err != nil {
+			return err
+		}
+		gd.state.Store(new(*gd.state.Load())) // a request may have read the row before
+		gd.held.Delete(name)
+	}
+	return nil
+}
+
+// note writes into the store that the journal is in use, and up to which byte the store has it. replayed is set right
+// after a replay, and changes the rollbacks in the same update.
+func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
+	gd.dirty.Store(false)
+	// An act is committed or held before it is appended. So the stamps that are read after the size cover all acts
+	// before it.
+	now := gd.now()
+	size, err := gd.journal.size()
+	holding := false
+	gd.held.Range(func(_, _ any) bool { holding = true; return false })
+	seen, _ := gd.stamps.snapshot()
+	gd.mu.Lock()
+	copied := gd.copied
+	gd.mu.Unlock()
+	if err == nil {
+		err = gd.own().update(ctx, keyGate, func(t *rows) error {
+			past := rollbacks{Waiting: map[string]int64{}}
+			t.get(keyRollbacks, &past)
+			if _, waited := past.Waiting[gd.journal.id]; gd.stamps.behind(t, seen) {
+				return errWentBack
+			} else if replayed != nil {
+				replayed(&past)
+				t.put(keyRollbacks, past)
+			} else if waited {
+				holding = true
+			}
+			for _, key := range copied {
+				t.delete(key)
+			}
+			if t.put(journals+gd.journal.id, now.Unix()); !holding {
+				t.put(reached+gd.journal.id, size)
+			}
+			return nil
+		})
+	}
+	if err != nil {
+		gd.dirty.Store(true)
+		return err
+	}
+	gd.mu.Lock()
+	defer gd.mu.Unlock()
+	gd.noted, gd.copied = now, gd.copied[len(copied):]
+	return nil
+}

@@ -1,0 +1,61 @@
+package gate
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// of returns the state of a grant after the ending.
+func (how ending) of(d grant.Deposit) grant.Deposit {
+	if d.Stopped = grant.Revoked; how.Successor != "" {
+		d.Stopped, d.Provider, d.Successor = grant.Replaced, how.Provider, how.Successor
+	}
+	return d
+}
+
+// applyEnding marks a grant as revoked or replaced, unless it has ended. The caller stores the row.
+func (t *rows) applyEnding(how ending, row *grantRow) {
+	if !row.ended() {
+		t.release(how.Grant, row)
+		row.Deposit = how.of(row.Deposit)
+	}
+}
+
+// release takes a grant that is about to end out of its holder's quota, and out of the open grants.
+func (t *rows) release(name grant.Name, row *grantRow) {
+	if row.Content.Iss == "" || !row.counts() {
+		return
+	}
+	a := t.account(row.Content.Iss)
+	a.Grants--
+	t.putAccount(row.Content.Iss, a)
+	for _, path := range row.Content.Paths {
+		if row.Content.Open() {
+			t.delete(openGrants + path + " " + string(name))
+		}
+	}
+}
+
+// replayEnding ends a grant, and leaves its receipt to Sweep. A grant that the store lacks gets a row, so that it
+// cannot be deposited again.
+func replayEnding(ctx context.Context, s store, how ending) (changed bool, _ error) {
+	var row grantRow
+	key := grants + string(how.Grant)
+	if _, err := s.read(ctx, key, &row); err != nil || row.ended() {
+		return false, err
+	}
+	err := s.update(ctx, row.Content.Iss, func(t *rows) error {
+		known := t.get(key, &row)
+		if changed = !row.ended(); !changed {
+			return nil
+		}
+		t.applyEnding(how, &row)
+		if t.put(key, row); known {
+			t.schedule(time.Unix(1, 0), workReceipt, string(how.Grant))
+		}
+		return nil
+	})
+	return changed && err == nil, err
+}

@@ -1,0 +1,159 @@
+package gate
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// journal is one gate's append-only file of acts. It is replayed into a store that lacks them. Its lines are:
+//
+//	dcann-revocations <format> <random id>
+//	<act> <CRC-32 of that> ;
+//
+// A line without its semicolon was torn by a crash or a full disk, and its act was written again or never
+// answered. Each write begins with a newline, so that a torn line cannot damage the next one.
+type journal struct {
+	file    *os.File // nil if the gate has none
+	id      string
+	writing chan struct{} // bounds the writes that can hang
+	failing atomic.Bool
+}
+
+const journalHeader = "dcann-revocations %d %s\n"
+
+func openJournal(path string) (*journal, error) {
+	if path == "" {
+		return &journal{id: "none"}, nil
+	}
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, format, randomName()), 0o600); err != nil {
+			return nil, fmt.Errorf("begin the journal: %w", err)
+		}
+	}
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
+	if err != nil {
+		return nil, fmt.Errorf("open the journal: %w", err)
+	}
+	id, err := readJournalHeader(bufio.NewReader(f))
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
+	}
+	return &journal{file: f, id: id, writing: make(chan struct{}, 64)}, nil
+}
+
+func readJournalHeader(r *bufio.Reader) (id string, _ error) {
+	var version int
+	line, _ := r.ReadSlice('\n')
+	if _, err := fmt.Sscanf(string(line), journalHeader, &version, &id); err != nil {
+		return "", errors.New("this is not a gate's file of revocations")
+	}
+	return id, gateRow{Format: version}.check("the journal", "")
+}
+
+// append writes the texts of acts, and waits for the disk.
+func (j *journal) append(acts ...string) (err error) {
+	if j.file == nil {
+		return nil
+	}
+	var lines []byte
+	for _, text := range acts {
+		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, checksum(text))
+	}
+	defer func() { j.failing.Store(err != nil) }()
+	done, late := make(chan error, 1), time.After(appendTime)
+	select {
+	case j.writing <- struct{}{}:
+		go func() { // the caller waits at most appendTime: on a hung disk this write may never return
+			defer func() { <-j.writing }()
+			_, err := j.file.Write(lines)
+			done <- errors.Join(err, j.file.Sync())
+		}()
+	case <-late:
+		return errSlowJournal
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-late:
+		return errSlowJournal
+	}
+}
+
+// appendTime is how long the journal can hold up an act.
+const appendTime = 5 * time.Second
+
+var errSlowJournal = errors.New("the disk of the journal does not answer")
+
+func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
+
+func (j *journal) size() (int64, error) {
+	if j.file == nil {
+		return 0, nil
+	}
+	info, err := j.file.Stat()
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
+// after returns the lines that follow the line with the byte at offset. With 0, those are all but the header.
+func (j *journal) after(offset int64) io.Reader {
+	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
+	_, _ = r.ReadString('\n') // the next read meets the same error
+	return r
+}
+
+func (j *journal) close() error {
+	if j.file == nil {
+		return nil
+	}
+	return j.file.Close()
+}
+
+// lineError says that a line of a journal cannot be replayed.
+type lineError struct {
+	line int
+	why  error
+}
+
+func (e *lineError) Error() string { return fmt.Sprintf("line %d of the journal %v", e.line, e.why) }
+
+var errDamagedAct = errors.New("is damaged: use another copy, or restore without it")
+
+// readActs calls fn for each line after the header. It skips lines that it cannot read, and at the end returns a
+// *lineError for the first.
+func readActs(r io.Reader, fn func(act) error) (unread error) {
+	lines := bufio.NewReader(r)
+	for n, last := 2, false; !last; n++ {
+		line, err := lines.ReadString('\n')
+		if last = err == io.EOF; err != nil && !last {
+			return fmt.Errorf("read the journal: %w", err)
+		}
+		line, whole := strings.CutSuffix(strings.TrimSpace(line), ";")
+		var a act
+		fields, why := strings.Fields(line), errDamagedAct
+		if end := len(fields) - 1; end > 0 && fields[end] == checksum(strings.Join(fields[:end], " ")) {
+			a, why = parseAct(fields[:end])
+		}
+		if why == nil {
+			if err := fn(a); err != nil {
+				return err
+			}
+		} else if whole && unread == nil {
+			unread = &lineError{n, why}
+		}
+	}
+	return unread
+}

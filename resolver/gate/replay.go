@@ -1,0 +1,222 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// replay applies the acts of journals to a store. An act changes only what is older than itself, so journals can be
+// replayed in any order, and more than once. A replay changes only rows, and so never touches an upstream.
+type replay struct {
+	store store
+	trash *trash
+
+	batch         map[string][]act // by subject
+	size          int
+	endings, rest int // the acts that have changed something
+}
+
+// replayBatch bounds the memory of a replay. Each batch reads all places once, to find those with its aliases.
+const replayBatch = 100_000
+
+func newReplay(s store, now func() time.Time) *replay {
+	return &replay{store: s, trash: &trash{store: s, now: now}, batch: map[string][]act{}}
+}
+
+// run replays the lines of a journal. After a *lineError, all other lines have been replayed.
+func (r *replay) run(ctx context.Context, lines io.Reader) error {
+	err := readActs(lines, func(a act) error {
+		if a.kind == actEnd {
+			changed, err := replayEnding(ctx, r.store, a.ending)
+			if changed {
+				r.endings++
+			}
+			return err
+		}
+		r.batch[a.subject] = append(r.batch[a.subject], a)
+		if r.size++; r.size < replayBatch {
+			return nil
+		}
+		return r.flush(ctx)
+	})
+	if _, unread := errors.AsType[*lineError](err); err != nil && !unread {
+		return err
+	}
+	return cmp.Or(r.flush(ctx), err)
+}
+
+func (r *replay) flush(ctx context.Context) error {
+	if r.size == 0 {
+		return nil
+	}
+	defer func() { clear(r.batch); r.size = 0 }()
+	for _, acts := range r.batch {
+		slices.SortFunc(acts, func(a, b act) int { return cmp.Compare(b.counter, a.counter) }) // newest first
+	}
+	err := each(ctx, r.store, accounts, func(id string, _ anyValue) error {
+		if acts := r.batch[alias(id)]; acts != nil {
+			return r.block(ctx, registry.ID(id), acts[0])
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return eachReadable(ctx, r.store, places, func(_ string, p place) error {
+		byName := map[string][]act{}
+		for _, a := range r.batch[p.alias()] {
+			byName[a.name] = append(byName[a.name], a)
+		}
+		if acts := byName[""]; acts != nil {
+			if err := r.place(ctx, p, acts[0]); err != nil {
+				return err
+			}
+		}
+		if delete(byName, ""); len(byName) == 0 {
+			return nil
+		}
+		return r.files(ctx, p, byName)
+	})
+}
+
+// eachReadable is each, but skips damaged rows. Those serve nobody, and must not keep a replay from the others.
+func eachReadable[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
+	return each(ctx, s, prefix, func(key string, value anyValue) error {
+		var v V
+		if cbor.Unmarshal(value, &v) != nil {
+			return nil
+		}
+		return fn(key, v)
+	})
+}
+
+func (r *replay) block(ctx context.Context, passport registry.ID, last act) error {
+	return r.store.update(ctx, passport, func(t *rows) error {
+		if a := t.account(passport); a.BlockAct < last.counter {
+			a.Blocked, a.BlockAct, a.Counter = last.kind == actBlock, last.counter, max(a.Counter, last.counter)
+			t.putAccount(passport, a)
+			r.rest++
+		}
+		return nil
+	})
+}
+
+func (r *replay) place(ctx context.Context, p place, last act) error {
+	return r.store.update(ctx, p.Holder, func(t *rows) error {
+		var now place
+		if !t.get(places+p.Path, &now) || now.alias() != last.subject || now.Act >= last.counter {
+			return nil
+		}
+		switch now.Act = last.counter; {
+		case last.kind == actDelete && now.Deleted == "":
+			r.trash.deletePlace(t, now)
+		case last.kind == actUndelete && now.Deleted != "":
+			r.trash.undeletePlace(t, now)
+		default:
+			t.put(places+p.Path, now)
+		}
+		r.rest++
+		return nil
+	})
+}
+
+// files replays the acts on the files of a place. byName has them by the alias of the file's name.
+func (r *replay) files(ctx context.Context, p place, byName map[string][]act) error {
+	subject, prefix := p.alias(), deletedOf+string(p.Holder)+"/"
+	found := map[string][]string{} // by name: the keys of its versions in the trash
+	err := each(ctx, r.store, files+p.Path+"/", func(name string, _ anyValue) error {
+		if byName[alias(subject, name)] != nil {
+			found[strings.Clone(name)] = nil
+		}
+		return nil
+	})
+	if err == nil {
+		err = eachReadable(ctx, r.store, prefix, func(id string, d deleted) error {
+			if d.Path == p.Path && byName[alias(subject, d.Name)] != nil {
+				found[d.Name] = append(found[d.Name], prefix+id)
+			}
+			return nil
+		})
+	}
+	for name, versions := range found {
+		if err != nil {
+			break
+		}
+		err = r.store.update(ctx, p.Holder, func(t *rows) error {
+			r.file(t, target{p.Holder, p.Path, name}, versions, byName[alias(subject, name)])
+			return nil
+		})
+	}
+	return err
+}
+
+// file replays the acts on one name, which come newest first. Only the newest of each kind matters.
+func (r *replay) file(t *rows, at target, versions []string, acts []act) {
+	for _, step := range []struct {
+		kind  actKind
+		apply func(*rows, target, []string, act) (changed bool)
+	}{{actRemove, r.remove}, {actUndelete, r.undelete}, {actDelete, r.delete}} {
+		i := slices.IndexFunc(acts, func(a act) bool { return a.kind == step.kind })
+		if i >= 0 && step.apply(t, at, versions, acts[i]) {
+			r.rest++
+		}
+	}
+}
+
+func (r *replay) remove(t *rows, at target, versions []string, a act) (changed bool) {
+	if live := t.file(at); live != nil && live.stored() < a.counter {
+		versions = append(slices.Clip(versions), r.trash.swap(t, at, nil, usage{}, a.counter))
+	}
+	for _, key := range versions {
+		if d := (deleted{}); t.get(key, &d) && d.File.stored() < a.counter {
+			t.delete(key)
+			r.trash.dropFile(t, at.holder, d.File)
+			changed = true
+		}
+	}
+	return changed
+}
+
+func (r *replay) undelete(t *rows, at target, versions []string, a act) (changed bool) {
+	live := t.file(at)
+	if live != nil && !live.before(a) {
+		return false
+	}
+	if live != nil && live.Blob == a.version {
+		live.Act = a.counter // an older delete may follow, from another journal
+		t.put(files+at.route(), live)
+		return false
+	}
+	for _, key := range versions {
+		if d := (deleted{}); t.get(key, &d) && d.File.Blob == a.version && d.File.before(a) && t.checkFolders(at) == nil {
+			t.delete(key)
+			d.File.Act = a.counter
+			r.trash.swap(t, at, &d.File, usage{}, 0)
+			return true
+		}
+	}
+	return false
+}
+
+func (r *replay) delete(t *rows, at target, versions []string, a act) (changed bool) {
+	for _, key := range versions {
+		if d := (deleted{}); t.get(key, &d) && d.File.before(a) {
+			d.File.Act = a.counter // an older undelete may follow, from another journal
+			t.put(key, d)
+		}
+	}
+	if live := t.file(at); live != nil && live.before(a) {
+		r.trash.swap(t, at, nil, usage{}, a.counter)
+		return true
+	}
+	return false
+}
