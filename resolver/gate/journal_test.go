@@ -127,7 +127,7 @@ func (s *scene) signedIn(as *vault.Session) *vault.Session {
 
 func (s *scene) lost() []vault.Span { return must(s.holder().Holder(s.Context())).Lost }
 
-func (s *scene) names() string {
+func (s *scene) fileNames() string {
 	var names []string
 	for _, f := range must(s.holder().Files(s.Context(), s.path)) {
 		names = append(names, f.Name)
@@ -164,7 +164,7 @@ func everyAct(s *scene) (act, check func()) {
 	act = func() {
 		must(s.holder().Revoke(ctx, revoked.Name))
 		next := s.give(func(c *grant.Content) { c.Replaces = old.Name })
-		must(s.holder().Replace(ctx, old.Name, s.vault.ID, next.Name))
+		must(s.holder().Replace(ctx, old.Name, next))
 		s.is("", s.put("rewritten", "second"))
 		s.is("", errors.Join(s.holder().Delete(ctx, s.path, "deleted"), s.holder().Delete(ctx, s.path, "rewritten")))
 		s.bringBack("undeleted")
@@ -184,7 +184,7 @@ func everyAct(s *scene) (act, check func()) {
 		s.is(grant.Revoked, s.read(s.under(revoked)))
 		s.is(grant.Replaced, s.read(s.under(old)))
 		s.is("", s.read(s.under(kept)))
-		s.equal(s.names(), "a.txt again undeleted")
+		s.equal(s.fileNames(), "a.txt again undeleted")
 		s.is(vault.Blocked, second(bob.At(s.vault).Place(ctx, "more", "")))
 		s.is("", second(carol.At(s.vault).Place(ctx, "more", "")))
 		s.is("", s.holder().Put(ctx, back.Path, "b", text("b")))
@@ -296,13 +296,14 @@ func TestARestartIsNoRestore(t *testing.T) {
 	s.is("", s.start("a").Close())
 	s.start("a")
 	s.equal(len(s.lost()), 0)
-	s.equal(s.names(), "a.txt again deleted undeleted")
+	s.equal(s.fileNames(), "a.txt again deleted undeleted")
 }
 
 func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 	t.Parallel()
 	s, ctx := newJournalled(t, nil), t.Context()
-	a, b := s.vault.Gate, s.start("b")
+	a := s.vault.Gate
+	b := s.start("b")
 	revoked, confirmed, waiting := s.give(nil), s.give(nil), s.give(nil)
 	s.is("", s.put("rewritten", "first"))
 	goBack := s.snapshot()
@@ -324,7 +325,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 	s.compared()
 	s.is(grant.Revoked, s.read(s.under(revoked)))
 	s.is("", s.read(s.under(waiting)))
-	s.equal(s.names(), "a.txt rewritten")
+	s.equal(s.fileNames(), "a.txt rewritten")
 	s.equal(strings.Count(s.events(s.holder()), "restored read"), 2)
 	s.equal(len(s.lost()), 1)
 }
@@ -333,7 +334,8 @@ func TestTheLatestActWinsAcrossJournals(t *testing.T) {
 	t.Parallel()
 	for _, order := range []string{"ab", "ba"} {
 		s, ctx := newJournalled(t, nil), t.Context()
-		gates := map[rune]*gate.Gate{'a': s.vault.Gate, 'b': s.start("b")}
+		gates := map[rune]*gate.Gate{'a': s.vault.Gate}
+		gates['b'] = s.start("b")
 		s.is("", errors.Join(s.put("back", "x"), s.put("gone", "x"), s.put("unlawful", "x")))
 		goBack := s.snapshot()
 		remove := func(name string) { s.is("", s.holder().Delete(ctx, s.path, name)) }
@@ -354,7 +356,7 @@ func TestTheLatestActWinsAcrossJournals(t *testing.T) {
 			s.start(string(journal))
 		}
 		s.compared()
-		s.equal(s.names(), "a.txt back")
+		s.equal(s.fileNames(), "a.txt back")
 		s.equal(len(must(s.holder().Deleted(ctx))), 1)
 		s.is("", s.put("unblocked", "x"))
 	}

@@ -67,7 +67,7 @@ func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ erro
 			return nil
 		})
 	})
-	if err != nil || signed.Ended != "" && !gs.void(ctx, signed.Ended) {
+	if err != nil || signed.Ended != "" && (row.Content.Iss == "" || !gs.void(ctx, signed.Ended)) {
 		return signed.Ended, err
 	}
 	void, live := signed.Ended, !row.ended()
