@@ -3,6 +3,7 @@ package storagetest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -139,6 +140,34 @@ func (p *Pair) Failover(t testing.TB) {
 	t.Helper()
 	p.Primary.Crash()
 	p.Promote(t)
+}
+
+// PgBouncer starts that pooler in transaction mode before a database, and returns the URL that leads through it.
+func PgBouncer(t testing.TB, database string) (url string) {
+	t.Helper()
+	program, err := lookPath("pgbouncer")
+	Need(t, "PgBouncer", "install the package pgbouncer", err)
+	server, err := pgx.ParseConfig(database)
+	Must(t, err)
+	target := fmt.Sprintf("gate = host=%s port=%d dbname=%s", server.Host, server.Port, server.Database)
+	dir, port := sharedDir(t), testkit.Port(t)
+	Must(t, os.WriteFile(filepath.Join(dir, "users"), []byte(`"gate" "`+Password+`"`+"\n"), 0o644))
+	Must(t, os.WriteFile(filepath.Join(dir, "ini"), []byte("[databases]\n"+target+`
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = `+port+`
+unix_socket_dir =
+auth_type = scram-sha-256
+auth_file = users
+pool_mode = transaction
+server_round_robin = 1
+server_login_retry = 0
+`), 0o644))
+	cmd := exec.Command(program, "ini")
+	cmd.Dir, url = dir, postgresURL("gate", port)
+	Must(t, dropRoot(cmd))
+	start(t, cmd, os.Kill, func(ctx context.Context) error { return SQL(ctx, url, "select 1") })
+	return url
 }
 
 // Set changes a setting of a running server.

@@ -52,6 +52,14 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	return end
 }
 
+// lookPath also finds a server that Debian keeps out of a user's PATH.
+func lookPath(name string) (string, error) {
+	if path, err := exec.LookPath("/usr/sbin/" + name); err == nil {
+		return path, nil
+	}
+	return exec.LookPath(name)
+}
+
 func listen(t testing.TB) net.Listener {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	Must(t, err)

@@ -8,79 +8,48 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
-	"sync/atomic"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 const (
 	format = 1
-	// patience bounds a connect, a commit and a rollback.
-	patience = 15 * time.Second
 
 	// Under read committed, each statement sees all that was committed before it, which Lock relies on. The
 	// timeout frees the locks of a gate that froze. A server that does not wait for its disk is told to.
 	beginUpdate = `begin isolation level read committed;
 		set local idle_in_transaction_session_timeout = '30s';
-		select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'`
+		select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off';
+		select ` + whichServer
 	beginSnapshot = `begin isolation level repeatable read read only;
 		set local idle_in_transaction_session_timeout = 0;
-		select 1` // the first query fixes what the transaction sees
+		select ` + whichServer  // the first query fixes what the transaction sees
 )
 
-// Store is a storage.Rows.
-type Store struct {
-	pool  *pgxpool.Pool
-	epoch atomic.Uint64
-}
+// Store is a storage.Rows. Its errors wrap storage.ErrUnavailable while no primary answers.
+type Store struct{ pool *pool }
 
-// Epoch implements storage.Reconnector.
-func (s *Store) Epoch() uint64 { return s.epoch.Load() }
-
-// Open connects to a URL such as postgres://gate@db.example/gate, with all that libpq allows in it and in the
-// environment (PGPASSWORD, PGPASSFILE). The parameter pool_max_conns is 16 by default. No error shows the password.
+// Open connects to a URL of libpq, such as postgres://gate@db.example/gate, and reads PGPASSWORD and PGPASSFILE. The
+// URL may name several hosts, of which the store uses the primary, or a pooler in transaction mode. The parameter
+// pool_max_conns is 16 by default. No error shows the password.
 func Open(ctx context.Context, url string) (*Store, error) {
 	config, err := parse(url)
 	if err != nil {
 		return nil, err
 	}
-	s := new(Store)
-	config.AfterConnect = func(context.Context, *pgx.Conn) error { s.epoch.Add(1); return nil }
-	pool, err := pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
+	pool, err := newPool(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("open PostgreSQL: %w", err)
 	}
-	s.pool = pool
+	s := &Store{pool}
 	if err := s.transact(ctx, beginUpdate, prepare); err != nil {
-		pool.Close()
+		pool.conns.Close()
 		return nil, fmt.Errorf("open PostgreSQL: %w", err)
 	}
 	return s, nil
-}
-
-func parse(url string) (*pgxpool.Config, error) {
-	url = strings.TrimSpace(url)
-	config, err := pgxpool.ParseConfig(url)
-	// The parser's error may quote the password. With an @ in the host or database, a part of it has landed there.
-	if err != nil || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {
-		return nil, storage.SettingError("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
-			"percent-encode special characters in the password, and check its parameters and the files that they name")
-	}
-	if !strings.Contains(url, "pool_max_conns") {
-		config.MaxConns = 16
-	}
-	if config.ConnConfig.ConnectTimeout == 0 {
-		config.ConnConfig.ConnectTimeout = patience
-	}
-	// A standby may lack the latest revocation.
-	config.ConnConfig.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsPrimary
-	return config, nil
 }
 
 // prepare checks the format, or creates the tables. Once they exist, a gate needs no right to create any.
@@ -90,16 +59,16 @@ func prepare(s *session) error {
 	}
 	var exists bool
 	const query = `select exists (select from pg_class where relname = 'dcann_gate_format' and pg_table_is_visible(oid))`
-	if err := s.db.QueryRow(s.ctx, query).Scan(&exists); err != nil {
+	if err := s.selectOne(query, &exists); err != nil {
 		return err
 	}
 	if !exists {
-		return s.exec(fmt.Sprintf(`create table dcann_gate_rows (key bytea primary key, value bytea not null);
+		return s.script(s.ctx, fmt.Sprintf(`create table dcann_gate_rows (key bytea primary key, value bytea not null);
 			create table dcann_gate_format (format integer primary key);
 			insert into dcann_gate_format values (%d)`, format))
 	}
 	var found int
-	if err := s.db.QueryRow(s.ctx, `select max(format) from dcann_gate_format`).Scan(&found); err != nil {
+	if err := s.selectOne(`select max(format) from dcann_gate_format`, &found); err != nil {
 		return fmt.Errorf("read the table dcann_gate_format: %w", err)
 	}
 	if found > format {
@@ -110,7 +79,7 @@ func prepare(s *session) error {
 
 // View runs each read as a statement of its own.
 func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
-	return fn(&session{ctx, s.pool})
+	return fn(&session{ctx: ctx, pool: s.pool})
 }
 
 // Update runs fn in a transaction. If the connection breaks during the commit, the writes may have been made
@@ -125,26 +94,56 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 }
 
 func (s *Store) transact(ctx context.Context, begin string, fn func(*session) error) error {
-	tx, err := s.pool.BeginTx(ctx, pgx.TxOptions{BeginQuery: begin})
+	c, err := s.pool.acquire(ctx, func(ctx context.Context, conn *pgx.Conn) error {
+		row, err := lastRow(ctx, conn.PgConn(), begin)
+		if err != nil {
+			return err
+		}
+		return s.pool.saw(string(row[0]))
+	})
 	if err != nil {
 		return describe("begin a transaction", err)
 	}
+	defer c.release() // closes a connection whose transaction is still open, which rolls back too
+	tx := &session{ctx, s.pool, c}
 	// The end does not depend on ctx: a caller that hangs up must not leave the outcome open.
-	end := func(how func(context.Context) error) error {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
-		defer cancel()
-		return how(ctx)
-	}
-	defer func() { _ = end(tx.Rollback) }() // if it fails, the connection is closed, which rolls back too
-	if err := fn(&session{ctx, tx}); err != nil {
+	ending := context.WithoutCancel(ctx)
+	if err := fn(tx); err != nil {
+		_ = tx.script(ending, "rollback")
 		return err
 	}
-	return describe("commit", end(tx.Commit))
+	return describe("commit", c.run(ending, patience, func(ctx context.Context, conn *pgx.Conn) error {
+		tag, err := conn.Exec(ctx, "commit")
+		if err == nil && tag.String() == "ROLLBACK" { // fn has ignored a failed statement
+			return pgx.ErrTxCommitRollback
+		}
+		return err
+	}))
+}
+
+// Epoch implements storage.Reconnector.
+func (s *Store) Epoch() uint64 { return s.pool.epoch.Load() }
+
+// Check implements storage.Checker. It warns if the server has standbys, and a commit waits for none.
+func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
+	// Any user may read these columns. A logical subscriber is connected to a database, and a standby is not.
+	const query = `select (current_setting('synchronous_standby_names') = '' or current_setting('synchronous_commit') = 'local')
+		and exists (select from pg_stat_replication r join pg_stat_activity a using (pid)
+			where a.datid is null and r.application_name not in ('pg_basebackup', 'pg_receivewal'))`
+	var asynchronous bool
+	if err := (&session{ctx: ctx, pool: s.pool}).selectOne(query, &asynchronous); err != nil {
+		return nil, describe("look for standbys", err)
+	}
+	if asynchronous {
+		warnings = append(warnings, "PostgreSQL's standbys are asynchronous, so a failover can lose the latest files and revocations: "+
+			"set synchronous_standby_names, and synchronous_commit to on")
+	}
+	return warnings, nil
 }
 
 // Close waits for the transactions under way.
 func (s *Store) Close() error {
-	s.pool.Close()
+	s.pool.conns.Close()
 	return nil
 }
 

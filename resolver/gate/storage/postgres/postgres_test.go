@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"crypto/tls"
 	"errors"
 	"strings"
 	"sync"
@@ -30,13 +31,28 @@ func TestWithServer(t *testing.T) {
 		})
 		must(t, open(t, url).transact(t.Context(), beginUpdate, func(s *session) error {
 			var is string
-			if err := s.db.QueryRow(s.ctx, "show synchronous_commit").Scan(&is); err != nil || is != "on" {
+			if err := s.selectOne("show synchronous_commit", &is); err != nil || is != "on" {
 				t.Errorf("synchronous_commit is %q (%v): a commit is not durable", is, err)
 			}
 			return nil
 		}))
 	})
+	t.Run("contract behind PgBouncer", func(t *testing.T) {
+		url := storagetest.PgBouncer(t, database(t))
+		storagetest.Rows(t, func(t *testing.T) (a, b storage.Rows) {
+			must(t, storagetest.SQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
+			return open(t, url), open(t, url)
+		})
+	})
 	url := database(t)
+	t.Run("silent connections", func(t *testing.T) { silentConnections(t, url) })
+	t.Run("parameters of libpq", func(t *testing.T) {
+		s := open(t, strings.Replace(url, "127.0.0.1", "localhost", 1)+"&keepalives=1&keepalives_idle=30&keepalives_interval=10"+
+			"&keepalives_count=3&tcp_user_timeout=9000&fallback_application_name=gate&gssencmode=disable&sslcompression=0"+
+			"&client_encoding=auto&load_balance_hosts=random&ssl_min_protocol_version=TLSv1.2&hostaddr=127.0.0.1"+
+			"&target_session_attrs=read-write&connect_timeout=10&channel_binding=prefer")
+		must(t, storagetest.Put(t.Context(), s, "k", "v"))
+	})
 	t.Run("gates start at once", func(t *testing.T) {
 		var wg sync.WaitGroup
 		for range 8 {
@@ -87,6 +103,26 @@ func TestUnescapedPasswordStaysSecret(t *testing.T) {
 		}
 		if strings.Contains(shown, "hunter2") {
 			t.Errorf("the password %q shows in %q", password, shown)
+		}
+	}
+}
+
+func TestParametersOfLibpq(t *testing.T) {
+	const url = "postgres://gate@a.example,b.example/gate?sslmode=require&"
+	config, err := parse(url + "hostaddr=127.0.0.1,127.0.0.2&ssl_min_protocol_version=TLSv1.3")
+	must(t, err)
+	second := config.ConnConfig.Fallbacks[0]
+	if got, _ := config.ConnConfig.LookupFunc(t.Context(), second.Host); got[0] != "127.0.0.2" {
+		t.Errorf("the second host is at %v", got)
+	}
+	if second.TLSConfig.MinVersion != tls.VersionTLS13 {
+		t.Error("ssl_min_protocol_version has no effect")
+	}
+	for _, bad := range strings.Fields("gssencmode=require sslcrl=x keepalives_idle=soon hostaddr=127.0.0.1 ssl_max_protocol_version=3") {
+		name, _, _ := strings.Cut(bad, "=")
+		_, err := parse(url + bad)
+		if refusal, _ := errors.AsType[storage.SettingError](err); !strings.Contains(string(refusal), name) {
+			t.Errorf("%s: %v", bad, err)
 		}
 	}
 }

@@ -5,10 +5,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"errors"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -18,41 +16,92 @@ const firstPage, largestPage = 16, 1024
 
 // session is the Reader or Tx of one call, and lives no longer than that call's context.
 type session struct {
-	ctx context.Context
-	db  interface { // the pool, or a transaction
-		Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
-		Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
-		QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
-	}
+	ctx  context.Context
+	pool *pool
+	tx   *connection // nil in a View
 }
 
-func (s *session) Get(key string) (value []byte, err error) {
-	err = s.db.QueryRow(s.ctx, `select value from dcann_gate_rows where key = $1`, []byte(key)).Scan(&value)
-	if errors.Is(err, pgx.ErrNoRows) {
+// read runs in the transaction, or else on any connection.
+func (s *session) read(do statement) error {
+	if s.tx != nil {
+		return s.tx.run(s.ctx, patience, do)
+	}
+	c, err := s.pool.acquire(s.ctx, do)
+	if err == nil {
+		c.release()
+	}
+	return err
+}
+
+func (s *session) selectOne(query string, result any) error {
+	return s.read(func(ctx context.Context, conn *pgx.Conn) error {
+		return conn.QueryRow(ctx, query, s.pool.arguments()...).Scan(result)
+	})
+}
+
+func (s *session) Get(key string) ([]byte, error) {
+	const query = `select (select value from dcann_gate_rows where key = $1), ` + whichServer
+	var value *[]byte
+	err := s.read(func(ctx context.Context, conn *pgx.Conn) error {
+		var server string
+		if err := conn.QueryRow(ctx, query, s.pool.arguments([]byte(key))...).Scan(&value, &server); err != nil {
+			return err
+		}
+		return s.pool.saw(server)
+	})
+	if err != nil {
+		return nil, describe("read a row", err)
+	}
+	if value == nil {
 		return nil, storage.ErrNotFound
 	}
-	return value, describe("read a row", err)
+	return *value, nil
+}
+
+type row struct{ key, value []byte }
+
+// page returns at most size rows, in order, with from <= key < end.
+func (s *session) page(from, end []byte, size int) (page []row, _ error) {
+	// The join gives a row without a key if there is no other, so an empty page names its server too.
+	const query = `select key, value, server from (select ` + whichServer + ` as server offset 0) one
+		left join (select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3) page on true
+		order by key`
+	err := s.read(func(ctx context.Context, conn *pgx.Conn) error {
+		var r row
+		var server string
+		page = nil
+		rows, _ := conn.Query(ctx, query, s.pool.arguments(from, end, size)...) // ForEachRow reports the error
+		_, err := pgx.ForEachRow(rows, []any{&r.key, &r.value, &server}, func() error {
+			if r.key != nil {
+				page = append(page, r)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return s.pool.saw(server)
+	})
+	return page, err
 }
 
 // Scan reads each page whole before it calls fn, so that fn can use the connection.
 func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	const query = `select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3`
 	from, end := []byte(max(prefix, after+"\x00")), endOf(prefix)
 	for size := firstPage; ; size = min(4*size, largestPage) {
-		rows, _ := s.db.Query(s.ctx, query, from, end, size) // CollectRows reports the error
-		page, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct{ Key, Value []byte }])
+		page, err := s.page(from, end, size)
 		if err != nil {
 			return describe("read rows", err)
 		}
 		for _, row := range page {
-			if !fn(string(row.Key), row.Value) {
+			if !fn(string(row.key), row.value) {
 				return nil
 			}
 		}
 		if len(page) < size {
 			return nil
 		}
-		from = append(page[size-1].Key, 0)
+		from = append(page[size-1].key, 0)
 	}
 }
 
@@ -70,8 +119,10 @@ func endOf(prefix string) []byte {
 // Lock takes an advisory lock on 64 bits of the name's hash. Two names that share them only wait for each other.
 func (s *session) Lock(name string) error {
 	hash := sha256.Sum256([]byte(name))
-	_, err := s.db.Exec(s.ctx, `select pg_advisory_xact_lock($1)`, int64(binary.BigEndian.Uint64(hash[:])))
-	return describe("take a lock", err)
+	return describe("take a lock", s.tx.run(s.ctx, lockTime, func(ctx context.Context, conn *pgx.Conn) error {
+		_, err := conn.Exec(ctx, `select pg_advisory_xact_lock($1)`, s.pool.arguments(int64(binary.BigEndian.Uint64(hash[:])))...)
+		return err
+	}))
 }
 
 func (s *session) Put(key string, value []byte) error {
@@ -90,6 +141,15 @@ func (s *session) Delete(key string) error {
 }
 
 func (s *session) exec(sql string, args ...any) error {
-	_, err := s.db.Exec(s.ctx, sql, args...)
-	return describe("write rows", err)
+	return describe("write rows", s.tx.run(s.ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
+		_, err := conn.Exec(ctx, sql, s.pool.arguments(args...)...)
+		return err
+	}))
+}
+
+// script runs statements that have no arguments.
+func (s *session) script(ctx context.Context, sql string) error {
+	return describe("write rows", s.tx.run(ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
+		return conn.PgConn().Exec(ctx, sql).Close()
+	}))
 }

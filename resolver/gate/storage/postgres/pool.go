@@ -1,0 +1,164 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// A connection that is silent for longer counts as dead.
+const (
+	answerTime = 5 * time.Second  // for a connect, a read, and the start of a transaction
+	patience   = 15 * time.Second // for a free connection, and for the statements of a transaction
+	lockTime   = 40 * time.Second // longer than a frozen gate keeps its locks
+)
+
+// whichServer is an SQL expression that differs between servers, and between two runs of one. It is empty at a server
+// that takes no writes, which may lack the latest revocation. Each read asks for it, since a pooler can change the
+// server behind an open connection.
+const whichServer = `case when pg_is_in_recovery() or current_setting('default_transaction_read_only')::bool then ''
+	else extract(epoch from pg_postmaster_start_time())::text end`
+
+var errReadOnly = errors.New("the server is a standby or read-only, and a gate needs the primary")
+
+// pool has the connections to the primary, and leaves them when that fails or is demoted.
+type pool struct {
+	conns      *pgxpool.Pool
+	answerTime time.Duration
+	epoch      atomic.Uint64
+	pooler     atomic.Bool // whether one stands before the server
+
+	mu     sync.Mutex
+	server string // the last value of whichServer
+}
+
+func newPool(ctx context.Context, config *pgxpool.Config) (p *pool, err error) {
+	p = &pool{answerTime: answerTime}
+	config.ConnConfig.ValidateConnect = p.validate
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // acquire tries again instead
+	p.conns, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
+	return p, err
+}
+
+// validate examines a new connection. After an error, pgx tries the URL's next host.
+func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
+	row, err := lastRow(ctx, conn, `select `+whichServer+`, pg_backend_pid()`)
+	if err != nil {
+		return err
+	}
+	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) { // a pooler makes up the number that it tells at login
+		p.pooler.Store(true)
+	}
+	if err := p.saw(string(row[0])); err != nil {
+		return err
+	}
+	p.epoch.Add(1)
+	return nil
+}
+
+// lastRow runs statements in one round trip. The last one must select one row.
+func lastRow(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]byte, error) {
+	results, err := conn.Exec(ctx, sql).ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	return results[len(results)-1].Rows[0], nil
+}
+
+// saw takes note of a value of whichServer.
+func (p *pool) saw(server string) error {
+	if server == "" {
+		return errReadOnly
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if server != p.server {
+		p.server = server
+		p.epoch.Add(1)
+	}
+	return nil
+}
+
+// arguments returns a statement's arguments for pgx. Behind a pooler, they make it use no named prepared statement:
+// the next transaction may get another server connection, which lacks the name or has it already.
+func (p *pool) arguments(args ...any) []any {
+	if p.pooler.Load() {
+		return append([]any{pgx.QueryExecModeExec}, args...)
+	}
+	return args
+}
+
+// statement is work on a connection, within a timeout.
+type statement func(context.Context, *pgx.Conn) error
+
+// connection is taken from the pool until release.
+type connection struct {
+	*pool
+	conn *pgxpool.Conn
+	lost error // why the connection was given up
+}
+
+// acquire returns a connection on which first has succeeded. An idle connection may have died unnoticed, so first
+// may run again on a new one.
+func (p *pool) acquire(ctx context.Context, first statement) (*connection, error) {
+	for again := false; ; again = true {
+		waiting, cancel := context.WithTimeout(ctx, patience)
+		conn, err := p.conns.Acquire(waiting)
+		cancel()
+		if err != nil && ctx.Err() == nil {
+			err = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		c := &connection{pool: p, conn: conn}
+		if err = c.run(ctx, p.answerTime, first); err == nil {
+			return c, nil
+		}
+		c.release()
+		if c.lost == nil || again {
+			return nil, err
+		}
+	}
+}
+
+// run gives up all connections if this one fails, since they lead to the same server.
+func (c *connection) run(ctx context.Context, timeout time.Duration, do statement) error {
+	if c.lost != nil {
+		return c.lost
+	}
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn := c.conn.Conn()
+	wasClosed := conn.IsClosed() // by an earlier statement whose caller hung up
+	err := do(limited, conn)
+	if err == nil || ctx.Err() != nil || wasClosed || !conn.IsClosed() && !isOutage(err) {
+		return err
+	}
+	// In the pool, a silent connection would keep its slot for as long as pgx tries to cancel its statement.
+	_ = c.conn.Hijack().Close(limited)
+	c.conns.Reset()
+	c.lost = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
+	return c.lost
+}
+
+func (c *connection) release() { c.conn.Release() }
+
+func isOutage(err error) bool {
+	const connectionException, shutdown, readOnly = "08", "57P", "25006"
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return strings.HasPrefix(e.Code, connectionException) || strings.HasPrefix(e.Code, shutdown) || e.Code == readOnly
+	}
+	return errors.Is(err, errReadOnly)
+}

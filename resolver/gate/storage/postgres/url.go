@@ -1,0 +1,129 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+func parse(url string) (*pgxpool.Config, error) {
+	url = strings.TrimSpace(url)
+	config, err := pgxpool.ParseConfig(url)
+	// The parser's error may quote the password. With an @ in the host or database, a part of it has landed there.
+	if err != nil || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {
+		return nil, storage.SettingError("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
+			"percent-encode special characters in the password, and check its parameters and the files that they name")
+	}
+	if !strings.Contains(url, "pool_max_conns") {
+		config.MaxConns = 16
+	}
+	c := &config.ConnConfig.Config
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, answerTime)
+	for _, apply := range []func(*pgconn.Config) error{applyKeepalives, applyHostaddr, applyTLSVersions, applyRest} {
+		if err := apply(c); err != nil {
+			return nil, err
+		}
+	}
+	return config, nil
+}
+
+// take removes a parameter of libpq that pgx does not know. pgx would send it as a setting, which the server refuses.
+func take(c *pgconn.Config, name string) string {
+	defer delete(c.RuntimeParams, name)
+	return c.RuntimeParams[name]
+}
+
+func badParameter(name, remedy string) error {
+	return storage.SettingError("the parameter " + name + " in the URL of PostgreSQL cannot be used: " + remedy)
+}
+
+// applyKeepalives has short defaults, so that a wait for a lock ends soon after the server has vanished.
+func applyKeepalives(c *pgconn.Config) error {
+	values := map[string]int{"keepalives": 1, "keepalives_idle": 5, "keepalives_interval": 1, "keepalives_count": 5}
+	for name := range values {
+		if text := take(c, name); text != "" {
+			n, err := strconv.ParseUint(text, 10, 31)
+			if err != nil {
+				return badParameter(name, "expected a whole number")
+			}
+			values[name] = int(n)
+		}
+	}
+	c.DialFunc = (&net.Dialer{Timeout: c.ConnectTimeout, KeepAlive: -1, KeepAliveConfig: net.KeepAliveConfig{
+		Enable:   values["keepalives"] != 0,
+		Idle:     time.Duration(values["keepalives_idle"]) * time.Second,
+		Interval: time.Duration(values["keepalives_interval"]) * time.Second,
+		Count:    values["keepalives_count"],
+	}}).DialContext
+	return nil
+}
+
+// applyHostaddr connects to the given addresses. The names of the hosts still count for TLS and for the password.
+func applyHostaddr(c *pgconn.Config) error {
+	text := take(c, "hostaddr")
+	if text == "" {
+		return nil
+	}
+	hosts, addresses := []string{c.Host}, strings.Split(text, ",")
+	for _, other := range c.Fallbacks {
+		if !slices.Contains(hosts, other.Host) {
+			hosts = append(hosts, other.Host)
+		}
+	}
+	for _, address := range addresses {
+		if net.ParseIP(address) == nil || len(addresses) != len(hosts) || strings.HasPrefix(c.Host, "/") {
+			return badParameter("hostaddr", "name the hosts too, and give one IP address for each")
+		}
+	}
+	c.LookupFunc = func(_ context.Context, host string) ([]string, error) {
+		return []string{addresses[slices.Index(hosts, host)]}, nil
+	}
+	return nil
+}
+
+func applyTLSVersions(c *pgconn.Config) error {
+	// The versions before 1.2 are never used.
+	versions := map[string]uint16{"": 0, "tlsv1": tls.VersionTLS12, "tlsv1.1": tls.VersionTLS12, "tlsv1.2": tls.VersionTLS12,
+		"tlsv1.3": tls.VersionTLS13}
+	least, knownLeast := versions[strings.ToLower(take(c, "ssl_min_protocol_version"))]
+	most, knownMost := versions[strings.ToLower(take(c, "ssl_max_protocol_version"))]
+	if !knownLeast || !knownMost {
+		return badParameter("ssl_min_protocol_version or ssl_max_protocol_version", "expected TLSv1.2 or TLSv1.3")
+	}
+	for _, host := range append([]*pgconn.FallbackConfig{{TLSConfig: c.TLSConfig}}, c.Fallbacks...) {
+		if host.TLSConfig != nil {
+			host.TLSConfig.MinVersion, host.TLSConfig.MaxVersion = least, most
+		}
+	}
+	return nil
+}
+
+// applyRest drops what makes no difference to the store, and refuses to go without a protection that the URL asks for.
+func applyRest(c *pgconn.Config) error {
+	if name := take(c, "fallback_application_name"); name != "" {
+		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)
+	}
+	// Each statement has a timeout, only one host is the primary, and the rows are bytes.
+	for name := range strings.FieldsSeq("tcp_user_timeout load_balance_hosts client_encoding sslcompression gsslib gssdelegation") {
+		take(c, name)
+	}
+	if take(c, "gssencmode") == "require" {
+		return badParameter("gssencmode", "a gate has no GSSAPI encryption, so use sslmode=verify-full")
+	}
+	for name := range strings.FieldsSeq("sslcrl sslcrldir requirepeer") {
+		if take(c, name) != "" {
+			return badParameter(name, "a gate cannot make that check, so remove it")
+		}
+	}
+	return nil
+}
