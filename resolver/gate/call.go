@@ -94,20 +94,61 @@ func (c *call) refuse(e *grant.Error) {
 		mediaType, status = wire.TypeJSON, oauthError(&p, e)
 	} else {
 		p.Type, p.Title, p.Status, p.Detail = wire.ProblemBase+string(e.Reason), http.StatusText(status), status, e.Detail
-		if status == http.StatusUnauthorized {
-			c.w.Header().Set("WWW-Authenticate", c.challenge())
-		}
+	}
+	if status == http.StatusUnauthorized || status == http.StatusForbidden {
+		c.w.Header().Set("WWW-Authenticate", c.challenge(e.Reason))
 	}
 	text, _ := encode(p) // texts and numbers always encode
 	_ = c.send(status, mediaType, text)
 }
 
-// challenge is the value of WWW-Authenticate (RFC 6750, section 3).
-func (c *call) challenge() string {
-	if c.r.Header.Get("Authorization") == "" {
-		return `Bearer realm="dcann"`
+// challenge is the value of WWW-Authenticate (RFC 6750, section 3). It has an error only if a token was sent, and is at fault.
+func (c *call) challenge(reason grant.Reason) string {
+	const bearer = `Bearer realm="dcann"`
+	scheme, _, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
+	switch {
+	case c.route == "token" && strings.EqualFold(scheme, "Basic"): // RFC 6749, section 5.2, wants the client's scheme
+		return `Basic realm="dcann"`
+	case c.route == "token" || !strings.EqualFold(scheme, "Bearer"):
+		return bearer
+	case reason == vault.Unauthorised:
+		return bearer + `, error="invalid_token"`
+	case reason == vault.Quota || reason == vault.Blocked || reason == vault.InvitationNeeded || reason == vault.BadSignature:
+		return bearer
 	}
-	return `Bearer realm="dcann", error="invalid_token"`
+	return bearer + `, error="insufficient_scope"`
+}
+
+// A connection that is closed with a body unread is reset. A proxy that is still sending then loses the refusal,
+// answers 502, and counts the gate as dead. So the gate reads a short body before it refuses, and a long one afterwards.
+const (
+	shortBody  = 256 << 10
+	lingerTime = 10 * time.Second
+)
+
+// skipBody prepares a refusal. It reports whether linger must follow that.
+func (c *call) skipBody() (unread bool) {
+	length := c.r.ContentLength
+	if length == 0 || c.r.ProtoMajor != 1 {
+		return false
+	}
+	unread = length < 0 || length > shortBody || c.r.Header.Get("Expect") != ""
+	if !unread {
+		if _, err := io.Copy(io.Discard, c.r.Body); err == nil {
+			return false
+		}
+	}
+	c.w.Header().Set("Connection", "close") // the end of the body may never be read
+	return unread
+}
+
+// linger sends the refusal, and discards the body until the client has taken the refusal and hung up.
+func (c *call) linger() {
+	connection := http.NewResponseController(c.w)
+	_ = connection.EnableFullDuplex()
+	if connection.SetReadDeadline(time.Now().Add(lingerTime)) == nil && connection.Flush() == nil {
+		_, _ = io.Copy(io.Discard, c.r.Body)
+	}
 }
 
 // The reasons that only choose the error code of the token endpoint.

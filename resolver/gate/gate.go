@@ -30,6 +30,7 @@ type Gate struct {
 	places    *placeSet
 	upkeep    *upkeep
 	router    *router
+	health    storeHealth
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
@@ -209,6 +210,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 		warnings = append(warnings, err.Error())
 	}
 	warnings = append(warnings, g.damages.warnings()...)
+	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
 	if !g.config.HasRoom() {
 		warnings = append(warnings, "the disk is nearly full: uploads are refused")
 	}

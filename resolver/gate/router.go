@@ -34,9 +34,11 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	err := rt.route(c)
 	cut := err != nil && c.status != 0
 	var reason grant.Reason
+	unread := false
 	if err != nil {
 		refusal := rt.refusalOf(c, err)
 		if reason = refusal.Reason; !cut {
+			unread = c.skipBody()
 			c.refuse(refusal)
 		}
 	}
@@ -45,6 +47,9 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	if cut {
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial answer for a whole one
+	}
+	if unread {
+		c.linger()
 	}
 }
 
@@ -131,6 +136,9 @@ func (rt *router) refusalOf(c *call, err error) *grant.Error {
 	switch {
 	case errors.Is(err, storage.ErrFull):
 		return errFull
+	case errors.Is(err, storage.ErrUnavailable):
+		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
+			RetryAfter: 5 * time.Second}
 	case errors.Is(err, vault.UpstreamFailed):
 		return grant.Errorf(vault.UpstreamFailed, "the store behind this gate failed; try again later")
 	}

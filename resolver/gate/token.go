@@ -21,6 +21,7 @@ func (h *handlers) token(c *call) error {
 	if err != nil {
 		return err
 	}
+	c.w.Header().Set("Pragma", "no-cache") // RFC 6749, section 5.1
 	return c.json(http.StatusOK, answer)
 }
 
@@ -42,6 +43,8 @@ func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, e
 	scope := vault.Scope(strings.TrimSpace(form.Get("scope")))
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
+	case form.Get("grant_type") == "":
+		return "", nil, grant.Errorf(vault.Invalid, "grant_type is missing: expected client_credentials")
 	case form.Get("grant_type") != "client_credentials":
 		return "", nil, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
 	case !isGrant && scope != vault.ScopeHolder && scope != vault.ScopeGrantee:

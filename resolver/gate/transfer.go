@@ -8,6 +8,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // smallFile is the size up to which one write of header and content is cheaper than sendfile.
@@ -92,8 +94,12 @@ func (t *transfer) result(err error) error {
 		err = t.err
 	}
 	if err != nil && t.status == 0 { // the headers describe the file, and a refusal must not reveal them
+		size := t.Header()["Content-Range"]
 		clear(t.Header())
 		t.resetHeader()
+		if size != nil && errors.Is(err, vault.BadRange) { // RFC 9110, section 15.5.17; begin has allowed it
+			t.Header()["Content-Range"] = size
+		}
 	}
 	return err
 }

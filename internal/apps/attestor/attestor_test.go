@@ -200,6 +200,7 @@ func TestWrongCallsForTheAttestation(t *testing.T) {
 		expect(form, used)
 	}
 	expect(url.Values{"code": {strings.Repeat("x", 20_000)}}, "at most 16 KiB")
+	expect(url.Values{"code": {"x"}}, `400 {"error":"invalid_request"`)
 	earlier, late := login(), login()
 	expect(earlier, used)
 	s.pass(6 * time.Minute)

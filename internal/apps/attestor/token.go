@@ -119,6 +119,7 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	switch no.code {
 	case "invalid_client":
 		status = http.StatusUnauthorized
+		w.Header().Set("WWW-Authenticate", `Bearer realm="dcann"`) // RFC 9110 wants one with each 401
 	case unavailable:
 		status = http.StatusServiceUnavailable
 	}
@@ -139,6 +140,8 @@ func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
 	switch {
 	case err != nil || repeated(form):
 		return nil, refuse("invalid_request", "expected a form of at most 16 KiB, with no parameter twice")
+	case form.Get("grant_type") == "":
+		return nil, refuse("invalid_request", "grant_type is missing: expected authorization_code")
 	case form.Get("grant_type") != "authorization_code":
 		return nil, refuse("unsupported_grant_type", "grant_type: expected authorization_code")
 	}

@@ -103,6 +103,7 @@ type Pair struct {
 // PostgresPair starts a pair for the rest of the test.
 func PostgresPair(t testing.TB) *Pair {
 	t.Helper()
+	notShort(t)
 	p := &Pair{Primary: newPrimary(t), Standby: newServer(t)}
 	p.URL = postgresURL("postgres", p.Primary.port, p.Standby.port)
 	p.Standby.run(t, "pg_basebackup", "-D", "data", "-d", p.Primary.URL(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
@@ -145,6 +146,7 @@ func (p *Pair) Failover(t testing.TB) {
 // PgBouncer starts that pooler in transaction mode before a database, and returns the URL that leads through it.
 func PgBouncer(t testing.TB, database string) (url string) {
 	t.Helper()
+	notShort(t)
 	program, err := lookPath("pgbouncer")
 	Need(t, "PgBouncer", "install the package pgbouncer", err)
 	server, err := pgx.ParseConfig(database)

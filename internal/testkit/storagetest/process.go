@@ -52,6 +52,13 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	return end
 }
 
+func notShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("SKIPPED with -short: this test starts further servers")
+	}
+}
+
 // lookPath also finds a server that Debian keeps out of a user's PATH.
 func lookPath(name string) (string, error) {
 	if path, err := exec.LookPath("/usr/sbin/" + name); err == nil {

@@ -313,7 +313,8 @@ components:
       description: A refusal
       headers:
         Retry-After: {description: Seconds, schema: {type: string, pattern: "^[0-9]+$"}}
-        WWW-Authenticate: {description: With 401 (RFC 6750), schema: {type: string, pattern: ^Bearer}}
+        WWW-Authenticate: {description: With 401 and 403 (RFC 6750), schema: {type: string, pattern: ^Bearer}}
+        Content-Range: {description: "With 416, the size of the file", schema: {type: string}}
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
   schemas:
     ID: {type: string, pattern: "^did:dcann:[a-z]{2}:b[a-z2-7]+$"}

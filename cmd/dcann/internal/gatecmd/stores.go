@@ -152,7 +152,9 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 	case s.upstream != "":
 		open.upstream = s.vault
 	case s.bucket != "":
-		blobs, err := bucket.Open(ctx, s.bucket, s.bucketOptions)
+		options := s.bucketOptions
+		options.TempDir = data // the system's may be in memory
+		blobs, err := bucket.Open(ctx, s.bucket, options)
 		if err != nil {
 			return remoteError("--bucket", err)
 		}

@@ -2,6 +2,7 @@ package process
 
 import (
 	"net/netip"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -18,7 +19,7 @@ type Flags struct {
 // Add adds the flags to f.
 func (s *Flags) Add(f *pflag.FlagSet) {
 	f.StringVar(&s.file, "config", "", "YAML file with these flags as names, paths from its directory; flags and variables win over it")
-	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
+	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "addresses or networks whose X-Forwarded-For is believed, such as 10.0.0.0/8")
 	f.StringVar(&s.logFormat, "log-format", "text", "text or json")
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
 }
@@ -26,9 +27,14 @@ func (s *Flags) Add(f *pflag.FlagSet) {
 // TrustedProxies returns the networks of --trusted-proxies. The error is a usage error.
 func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
 	for _, text := range s.proxies {
+		text = strings.TrimSpace(text)
 		network, err := netip.ParsePrefix(text)
+		if address, notOne := netip.ParseAddr(text); notOne == nil {
+			address = address.Unmap()
+			network, err = address.Prefix(address.BitLen())
+		}
 		if err != nil {
-			return nil, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8", text)
+			return nil, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
 		}
 		networks = append(networks, network)
 	}

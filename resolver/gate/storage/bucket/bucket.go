@@ -6,31 +6,26 @@
 package bucket
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/resolver/gate/storage"
-)
-
-const (
-	// A blob below this size takes one request, and only as much memory as it has bytes.
-	small = 1 << 20
-	// A larger one takes the memory of one part. S3 allows 10,000 parts, so a blob has at most 78 GiB.
-	partSize = 8 << 20
 )
 
 // Options says where the bucket is. Credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or else from
@@ -44,6 +39,9 @@ type Options struct {
 	// InstanceCredentials allows, as a last resort, the role of this machine, container or pod. That asks the
 	// cloud's metadata service.
 	InstanceCredentials bool
+	// TempDir gets up to 8 MiB of each upload while other uploads have taken all memory for that, which is 64 MiB.
+	// The default is os.TempDir.
+	TempDir string
 }
 
 // Store is a storage.Blobs.
@@ -51,6 +49,16 @@ type Store struct {
 	client         minio.Core
 	transport      *http.Transport
 	bucket, prefix string
+	tempDir        string
+	memory         chan []byte // the free buffers for parts; nil is one that is not allocated yet
+}
+
+func newStore(bucket, prefix, tempDir string) *Store {
+	s := &Store{bucket: bucket, prefix: prefix, tempDir: tempDir, memory: make(chan []byte, partsInMemory)}
+	for range partsInMemory {
+		s.memory <- nil
+	}
+	return s
 }
 
 // Open checks that the bucket of location, s3://bucket or s3://bucket/prefix, exists. The credentials must allow
@@ -60,15 +68,11 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	if err != nil || u.Scheme != "s3" || !plain(u) || u.Port() != "" {
 		return nil, storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, without credentials, server or parameters")
 	}
-	s := &Store{bucket: u.Host, prefix: path.Clean("/" + u.Path)[1:]}
+	s := newStore(u.Host, path.Clean("/" + u.Path)[1:], o.TempDir)
 	if err := s.connect(o); err != nil {
 		return nil, fmt.Errorf("open bucket %s: %w", s.bucket, err)
 	}
-	exists, err := s.client.BucketExists(ctx, s.bucket)
-	if err == nil && !exists {
-		err = errors.New("it does not exist: create it first")
-	}
-	if err != nil {
+	if err := s.exists(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("open bucket %s at %s: %w", s.bucket, s.client.EndpointURL(), err), s.Close())
 	}
 	return s, nil
@@ -109,35 +113,37 @@ func sources(o Options) []credentials.Provider {
 	return list
 }
 
-// Put sends the blob with checksums, in parts if it is large.
-func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
-	if err := storage.CheckName(name); err != nil {
-		return err
+// Check implements storage.Checker. It warns if the bucket keeps deleted objects for ever. It can tell only with the
+// right GetBucketVersioning, and sees a rule that removes them only with GetLifecycleConfiguration.
+func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
+	if err := s.exists(ctx); err != nil {
+		return nil, fmt.Errorf("bucket %s: %w", s.bucket, err)
 	}
-	r = wrappedErrors{r}
-	head, err := io.ReadAll(io.LimitReader(r, small))
-	if err != nil {
-		return describe("write", name, err)
+	if versioning, err := s.client.GetBucketVersioning(ctx, s.bucket); err != nil || !versioning.Enabled() {
+		return nil, nil
 	}
-	content, size := io.Reader(bytes.NewReader(head)), int64(len(head))
-	if size == small {
-		content, size = io.MultiReader(content, r), -1
+	if rules, err := s.client.GetBucketLifecycle(ctx, s.bucket); err == nil && slices.ContainsFunc(rules.Rules, s.expiresVersions) {
+		return nil, nil
 	}
-	_, err = s.client.Client.PutObject(ctx, s.bucket, path.Join(s.prefix, name), content, size,
-		minio.PutObjectOptions{PartSize: partSize, SendContentMd5: true, DisableContentSha256: true})
-	return describe("write", name, err)
+	return []string{"the bucket has versioning, so it keeps the files that customers delete: " +
+		"turn that off, or let a lifecycle rule expire noncurrent versions"}, nil
 }
 
-// wrappedErrors hides io.ErrUnexpectedEOF, the error of an upload that was cut off, from the S3 client. That would
-// take it for the end, and store the beginning as a whole blob.
-type wrappedErrors struct{ io.Reader }
+// expiresVersions reports whether a rule removes the deleted versions of all blobs.
+func (s *Store) expiresVersions(r lifecycle.Rule) bool {
+	filter, expiry := r.RuleFilter, r.NoncurrentVersionExpiration
+	prefix := cmp.Or(filter.Prefix, r.Prefix)
+	filter.Prefix = ""
+	return r.Status == "Enabled" && expiry.NoncurrentDays > 0 && expiry.NewerNoncurrentVersions == 0 && filter.IsNull() &&
+		strings.HasPrefix(strings.TrimPrefix(s.prefix+"/", "/"), prefix)
+}
 
-func (r wrappedErrors) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
-	if err != nil && err != io.EOF {
-		return 0, fmt.Errorf("read its content: %w", err)
+func (s *Store) exists(ctx context.Context) error {
+	exists, err := s.client.BucketExists(ctx, s.bucket)
+	if err == nil && !exists {
+		return errors.New("it does not exist: create it first")
 	}
-	return n, err
+	return err
 }
 
 // Open begins to fetch the blob. Reading it from the start takes no further request.
@@ -182,11 +188,14 @@ func describe(doing, name string, err error) error {
 	if err == nil {
 		return nil
 	}
+	_, unanswered := errors.AsType[net.Error](err)
 	switch refusal := minio.ToErrorResponse(err); {
 	case refusal.Code == minio.NoSuchKey:
 		err = storage.ErrNotFound
 	case refusal.StatusCode == http.StatusInsufficientStorage, strings.HasSuffix(refusal.Code, "QuotaExceeded"):
 		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
+	case unanswered, refusal.StatusCode >= 500, refusal.StatusCode == http.StatusTooManyRequests:
+		err = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
 	}
 	return fmt.Errorf("%s blob %s: %w", doing, name, err)
 }

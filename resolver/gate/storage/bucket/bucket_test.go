@@ -31,6 +31,22 @@ func TestWithServer(t *testing.T) {
 			t.Errorf("failed uploads have left parts: %v, %v", left.Uploads, err)
 		}
 	})
+	t.Run("contract with parts in files", func(t *testing.T) {
+		busy := *s
+		busy.memory, busy.tempDir = nil, t.TempDir()
+		storagetest.Blobs(t, &busy)
+	})
+	t.Run("versioning", func(t *testing.T) {
+		must(t, s.client.MakeBucket(t.Context(), "versioned", minio.MakeBucketOptions{}))
+		other := *s
+		other.bucket = "versioned"
+		for want := range 2 {
+			if warnings, err := other.Check(t.Context()); err != nil || len(warnings) != want {
+				t.Errorf("Check: %q, %v: expected %d warnings", warnings, err, want)
+			}
+			must(t, s.client.EnableVersioning(t.Context(), "versioned"))
+		}
+	})
 	t.Run("objects lie under the prefix", func(t *testing.T) {
 		name := storagetest.Name()
 		must(t, s.Put(t.Context(), name, strings.NewReader("x")))

@@ -1,0 +1,51 @@
+package gate
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// A store's server is examined at most every checkEvery, since a bucket charges for requests.
+const (
+	checkEvery   = 10 * time.Second
+	checkTimeout = 5 * time.Second
+)
+
+// storeHealth knows the warnings about the servers of the stores.
+type storeHealth struct {
+	mu       sync.Mutex // held during a check, so that callers share it
+	at       time.Time
+	warnings []string
+}
+
+func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if now.Sub(h.at).Abs() >= checkEvery {
+		h.at, h.warnings = now, slices.Concat(
+			checkStore(ctx, c.Rows, c.Log, "the database does not say whether it has standbys"),
+			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"))
+	}
+	return h.warnings
+}
+
+// checkStore returns the store's warnings, or failed. Only the log gets the cause, which names internal addresses.
+func checkStore(ctx context.Context, store any, log *slog.Logger, failed string) []string {
+	checker, ok := store.(storage.Checker)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	warnings, err := checker.Check(ctx)
+	if err != nil {
+		log.Error("the check of a store failed", "error", err)
+		return []string{failed}
+	}
+	return warnings
+}

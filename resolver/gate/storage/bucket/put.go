@@ -1,0 +1,155 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"syscall"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+const (
+	// A blob below this size needs no buffer of the store's. Its connection takes about as much memory.
+	small = 32 << 10
+	// S3 allows 10,000 parts, so a blob has at most 78 GiB.
+	partSize = 8 << 20
+	// So many uploads keep their part in memory. The others use a file: if they waited, a few slow clients could
+	// hold up everybody.
+	partsInMemory = 8
+)
+
+// Put sends the blob with checksums, in parts if it is large. It makes the parts itself, since the S3 client takes
+// memory for each upload, and refuses an unknown size at Google's storage.
+func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
+	if err := storage.CheckName(name); err != nil {
+		return err
+	}
+	head, err := io.ReadAll(io.LimitReader(r, small))
+	if err != nil {
+		return fmt.Errorf("write blob %s: %w", name, err)
+	}
+	b := &buffer{}
+	if len(head) < small {
+		b.memory, r = make([]byte, 0, len(head)), bytes.NewReader(head)
+	} else {
+		if b, err = s.takeBuffer(); err != nil {
+			return fmt.Errorf("write blob %s: %w", name, err)
+		}
+		defer func() { s.returnBuffer(b, err == nil) }()
+		r = io.MultiReader(bytes.NewReader(head), r)
+	}
+	first, err := b.fill(r)
+	if err != nil {
+		return fmt.Errorf("write blob %s: %w", name, err)
+	}
+	if first.Size() == partSize {
+		return s.putParts(ctx, name, first, func() (part, error) { return b.fill(r) })
+	}
+	_, err = s.client.PutObject(ctx, s.bucket, path.Join(s.prefix, name), first, first.Size(), first.md5, "",
+		minio.PutObjectOptions{DisableContentSha256: true})
+	return describe("write", name, err)
+}
+
+// putParts sends p, and then each part that next gives, until one is empty.
+func (s *Store) putParts(ctx context.Context, name string, p part, next func() (part, error)) (err error) {
+	key := path.Join(s.prefix, name)
+	id, err := s.client.NewMultipartUpload(ctx, s.bucket, key, minio.PutObjectOptions{})
+	if err != nil {
+		return describe("write", name, err)
+	}
+	defer func() {
+		if err != nil { // also if the client has hung up
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+			defer cancel()
+			_ = s.client.AbortMultipartUpload(ctx, s.bucket, key, id) // else the bucket's lifecycle rule removes the parts
+		}
+	}()
+	var sent []minio.CompletePart
+	for p.Size() > 0 {
+		stored, err := s.client.PutObjectPart(ctx, s.bucket, key, id, len(sent)+1, p, p.Size(),
+			minio.PutObjectPartOptions{Md5Base64: p.md5, DisableContentSha256: true})
+		if err != nil {
+			return describe("write", name, err)
+		}
+		sent = append(sent, minio.CompletePart{PartNumber: len(sent) + 1, ETag: stored.ETag})
+		if p, err = next(); err != nil {
+			return fmt.Errorf("write blob %s: %w", name, err)
+		}
+	}
+	_, err = s.client.CompleteMultipartUpload(ctx, s.bucket, key, id, sent, minio.PutObjectOptions{})
+	return describe("write", name, err)
+}
+
+// part can be read again, for a retry, until its buffer is filled anew.
+type part struct {
+	*io.SectionReader
+	md5 string // in base64
+}
+
+// buffer holds one part at a time, in its file if it has one.
+type buffer struct {
+	memory []byte
+	file   *os.File
+	chunk  []byte // for copying
+}
+
+func (s *Store) takeBuffer() (*buffer, error) {
+	b := &buffer{chunk: make([]byte, small)}
+	select {
+	case b.memory = <-s.memory:
+		if b.memory == nil {
+			b.memory = make([]byte, 0, partSize)
+		}
+	default:
+		var err error
+		if b.file, err = os.CreateTemp(s.tempDir, "part-"); err != nil {
+			return nil, orFull(err)
+		}
+		_ = os.Remove(b.file.Name()) // so that a killed gate leaves nothing; Windows refuses while the file is open
+	}
+	return b, nil
+}
+
+func (s *Store) returnBuffer(b *buffer, sent bool) {
+	switch {
+	case b.file != nil:
+		_ = b.file.Close()
+		_ = os.Remove(b.file.Name())
+	case sent:
+		s.memory <- b.memory
+	default: // the transport may still read the memory of a failed request
+		s.memory <- nil
+	}
+}
+
+// fill reads the next part, which is short or empty at the end of r.
+func (b *buffer) fill(r io.Reader) (part, error) {
+	sum, memory := md5.New(), bytes.NewBuffer(b.memory)
+	to := io.Writer(memory)
+	if b.file != nil {
+		to = io.NewOffsetWriter(b.file, 0)
+	}
+	size, err := io.CopyBuffer(io.MultiWriter(to, sum), io.LimitReader(r, partSize), b.chunk)
+	from := io.ReaderAt(bytes.NewReader(memory.Bytes()))
+	if b.file != nil {
+		from = b.file
+	}
+	return part{io.NewSectionReader(from, 0, size), base64.StdEncoding.EncodeToString(sum.Sum(nil))}, orFull(err)
+}
+
+func orFull(err error) error {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return fmt.Errorf("%w: %w", storage.ErrFull, err)
+	}
+	return err
+}
