@@ -2,6 +2,7 @@ package company_test
 
 import (
 	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -45,6 +46,21 @@ func TestAskReadAppendAndBeRevoked(t *testing.T) {
 	s.is(grant.Revoked, read(a, location))
 	s.is(grant.Revoked, second(a.Files(t.Context(), location)))
 	s.is(grant.Revoked, second(s.company.Resume(t.Context(), a.Grant())))
+}
+
+func TestAFileIsCheckedAsItIsRead(t *testing.T) {
+	s := newScene(t)
+	a, content := s.access(), strings.Repeat("x", 1<<20) // the gate checks only the size of such a file
+	s.is("", s.alice.At(s.vault).Put(t.Context(), s.path, "a%20b", upload(content)))
+	get := func() (blob string, _ error) {
+		answer := rogue.Must(a.Client().Get(a.Locations()[0] + "a%2520b"))
+		defer answer.Body.Close()
+		return strings.Trim(answer.Header.Get("Etag"), `"`), second(io.Copy(io.Discard, answer.Body))
+	}
+	blob, err := get()
+	s.is("", err)
+	s.is("", s.vault.Config.Blobs.Put(t.Context(), blob, strings.NewReader("y"+content[1:])))
+	s.is(vault.Damaged, second(get()))
 }
 
 func TestARequestIsCheckedBeforeAnybodySeesIt(t *testing.T) {
