@@ -19,6 +19,9 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
 		"--bucket-endpoint", endpoint}
 	s := newGateScene(t, "")
+	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
+		s.says(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
+	}
 	s.start()
 	c := s.settle("")
 	name := c.mustGive()

@@ -255,6 +255,9 @@ func TestGateKeepsItsSecrets(t *testing.T) {
 		}
 	}
 	s.check(os.WriteFile(s.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
+	s.says(cli.ExitUsage, "no server to check", "check")
+	s.says(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
+	s.says(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", s.file("credential"))
 	s.start("--upstream", server.URL, "--upstream-auth-file", s.file("credential"), "--log-level", "debug")
 	c := s.settle("")
 	c.shopGets(c.mustGive(), "")

@@ -9,7 +9,7 @@
 // its own line and on later lines. TestCallsGoDownwards checks the code against this list.
 //
 //	gate.go admin.go                    Gate: the exported methods
-//	health.go                           storeHealth: warnings about database and bucket
+//	health.go                           storeHealth: warnings about database, bucket and upstream
 //	router.go                           router: routes, rate limit and refusals
 //	handlers.go token.go                handlers: parse and reply, for the routes below dcann/
 //	data.go transfer.go                 dataHandlers: the same, for files and folders

@@ -153,7 +153,7 @@ func (g *Gate) features() (all []vault.Feature) {
 		all = append(all, vault.FeatureJournal)
 	}
 	if g.config.Upstream == nil {
-		all = append(all, vault.FeatureDigests, vault.FeatureTimes)
+		all = append(all, vault.FeatureDigests, vault.FeatureTimes, vault.FeatureDeleted)
 	}
 	return all
 }

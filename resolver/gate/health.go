@@ -29,7 +29,8 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 	if now.Sub(h.at).Abs() >= checkEvery {
 		h.at, h.warnings = now, slices.Concat(
 			checkStore(ctx, c.Rows, c.Log, "the database does not say whether it has standbys"),
-			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"))
+			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"),
+			checkStore(ctx, pinged{c.Upstream}, c.Log, "the upstream does not serve: files cannot be read or stored"))
 	}
 	return h.warnings
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -20,11 +21,13 @@ type proxied struct {
 	store store
 }
 
-// failed marks an error of the vault behind the gate.
+// failed marks an error of the vault behind the gate. A refusal stays as it is.
 func failed(err error) error {
-	switch {
+	switch refusal, refused := errors.AsType[*grant.Error](err); {
 	case err == nil:
 		return nil
+	case refused:
+		return refusal
 	case errors.Is(err, upstream.ErrPath):
 		return grant.Errorf(vault.Invalid, "this vault cannot keep a file with that name: choose another")
 	}
@@ -76,20 +79,66 @@ func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 	return writeListing(w, l)
 }
 
-func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *upload) error {
-	forwarded := *r
-	if body != nil {
-		forwarded.Body = io.NopCloser(body)
+func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
+	var f upstream.File
+	var created bool
+	if body == nil {
+		err = failed(p.vault.Delete(r.Context(), at.path+"/", at.name, conditions(r.Header)))
+	} else {
+		f, created, err = p.put(r.Context(), at, body, conditions(r.Header))
 	}
-	return p.forward(w, &forwarded, at)
+	if err != nil {
+		return err
+	}
+	if f.ETag != "" {
+		w.Header().Set("Etag", f.ETag)
+	}
+	if created {
+		w.WriteHeader(http.StatusCreated)
+	} else {
+		w.WriteHeader(http.StatusNoContent)
+	}
+	return nil
+}
+
+// conditions returns the check of a write's preconditions, which not every upstream obeys. It is nil without any.
+func conditions(h http.Header) func(*upstream.File) error {
+	if h.Get("If-Match")+h.Get("If-None-Match")+h.Get("If-Unmodified-Since") == "" {
+		return nil
+	}
+	h = h.Clone()
+	for i, tags := range h["If-Match"] { // Apache calls an ETag weak for a second after the write
+		h["If-Match"][i] = strings.ReplaceAll(tags, `W/"`, `"`)
+	}
+	return func(old *upstream.File) error {
+		if old == nil {
+			return preconditions(h, nil)
+		}
+		return preconditions(h, &file{Blob: strings.Trim(strings.TrimPrefix(old.ETag, "W/"), `"`), Modified: old.Modified.Unix()})
+	}
+}
+
+func (p proxied) put(ctx context.Context, at target, body *upload,
+	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
+	f, created, err := p.vault.Put(ctx, at.path+"/", at.name,
+		upstream.Upload{Body: awaited{body}, Size: body.announced, Type: body.mediaType, Check: check})
+	return f, created, failed(err)
+}
+
+// awaited lifts the deadline of the answer when the upload is whole. The upstream may get it only then.
+type awaited struct{ *upload }
+
+func (a awaited) Read(b []byte) (int, error) {
+	n, err := a.upload.Read(b)
+	if err == io.EOF {
+		_ = a.connection.SetWriteDeadline(time.Time{}) // not every server has deadlines
+	}
+	return n, err
 }
 
 func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
-	if err := p.vault.Create(ctx, at.route(), body.mediaType, body); err != nil {
-		return failed(err)
-	}
-	if !body.whole() {
-		return failed(errors.New("it answered before it had the whole file"))
+	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
+		return err
 	}
 	err := p.store.update(ctx, at.holder, commit)
 	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
@@ -98,28 +147,9 @@ func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*
 	return err
 }
 
-// remove deletes one file.
 func (p proxied) remove(ctx context.Context, at target) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodDelete, "/", nil)
-	if err != nil {
-		return err
-	}
-	w := &statusOnly{header: http.Header{}}
-	if err := p.forward(w, r, at); err != nil || w.status/100 == 2 {
-		return err
-	}
-	return failureOf(w.status)
+	return failed(p.vault.Delete(ctx, at.path+"/", at.name, nil))
 }
-
-// statusOnly is an http.ResponseWriter that keeps only the status.
-type statusOnly struct {
-	header http.Header
-	status int
-}
-
-func (s *statusOnly) Header() http.Header         { return s.header }
-func (s *statusOnly) WriteHeader(status int)      { s.status = status }
-func (s *statusOnly) Write(b []byte) (int, error) { return len(b), nil }
 
 func (p proxied) clear(ctx context.Context, path string) error {
 	return failed(p.vault.RemoveAll(ctx, path+"/"))
@@ -127,5 +157,18 @@ func (p proxied) clear(ctx context.Context, path string) error {
 
 func (p proxied) isEmpty(ctx context.Context, at place) (bool, error) {
 	items, err := p.vault.ListAll(ctx, at.Path+"/")
+	if errors.Is(err, errors.ErrUnsupported) { // an upstream without listings may have files there
+		return false, nil
+	}
 	return len(items) == 0, failed(err)
+}
+
+// pinged lets storeHealth check the upstream, if there is one.
+type pinged struct{ vault *upstream.Vault }
+
+func (p pinged) Check(ctx context.Context) ([]string, error) {
+	if p.vault == nil {
+		return nil, nil
+	}
+	return nil, p.vault.Ping(ctx)
 }

@@ -97,3 +97,13 @@ func (p proxied) has(ctx context.Context, at target) (bool, error) {
 	err = p.forward(w, r, at)
 	return w.status/100 == 2, err
 }
+
+// statusOnly is an http.ResponseWriter that keeps only the status.
+type statusOnly struct {
+	header http.Header
+	status int
+}
+
+func (s *statusOnly) Header() http.Header         { return s.header }
+func (s *statusOnly) WriteHeader(status int)      { s.status = status }
+func (s *statusOnly) Write(b []byte) (int, error) { return len(b), nil }

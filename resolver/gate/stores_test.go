@@ -133,15 +133,6 @@ func TestBeforeAWebDAVServer(t *testing.T) {
 	}
 }
 
-func TestBeforeASolidServer(t *testing.T) {
-	t.Parallel()
-	s := guardsAnUpstream(t, storagetest.Solid(t))
-	answer, listing := s.send(s.under(s.give(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
-	if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
-		t.Errorf("the container: %s %v\n%s", answer.Status, answer.Header, listing)
-	}
-}
-
 func guardsAnUpstream(t *testing.T, base string) *scene {
 	behind := must(upstream.New(base, upstream.Options{}))
 	s := newScene(t, func(c *gate.Config) { c.Upstream = behind })

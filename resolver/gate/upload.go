@@ -52,9 +52,10 @@ type upload struct {
 	promised  []byte // the SHA-256 that the request announces, or nil
 	end       func()
 
-	body    io.Reader
-	renew   func(time.Time) error
-	hasRoom func() bool
+	connection *http.ResponseController
+	body       io.Reader
+	renew      func(time.Time) error
+	hasRoom    func() bool
 
 	mu       sync.Mutex // a transport may still read after the handler has moved on
 	most     int64
@@ -81,6 +82,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 	}
 	most := us.limits.FileBytes
 	u := &upload{mediaType: mediaType, announced: r.ContentLength, body: r.Body, most: most + 1, hasRoom: us.hasRoom}
+	u.connection = connection
 	u.end = func() {
 		us.add(client, -1)
 		u.mu.Lock()
@@ -159,13 +161,6 @@ func (u *upload) result(err error) error {
 		return u.err
 	}
 	return err
-}
-
-// whole reports whether all of the content was read. Then size and digest are final.
-func (u *upload) whole() bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.err == io.EOF
 }
 
 func (u *upload) digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }

@@ -16,3 +16,5 @@ func SmallDisk(t testing.TB) string {
 func dropRoot(*exec.Cmd) error { return nil }
 
 func dieWithParent(*exec.Cmd) {}
+
+func ownGroup(*exec.Cmd) {}

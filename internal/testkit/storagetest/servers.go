@@ -61,7 +61,7 @@ func S3(t testing.TB) (endpoint string) {
 }
 
 // Solid starts the Community Solid Server on loopback for the rest of the test, and returns the URL of its root,
-// where anybody may write.
+// where anybody may write. It keeps its files in a directory.
 func Solid(t testing.TB) (base string) {
 	t.Helper()
 	const program = "scripts/interop/solid/node_modules/@solid/community-server/bin/server.js"
@@ -74,7 +74,8 @@ func Solid(t testing.TB) (base string) {
 	socket, front := filepath.Join(t.TempDir(), "s"), listen(t)
 	base = "http://" + front.Addr().String() + "/"
 	forward(t, front, socket)
-	cmd := exec.Command("node", server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn")
+	cmd := exec.Command("node", server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
+		"--config", "@css:config/file-root.json", "--rootFilePath", "files")
 	cmd.Dir = filepath.Dir(socket)
 	start(t, cmd, os.Kill, func(ctx context.Context) error {
 		req, err := http.NewRequestWithContext(ctx, http.MethodHead, base, nil)

@@ -15,12 +15,18 @@ import (
 // maxListing bounds the bytes of a vault's listing. That is enough for some 50,000 files in one folder.
 const maxListing = 32 << 20
 
+// abandoned is the age at which a scratch file is taken for one that a killed gate has left. A listing removes it.
+const abandoned = 48 * time.Hour
+
 // Item is a file or a folder. Size and Modified are zero if the vault does not tell them.
 type Item struct {
 	Name     string // a folder's ends in a slash
 	Size     int64
 	Modified time.Time
 }
+
+// errListing says that the vault has sent a listing that cannot be parsed.
+var errListing = errors.New("read the upstream's listing")
 
 // entry is an item as the vault lists it: Name is a URL, which may be relative.
 type entry struct {
@@ -29,7 +35,7 @@ type entry struct {
 }
 
 // List returns what is directly in a folder, sorted by name, without the names that CheckPath refuses. It asks by
-// WebDAV, and else for a Solid container. A folder that does not exist is empty.
+// WebDAV, and else for a Solid container. A folder that does not exist is empty, unless the root is missing too.
 func (v *Vault) List(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.ListAll(ctx, dir)
 	return usable(items), err
@@ -45,6 +51,18 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	if err := CheckPath(dir); err != nil {
 		return nil, err
 	}
+	items, err := v.list(ctx, dir)
+	return slices.DeleteFunc(items, func(i Item) bool {
+		scratch := scratchNames.MatchString(i.Name)
+		if scratch && !i.Modified.IsZero() && time.Since(i.Modified) > abandoned {
+			v.drop(ctx, dir+i.Name)
+		}
+		return scratch
+	}), err
+}
+
+// list is ListAll with the gate's scratch files.
+func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 	resp, err := v.send(ctx, request{
 		method: "PROPFIND", path: dir, header: http.Header{"Depth": {"1"}, "Content-Type": {"application/xml"}},
 		body: strings.NewReader(propfind), length: int64(len(propfind)),
@@ -56,8 +74,9 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 		return v.read(resp, dir, parseMultistatus)
 	}
 	discard(resp)
-	if status := resp.StatusCode; status/100 == 5 && status != http.StatusNotImplemented {
-		return nil, unexpected("PROPFIND", status)
+	asked := resp.StatusCode
+	if failure(asked) {
+		return nil, unexpected("PROPFIND", asked)
 	}
 	resp, err = v.send(ctx, request{method: http.MethodGet, path: dir, header: http.Header{"Accept": {"application/ld+json"}}})
 	if err != nil {
@@ -68,12 +87,16 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	}
 	discard(resp)
 	switch {
+	case absent(resp.StatusCode) && (asked == http.StatusForbidden || asked/100 == 3): // Apache answers 404 to GET of any folder
+		return nil, unexpected("PROPFIND", asked)
 	case absent(resp.StatusCode):
-		return nil, nil
-	case done(resp.StatusCode):
-		return nil, fmt.Errorf("%w: the upstream lists folders neither by WebDAV nor as Solid containers", errors.ErrUnsupported)
+		if err := v.root(ctx); err != errNoFolders {
+			return nil, err
+		}
+	case !done(resp.StatusCode):
+		return nil, unexpected("a request for a listing", resp.StatusCode)
 	}
-	return nil, unexpected("a request for a listing", resp.StatusCode)
+	return nil, fmt.Errorf("%w: the upstream lists folders neither by WebDAV nor as Solid containers", errors.ErrUnsupported)
 }
 
 func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
@@ -84,7 +107,7 @@ func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]e
 		err = fmt.Errorf("it has more than %d MiB: spread the files over several folders", maxListing>>20)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the upstream's listing: %w", err)
+		return nil, fmt.Errorf("%w: %w", errListing, err)
 	}
 	return children(v.locate(dir), entries)
 }
@@ -95,7 +118,7 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 	for _, e := range entries {
 		u, err := folder.Parse(strings.TrimSpace(e.Name))
 		if err != nil {
-			return nil, fmt.Errorf("the upstream lists %.80q, which is not a URL", e.Name)
+			return nil, fmt.Errorf("%w: %.80q is not a URL", errListing, e.Name)
 		}
 		name, inside := strings.CutPrefix(strings.TrimSuffix(u.Path, "/")+"/", folder.Path)
 		if !inside {

@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -26,7 +28,7 @@ func serve(t testing.TB, h http.HandlerFunc) string {
 	return server.URL
 }
 
-func vault(t testing.TB, base string, o Options) *Vault {
+func at(t testing.TB, base string, o Options) *Vault {
 	v, err := New(base, o)
 	must(t, err)
 	return v
@@ -59,13 +61,31 @@ func TestWebDAV(t *testing.T) {
 		}
 		dav.ServeHTTP(w, r)
 	})
-	works(t, vault(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
-	if _, err := vault(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
+	works(t, at(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
+	if _, err := at(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
 		t.Errorf("List without the credential: %v", err)
 	}
 }
 
-func TestSolid(t *testing.T) { works(t, vault(t, storagetest.Solid(t), Options{})) }
+func TestScratchFilesOfAKilledGate(t *testing.T) {
+	root := t.TempDir()
+	v := at(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})
+	must(t, os.Mkdir(filepath.Join(root, "s"), 0o700))
+	old, recent := scratchName(), scratchName()
+	for name, age := range map[string]time.Duration{old: 2 * abandoned, recent: time.Hour} {
+		path := filepath.Join(root, "s", name)
+		must(t, os.WriteFile(path, nil, 0o600))
+		must(t, os.Chtimes(path, time.Time{}, time.Now().Add(-age)))
+	}
+	items, err := v.ListAll(t.Context(), "s/")
+	must(t, err)
+	if left, _ := os.ReadDir(filepath.Join(root, "s")); len(items) > 0 || len(left) != 1 || left[0].Name() != recent {
+		t.Errorf("listed %v, left %v; want nothing listed, and only the recent file left", items, left)
+	}
+	if err := v.Create(t.Context(), "s/"+old, "", http.NoBody); !errors.Is(err, ErrPath) {
+		t.Errorf("Create with a name that listings omit: %v", err)
+	}
+}
 
 // works does all that a gate does with a vault.
 func works(t *testing.T, v *Vault) {

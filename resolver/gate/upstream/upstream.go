@@ -1,6 +1,7 @@
 // Package upstream reaches a vault that exists behind a gate: a WebDAV server, a Solid server, or any store that
 // speaks GET, PUT and DELETE. The gate decides who may do what. This package sees to it that the vault gets
-// nothing of the caller but the request itself, and the caller nothing of the vault but the file.
+// nothing of the caller but the request itself, and the caller nothing of the vault but the file. Put and
+// Delete check what the vault does, and Check reports its habits.
 //
 // A path is decoded, clean and relative, such as "s/k3v/a b.json". That of a folder ends in a slash.
 package upstream
@@ -46,6 +47,9 @@ type Options struct {
 	Transport http.RoundTripper
 	// Timeout is how long the vault may be silent. A transfer that moves may take any time.
 	Timeout time.Duration
+	// Spool is the directory in which an upload waits until it is whole, if its length is unknown or the vault has
+	// no MOVE. Default: that of os.TempDir.
+	Spool string
 }
 
 // Vault is safe for concurrent use. An error of its methods wraps storage.ErrFull if the vault has no space. Errors
@@ -53,6 +57,7 @@ type Options struct {
 type Vault struct {
 	base    url.URL // its path ends in a slash
 	options Options
+	writes  *writes
 }
 
 // New returns the vault whose root is the URL base. It sends no request.
@@ -78,7 +83,7 @@ func New(base string, o Options) (*Vault, error) {
 		t.IdleConnTimeout = 4 * time.Second
 		o.Transport = t
 	}
-	return &Vault{base: *u, options: o}, nil
+	return &Vault{base: *u, options: o, writes: &writes{locks: map[string]chan struct{}{}}}, nil
 }
 
 // CheckPath returns ErrPath for a path that the other methods refuse.

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
@@ -20,7 +21,7 @@ import (
 
 func TestOnlyListedHeadersPass(t *testing.T) {
 	seen := make(chan *http.Request, 1)
-	v := vault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		seen <- r
 		for _, name := range []string{
 			"Set-Cookie", "Access-Control-Allow-Origin", "WWW-Authenticate", "Link", "Location", "Content-Location", "Refresh",
@@ -50,7 +51,7 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 }
 
 func TestRefusedPaths(t *testing.T) {
-	v := vault(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
+	v := at(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
 	for _, path := range []string{
 		"", "/", ".", "/s", "s//a", "s/..", "s/../a", "s/./a", "s/.. /a", `s/..\a`, "s/a\x00", "s/a\r\nX: y", "s/\xc0\xae",
 		"s/.acl", "s/a.acl", "s/a.ACL", "s/a.acr", "s/.meta", "s/a.meta/b", "s/.acl/", "s/a.acl. ", "s/a.acl$.ttl", "s/.acl::$DATA",
@@ -87,7 +88,10 @@ func TestRefusedSettings(t *testing.T) {
 func TestStatuses(t *testing.T) {
 	var status atomic.Int64
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
-	v := vault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/" {
+			return
+		}
 		w.Header().Set("Location", elsewhere)
 		http.Error(w, "a stack trace", int(status.Load()))
 	}), Options{})
@@ -108,7 +112,7 @@ func TestStatuses(t *testing.T) {
 }
 
 func TestBrokenAnswerIsNotWhole(t *testing.T) {
-	v := vault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+	v := at(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no length shows what is missing
 		panic(http.ErrAbortHandler)
 	}), Options{})
@@ -128,20 +132,40 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-func TestCreateRemovesItsBeginning(t *testing.T) {
-	var methods []string
-	v := vault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
-		methods = append(methods, r.Method+r.Header.Get("If-None-Match"))
-		if r.Body != nil {
-			_, _ = io.ReadAll(r.Body)
-			return nil, errors.New("connection closed")
+// TestPlainStore has a store that knows only GET, HEAD, PUT and DELETE of files. It answers 404 for its root, and
+// keeps the beginning of a file for which it has no space.
+func TestPlainStore(t *testing.T) {
+	var files sync.Map
+	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		content, exists := files.Load(r.URL.Path)
+		switch {
+		case r.Method == "PUT":
+			body, _ := io.ReadAll(r.Body)
+			if files.Store(r.URL.Path, string(body)); len(body) > inMemory {
+				w.WriteHeader(http.StatusInsufficientStorage)
+			}
+		case !slices.Contains([]string{"GET", "HEAD", "DELETE"}, r.Method):
+			w.WriteHeader(http.StatusMethodNotAllowed)
+		case !exists:
+			w.WriteHeader(http.StatusNotFound)
+		case r.Method == "DELETE":
+			files.Delete(r.URL.Path)
+		default:
+			w.(http.Flusher).Flush() // so the answer has no length
+			fmt.Fprint(w, content)
 		}
-		return &http.Response{StatusCode: 404, Body: http.NoBody}, nil
-	})})
-	err := v.Create(t.Context(), "a", "", iotest.ErrReader(io.ErrUnexpectedEOF))
-	if !errors.Is(err, io.ErrUnexpectedEOF) || fmt.Sprint(methods) != "[HEAD PUT* DELETE]" {
-		t.Errorf("Create sent %v, and returned %v", methods, err)
+	}), Options{})
+	must(t, v.Ping(t.Context()))
+	must(t, v.Create(t.Context(), "s/a", "", strings.NewReader("a")))
+	if err := v.Create(t.Context(), "s/b", "", strings.NewReader(strings.Repeat("b", 2*inMemory))); !errors.Is(err, storage.ErrFull) {
+		t.Errorf("Create in a full store: %v", err)
 	}
+	expect(t, v, 404, "GET", "s/b", "")
+	if items, err := v.List(t.Context(), "s/"); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("List: %v, %v; want no empty listing of a folder with a file", items, err)
+	}
+	must(t, v.Delete(t.Context(), "s/", "a", nil))
+	expect(t, v, 404, "GET", "s/a", "")
 }
 
 // The clock in this test is synctest's.
@@ -158,7 +182,7 @@ func TestTimeout(t *testing.T) {
 				}
 			})
 		}
-		v := vault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
+		v := at(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
 			if r.Body != nil {
 				_, _ = io.ReadAll(r.Body)
 			}

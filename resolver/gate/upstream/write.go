@@ -3,115 +3,279 @@ package upstream
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
-// Create writes a file that does not exist yet, or returns ErrExists. An error of body is returned wrapped. Some
-// WebDAV servers ignore If-None-Match, so Create also asks first; two calls at once need different paths there.
-func (v *Vault) Create(ctx context.Context, path, contentType string, body io.Reader) error {
-	if err := CheckPath(path); err != nil {
-		return err
-	}
-	put := request{method: http.MethodPut, path: path, header: http.Header{"If-None-Match": {"*"}}, body: body, length: -1}
-	if err := v.preparePut(ctx, &put, contentType); err != nil {
-		return err
-	}
-	status, err := v.status(ctx, request{method: http.MethodHead, path: path})
-	switch {
-	case err != nil:
-		return err
-	case done(status):
-		return ErrExists
-	case !absent(status):
-		return unexpected(http.MethodHead, status)
-	}
-	status, err = v.status(ctx, put)
-	switch {
-	case err == nil && done(status):
-		return nil
-	case err == nil && status == http.StatusPreconditionFailed:
-		return ErrExists
-	case err == nil:
-		err = unexpected(http.MethodPut, status)
-	}
-	// A server that writes in place has kept the beginning. If it cannot be reached, there is no more to do.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), v.options.Timeout)
-	defer cancel()
-	_, _ = v.status(ctx, request{method: http.MethodDelete, path: path})
-	return err
+// Upload is the content of a file.
+type Upload struct {
+	Body io.Reader // is read to its end before the file changes; its error is returned wrapped
+	Size int64     // -1 if unknown
+	Type string    // default application/octet-stream
+
+	// Check is the write's precondition, and may be nil. old is nil if there is no such file. No other Put or Delete
+	// of this Vault comes between its last call and the write. Its error is returned as it is.
+	Check func(old *File) error
 }
 
-func absent(status int) bool { return status == http.StatusNotFound || status == http.StatusGone }
-
-// preparePut gives the request the type that Solid insists on, and makes the folders that WebDAV insists on. That
-// cannot wait for a refusal, since a streamed body can be sent only once.
-func (v *Vault) preparePut(ctx context.Context, put *request, contentType string) error {
-	if isFolder(put.path) {
-		return fmt.Errorf("%w: a file's name cannot end in a slash", ErrPath)
+// Put stores a file under a name in the folder dir, and checks its stored size. dir ends in a slash.
+//
+// A WebDAV server gets the content under a scratch name, and then a MOVE. Any other server gets it once the gate
+// has all of it. So an upload that is cut leaves the old version.
+//
+// A refusal is a *grant.Error. Its reason is Invalid for a name that the vault would hide or change, and Conflict
+// for one that it would merge with another.
+func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, created bool, _ error) {
+	if err := checkFile(dir, name); err != nil {
+		return File{}, false, err
 	}
-	put.header.Set("Content-Type", cmp.Or(contentType, unknownType))
-	return v.makeFolder(ctx, parent(put.path))
-}
-
-// makeFolder does nothing on a server without WebDAV. It leaves it to the PUT to report a refusal.
-func (v *Vault) makeFolder(ctx context.Context, dir string) error {
-	if dir == "" {
-		return nil
-	}
-	status, err := v.status(ctx, request{method: "PROPFIND", path: dir, header: http.Header{"Depth": {"0"}}})
-	if err != nil || status != http.StatusNotFound {
-		return err
-	}
-	if err := v.makeFolder(ctx, parent(dir)); err != nil {
-		return err
-	}
-	status, err = v.status(ctx, request{method: "MKCOL", path: dir})
-	if status == http.StatusInsufficientStorage {
-		return unexpected("MKCOL", status)
-	}
-	return err
-}
-
-// parent returns "" for the root.
-func parent(path string) string {
-	return path[:strings.LastIndex(strings.TrimSuffix(path, "/"), "/")+1]
-}
-
-// RemoveAll removes a folder and all in it. A folder that does not exist is no error.
-func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
-	dir = strings.TrimSuffix(dir, "/") + "/"
-	if err := CheckPath(dir); err != nil {
-		return err
-	}
-	return v.remove(ctx, dir)
-}
-
-func (v *Vault) remove(ctx context.Context, path string) error {
-	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
-	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders
-		if err := v.empty(ctx, path); err != nil {
-			return err
-		}
-		status, err = v.status(ctx, request{method: http.MethodDelete, path: path})
-	}
-	if err != nil || done(status) || absent(status) {
-		return err
-	}
-	return unexpected(http.MethodDelete, status)
-}
-
-func (v *Vault) empty(ctx context.Context, dir string) error {
-	items, err := v.List(ctx, dir)
+	f, err := v.open(ctx, dir, true)
 	if err != nil {
-		return err
+		return File{}, false, err
 	}
-	for _, item := range items {
-		if err := v.remove(ctx, dir+item.Name); err != nil {
-			return err
+	if u.Size < 0 || u.Size > inMemory { // a refusal then comes before the content is sent
+		if _, _, err := f.admit(ctx, name, u.Check); err != nil {
+			return File{}, false, err
 		}
 	}
-	return nil
+	moves, err := f.canMove(ctx)
+	if err != nil {
+		return File{}, false, err
+	}
+	if u.Size < 0 || !moves { // PHP behind FastCGI stores nothing of a body without a length
+		whole, size, err := spool(v.options.Spool, u.Body)
+		if err != nil {
+			return File{}, false, err
+		}
+		defer whole.Close()
+		u.Body, u.Size = whole, size
+	}
+	if !moves {
+		return f.commit(ctx, name, u, "")
+	}
+	staged := dir + scratchName()
+	err = f.stage(ctx, staged, u)
+	var file File
+	if err == nil {
+		file, created, err = f.commit(ctx, name, u, staged)
+	}
+	if err != nil {
+		v.drop(ctx, staged)
+	}
+	return file, created, err
+}
+
+// Create writes a file that does not exist yet, or returns ErrExists. An error of body is returned wrapped.
+func (v *Vault) Create(ctx context.Context, path, contentType string, body io.Reader) error {
+	dir := parent(path)
+	_, _, err := v.Put(ctx, dir, path[len(dir):], Upload{Body: body, Size: -1, Type: contentType, Check: func(old *File) error {
+		if old != nil {
+			return ErrExists
+		}
+		return nil
+	}})
+	if errors.Is(err, vault.Precondition) {
+		return ErrExists
+	}
+	return err
+}
+
+var (
+	errFolderName = fmt.Errorf("%w: a file's name cannot end in a slash", ErrPath)
+	errOvertaken  = grant.Errorf(vault.Precondition, "another upload has written this file meanwhile")
+)
+
+func checkFile(dir, name string) error {
+	if isFolder(dir + name) {
+		return errFolderName
+	}
+	for part := range strings.SplitSeq(name, "/") {
+		if scratchNames.MatchString(part) {
+			return fmt.Errorf("%w: the gate uses names like %q itself", ErrPath, part)
+		}
+	}
+	return CheckPath(dir + name)
+}
+
+// put returns a PUT with the type that Solid insists on.
+func put(path, mediaType string, body io.Reader, size int64) request {
+	header := http.Header{"Content-Type": {cmp.Or(mediaType, unknownType)}}
+	return request{method: http.MethodPut, path: path, header: header, body: body, length: size}
+}
+
+func (v *Vault) move(from, to string, overwrite bool) request {
+	header := http.Header{"Destination": {v.locate(to).String()}, "Overwrite": {"F"}}
+	if overwrite {
+		header.Set("Overwrite", "T")
+	}
+	return request{method: "MOVE", path: from, header: header}
+}
+
+// write makes a PUT or a MOVE.
+func (v *Vault) write(ctx context.Context, r request) error {
+	switch status, err := v.status(ctx, r); {
+	case err != nil || done(status):
+		return err
+	case status == http.StatusPreconditionFailed:
+		return errOvertaken
+	case status == http.StatusRequestEntityTooLarge:
+		return grant.Errorf(vault.TooLarge, "the server behind this vault takes no file of this size")
+	case status == http.StatusBadRequest && r.body != nil, status == http.StatusUnsupportedMediaType,
+		status == http.StatusUnprocessableEntity:
+		return grant.Errorf(vault.Invalid, "the server behind this vault refuses this content or its media type")
+	default:
+		return unexpected(r.method, status)
+	}
+}
+
+// canMove tries a MOVE, until one has worked.
+func (f folder) canMove(ctx context.Context) (bool, error) {
+	if !f.dav || f.writes.moves.Load() {
+		return f.dav, nil
+	}
+	from, to := f.dir+scratchName(), f.dir+scratchName()
+	defer f.drop(ctx, from)
+	defer f.drop(ctx, to)
+	if err := f.write(ctx, put(from, "", strings.NewReader("x"), 1)); err != nil {
+		return false, err
+	}
+	status, err := f.status(ctx, f.move(from, to, false))
+	if err == nil && failure(status) && status != http.StatusBadGateway { // 502: the server knows itself under another URL
+		err = unexpected("MOVE", status)
+	}
+	if done(status) {
+		f.writes.moves.Store(true)
+	}
+	return done(status), err
+}
+
+// stage stores the whole upload under a scratch name.
+func (f folder) stage(ctx context.Context, path string, u Upload) error {
+	if err := f.write(ctx, put(path, u.Type, u.Body, u.Size)); err != nil {
+		return err
+	}
+	// The body's last Read may still refuse it, as for a wrong digest.
+	if n, err := io.CopyN(io.Discard, u.Body, 1); n > 0 {
+		return errors.New("the upstream answered before it had the whole file")
+	} else if err != io.EOF {
+		return fmt.Errorf("read the upload: %w", err)
+	}
+	_, err := f.verify(ctx, path, u.Size)
+	return err
+}
+
+// admit checks the name and the precondition of a write. old is nil unless check needed it.
+func (f folder) admit(ctx context.Context, name string, check func(*File) error) (at found, old *File, _ error) {
+	at, err := f.find(ctx, name)
+	if err != nil {
+		return at, nil, err
+	}
+	if at.unlisted != "" {
+		return at, nil, errName(at.unlisted, "hides or changes")
+	}
+	for _, part := range at.missing {
+		if ordinary(part) {
+			continue
+		}
+		if err := f.try(ctx, part); err != nil {
+			return at, nil, err
+		}
+	}
+	if len(at.missing) == 0 {
+		old, err = f.checkOld(ctx, name, check)
+	} else if check != nil {
+		err = check(nil)
+	}
+	return at, old, err
+}
+
+// checkOld checks a precondition on a file that exists. It returns that file, or nil if check is nil.
+func (f folder) checkOld(ctx context.Context, name string, check func(*File) error) (old *File, err error) {
+	if check != nil {
+		if old, err = f.describe(ctx, f.dir+name); err == nil {
+			err = check(old)
+		}
+	}
+	return old, err
+}
+
+// commit gives the name to the staged file, or without one writes the upload in place.
+func (f folder) commit(ctx context.Context, name string, u Upload, staged string) (_ File, created bool, _ error) {
+	unlock, err := f.writes.lock(ctx, f.dir, name)
+	if err != nil {
+		return File{}, false, err
+	}
+	defer unlock()
+	at, old, err := f.admit(ctx, name, u.Check)
+	path := f.dir + name
+	if err == nil && len(at.missing) > 1 {
+		err = f.makeFolder(ctx, parent(path))
+	}
+	if err != nil {
+		return File{}, false, err
+	}
+	created = len(at.missing) > 0
+	r := put(path, u.Type, u.Body, u.Size)
+	switch { // the conditions keep another gate out, at a server that obeys them
+	case staged != "":
+		r = f.move(staged, path, !created)
+	case created:
+		r.header.Set("If-None-Match", "*")
+	case old != nil && strings.HasPrefix(old.ETag, `"`):
+		r.header.Set("If-Match", old.ETag)
+	}
+	ctx = context.WithoutCancel(ctx) // a client that leaves now must not cut the write
+	var file *File
+	if err = f.write(ctx, r); err == nil {
+		if file, err = f.verify(ctx, path, u.Size); err == nil {
+			return *file, created, nil
+		}
+	}
+	if created && staged == "" && !errors.Is(err, errOvertaken) { // the server may have kept the beginning
+		f.drop(ctx, path)
+	}
+	return File{}, false, err
+}
+
+// writes is what the writes of a Vault share.
+type writes struct {
+	moves atomic.Bool // a MOVE has worked
+
+	mu    sync.Mutex
+	locks map[string]chan struct{} // closed at the unlock
+}
+
+// lock waits for other writes whose names begin with the same file or folder, in any spelling.
+func (w *writes) lock(ctx context.Context, dir, name string) (unlock func(), _ error) {
+	first, _, _ := strings.Cut(name, "/")
+	key, mine := dir+fold(first), make(chan struct{})
+	for {
+		w.mu.Lock()
+		other, held := w.locks[key]
+		if !held {
+			w.locks[key] = mine
+		}
+		w.mu.Unlock()
+		if !held {
+			return func() {
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				delete(w.locks, key)
+				close(mine)
+			}, nil
+		}
+		select {
+		case <-other:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 }

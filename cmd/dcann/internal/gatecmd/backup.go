@@ -136,7 +136,7 @@ them. Accesses since the backup are forgotten, so the frequencies of grants coun
 
 // restore opens all that a restore reads, and only then the stores.
 func (r *role) restore(ctx context.Context, s *server.Settings, path string, replay []string) (_ gate.Restored, err error) {
-	if err := r.stores.loadUpstream(); err != nil {
+	if err := r.stores.loadUpstream(s.Service.Data); err != nil {
 		return gate.Restored{}, err
 	}
 	if _, err := os.Stat(r.revocationsPath(s)); !errors.Is(err, fs.ErrNotExist) {

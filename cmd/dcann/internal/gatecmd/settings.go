@@ -74,7 +74,7 @@ func checkLimits(flags *pflag.FlagSet) (err error) {
 }
 
 // Load leaves out the database and the bucket, which cannot be opened without a write or a connection.
-func (r *role) Load(*server.Settings) error { return r.stores.loadUpstream() }
+func (r *role) Load(s *server.Settings) error { return r.stores.loadUpstream(s.Service.Data) }
 
 func (r *role) Writes(s *server.Settings) []string {
 	return []string{filepath.Dir(r.revocationsPath(s))}

@@ -130,8 +130,8 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 		`with "dcann gate backup", and restore that with --store. To begin without them, move %s away`, path, rowsFile)
 }
 
-// loadUpstream reads the settings of --upstream, if there is one. It makes no request.
-func (s *storeSettings) loadUpstream() (err error) {
+// loadUpstream reads the settings of --upstream, if there is one. It makes no request. Uploads wait in data.
+func (s *storeSettings) loadUpstream(data string) (err error) {
 	if s.upstream == "" {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (s *storeSettings) loadUpstream() (err error) {
 			return fmt.Errorf("--upstream-auth-file: %w", err)
 		}
 	}
-	if s.vault, err = upstream.New(s.upstream, upstream.Options{Authorization: string(credential)}); err != nil {
+	if s.vault, err = upstream.New(s.upstream, upstream.Options{Authorization: string(credential), Spool: data}); err != nil {
 		return cli.Usagef("--upstream: %v", err)
 	}
 	return nil

@@ -1,0 +1,162 @@
+package gatecmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+func newCheckCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "check",
+		Short: "try the database, the bucket and the upstream of a gate",
+		Long: `Writes to each server that the settings name, reads back, and deletes what it wrote. At an upstream
+it makes a scratch folder below the root, and finds out the server's habits there. It touches no
+customer's data, and the gate may run meanwhile.
+
+A test is ok, has a note, or has failed. A note says what the server does, and what follows from it.
+The exit code is 1 if a test has failed.`,
+		Example: `  dcann gate check --config gate.yaml
+  dcann gate check --upstream https://dav.internal/vault/ --upstream-auth-file credential`,
+		Args: cli.Exactly(),
+	}
+	s := Kind.Share(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
+		"upstream-auth-file")
+	stores := &s.Role.(*role).stores
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := s.Configure(); err != nil {
+			return err
+		}
+		if err := cmp.Or(stores.check(), stores.loadUpstream("")); err != nil {
+			return cli.Usage(err)
+		}
+		if stores.store+stores.bucket+stores.upstream == "" {
+			return cli.Usagef("there is no server to check: expected --store, --bucket or --upstream, or a --config that has one")
+		}
+		r := stores.try(c.Context())
+		if err := a.Show(r, r.print); err != nil {
+			return err
+		}
+		for _, f := range r {
+			if f.Result == failed {
+				return fmt.Errorf("a gate cannot work with this %s: %s", f.Server, f.Detail)
+			}
+		}
+		return nil
+	}
+	return c
+}
+
+const failed = "failed"
+
+// finding is the result of one test.
+type finding struct {
+	Server string `json:"server"` // store, bucket or upstream
+	Test   string `json:"test"`
+	Result string `json:"result"` // ok, note or failed
+	Detail string `json:"detail,omitzero"`
+}
+
+type report []finding
+
+func (r *report) add(server, test, note string, err error) {
+	f := finding{server, test, "ok", note}
+	if err != nil {
+		f.Result, f.Detail = failed, strings.Join(strings.Fields(err.Error()), " ")
+	} else if note != "" {
+		f.Result = "note"
+	}
+	*r = append(*r, f)
+}
+
+// addSettings adds what a store says of its server's settings.
+func (r *report) addSettings(ctx context.Context, server string, store any) {
+	if checker, ok := store.(storage.Checker); ok {
+		warnings, err := checker.Check(ctx)
+		r.add(server, "settings", strings.Join(warnings, "; "), err)
+	}
+}
+
+func (r report) print(w io.Writer) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, f := range r {
+		fmt.Fprintf(table, "%s\t%s\t%s\n", f.Server, f.Test, strings.TrimSuffix(f.Result+": "+f.Detail, ": "))
+	}
+	_ = table.Flush() // Show returns the error of w
+}
+
+// try tests each store that is on another server.
+func (s *storeSettings) try(ctx context.Context) (r report) {
+	open := new(stores)
+	defer open.close()
+	var err error
+	if s.store != "" {
+		if open.rows, err = s.openRows(ctx, ""); err == nil {
+			err = tryRows(ctx, open.rows)
+		}
+		if r.add("store", "write and read", "", err); err == nil {
+			r.addSettings(ctx, "store", open.rows)
+		}
+	}
+	if s.bucket != "" {
+		if err = s.openFiles(ctx, "", open); err == nil {
+			err = tryBlobs(ctx, open.blobs)
+		}
+		if r.add("bucket", "write and read", "", err); err == nil {
+			r.addSettings(ctx, "bucket", open.blobs)
+		}
+	}
+	if s.vault != nil {
+		for _, f := range s.vault.Check(ctx) {
+			r.add("upstream", f.Test, f.Habit, f.Err)
+		}
+	}
+	return r
+}
+
+// tryRows deletes its row in the same transaction, so that no backup or restore ever meets it.
+func tryRows(ctx context.Context, rows storage.Rows) error {
+	key := "check/" + rand.Text()
+	return rows.Update(ctx, func(tx storage.Tx) error {
+		if err := tx.Lock(key); err != nil {
+			return err
+		}
+		if err := tx.Put(key, []byte(key)); err != nil {
+			return err
+		}
+		if back, err := tx.Get(key); err != nil || string(back) != key {
+			return cmp.Or(err, errors.New("a row came back changed"))
+		}
+		return tx.Delete(key)
+	})
+}
+
+// tryBlobs writes enough bytes for an upload in several parts.
+func tryBlobs(ctx context.Context, blobs storage.Blobs) (err error) {
+	name := strings.ToLower(rand.Text()[:26])
+	content := bytes.Repeat([]byte(name), 9<<20/len(name))
+	if err := blobs.Put(ctx, name, bytes.NewReader(content)); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, blobs.Delete(context.WithoutCancel(ctx), name)) }()
+	blob, err := blobs.Open(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer blob.Close()
+	if back, err := io.ReadAll(blob); err != nil || !bytes.Equal(back, content) {
+		return cmp.Or(err, errors.New("a file came back changed"))
+	}
+	return nil
+}

@@ -1,0 +1,163 @@
+package storagetest
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// Each function in this file starts a WebDAV server on loopback for the rest of the test, as Debian packages it.
+// It returns the URL of an empty root, where anybody may write.
+
+// Nginx starts nginx with its two modules for WebDAV.
+func Nginx(t testing.TB) (base string) {
+	t.Helper()
+	const module = "/usr/lib/nginx/modules/ngx_http_dav_ext_module.so"
+	d := newDAV(t, "nginx", "nginx and libnginx-mod-http-dav-ext", module)
+	return d.nginx("load_module "+module+";", "root DIR/files; dav_methods PUT DELETE MKCOL MOVE; dav_ext_methods PROPFIND OPTIONS;")
+}
+
+// Apache starts Apache with mod_dav. It labels .gz files as encoded.
+func Apache(t testing.TB) (base string) {
+	t.Helper()
+	const modules = "/usr/lib/apache2/modules/"
+	d := newDAV(t, "Apache", "apache2", modules+"mod_dav_fs.so")
+	var config string
+	for name := range strings.FieldsSeq("mpm_event authz_core mime dav dav_fs") {
+		config += "LoadModule " + name + "_module " + modules + "mod_" + name + ".so\n"
+	}
+	config += `ServerName localhost
+		Listen ADDRESS
+		PidFile DIR/apache.pid
+		ErrorLog DIR/error.log
+		StartServers 1
+		TypesConfig /dev/null
+		AddEncoding gzip .gz
+		DocumentRoot DIR/files
+		DavLockDB DIR/locks
+		<Directory DIR/files>
+			Dav On
+		</Directory>`
+	return d.serve("apache2", "-d", d.dir, "-f", d.file("apache.conf", config), "-DFOREGROUND")
+}
+
+// Sabre starts sabre/dav under PHP-FPM, behind an nginx that passes each body on as it comes.
+func Sabre(t testing.TB) (base string) {
+	t.Helper()
+	const library = "/usr/share/php/Sabre/autoload.php"
+	d := newDAV(t, "sabre/dav", "php-sabre-dav, php-fpm and nginx", library)
+	fpm := "php-fpm"
+	if found, _ := filepath.Glob("/usr/sbin/php-fpm*"); len(found) > 0 {
+		fpm = found[len(found)-1]
+	}
+	d.file("dav.php", `<?php
+		error_reporting(E_ERROR);
+		require '`+library+`';
+		$server = new Sabre\DAV\Server(new Sabre\DAV\FSExt\Directory('DIR/files'));
+		$server->setBaseUri('/');
+		$server->exec();`)
+	config := d.file("fpm.conf", "error_log = DIR/error.log\n[dav]\nlisten = DIR/fpm.sock\npm = static\npm.max_children = 4\n")
+	start(t, d.command(fpm, "--nodaemonize", "--fpm-config", config), syscall.SIGTERM, func(context.Context) error {
+		_, err := os.Stat(filepath.Join(d.dir, "fpm.sock"))
+		return err
+	})
+	return d.nginx("", `include /etc/nginx/fastcgi_params; fastcgi_param SCRIPT_FILENAME DIR/dav.php;
+		fastcgi_request_buffering off; fastcgi_pass unix:DIR/fpm.sock;`)
+}
+
+// Rclone starts rclone serve webdav. It does not tell upper from lower case, as on macOS and Windows.
+func Rclone(t testing.TB) (base string) {
+	t.Helper()
+	d := newDAV(t, "rclone", "rclone")
+	return d.serve("rclone", "serve", "webdav", "files", "--addr", d.address, "--config", d.file("rclone.conf", ""),
+		"--vfs-case-insensitive")
+}
+
+// dav is a server's directory and address.
+type dav struct {
+	t              testing.TB
+	what, packages string
+	dir, address   string
+}
+
+func newDAV(t testing.TB, what, packages string, needed ...string) *dav {
+	t.Helper()
+	d := &dav{t: t, what: what, packages: packages}
+	for _, path := range needed {
+		_, err := os.Stat(path)
+		d.need(err)
+	}
+	dir, err := os.MkdirTemp("", "dcann-dav") // another user cannot enter t.TempDir
+	Must(t, err)
+	t.Cleanup(func() {
+		if log, _ := os.ReadFile(filepath.Join(dir, "error.log")); t.Failed() {
+			t.Logf("the end of error.log:\n%s", log[max(0, len(log)-2000):])
+		}
+		Must(t, os.RemoveAll(dir))
+	})
+	d.dir, d.address = dir, "127.0.0.1:"+testkit.Port(t)
+	Must(t, d.command("mkdir", "files").Run())
+	return d
+}
+
+func (d *dav) need(err error) {
+	d.t.Helper()
+	Need(d.t, d.what, "install Debian's "+d.packages, err)
+}
+
+// file writes a file in the server's directory, with DIR and ADDRESS filled in, and returns its path.
+func (d *dav) file(name, text string) string {
+	path := filepath.Join(d.dir, name)
+	Must(d.t, os.WriteFile(path, []byte(strings.NewReplacer("DIR", d.dir, "ADDRESS", d.address).Replace(text)+"\n"), 0o644))
+	return path
+}
+
+func (d *dav) command(name string, args ...string) *exec.Cmd {
+	d.t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil { // only root has /usr/sbin on the PATH
+		path, err = exec.LookPath("/usr/sbin/" + name)
+	}
+	d.need(err)
+	cmd := exec.Command(path, args...)
+	cmd.Dir, cmd.Env = d.dir, []string{"HOME=" + d.dir, "TMPDIR=" + d.dir}
+	Must(d.t, dropRoot(cmd))
+	ownGroup(cmd) // Apache signals its whole process group when it stops
+	return cmd
+}
+
+func (d *dav) nginx(main, location string) (base string) {
+	d.t.Helper()
+	var temporary string
+	for name := range strings.FieldsSeq("client_body proxy fastcgi uwsgi scgi") {
+		temporary += name + "_temp_path DIR/" + name + ";"
+	}
+	config := fmt.Sprintf(`%s daemon off; master_process off; pid DIR/nginx.pid; events {}
+		http { access_log off; client_max_body_size 0; %s server { listen ADDRESS; location / { %s } } }`, main, temporary, location)
+	return d.serve("nginx", "-p", d.dir, "-e", "stderr", "-c", d.file("nginx.conf", config))
+}
+
+func (d *dav) serve(name string, args ...string) (base string) {
+	d.t.Helper()
+	base = "http://" + d.address + "/"
+	start(d.t, d.command(name, args...), syscall.SIGTERM, func(ctx context.Context) error {
+		req, err := http.NewRequestWithContext(ctx, http.MethodOptions, base, nil)
+		if err != nil {
+			return err
+		}
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			return err
+		}
+		return resp.Body.Close()
+	})
+	return base
+}

@@ -1,0 +1,147 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+)
+
+// folder is the folder of a place, during one write.
+type folder struct {
+	*Vault
+	dir string // ends in a slash, or is empty for the root
+	dav bool   // it answers WebDAV's PROPFIND
+}
+
+// open returns a folder, and with create makes it if it is missing. It never makes the root.
+func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, error) {
+	status, err := v.status(ctx, lookAt(dir))
+	if err == nil && failure(status) {
+		err = unexpected("PROPFIND", status)
+	}
+	if err == nil && status != http.StatusMultiStatus {
+		err = v.Ping(ctx)
+	}
+	if err == nil && create && absent(status) {
+		if err = v.makeFolder(ctx, dir); err == nil {
+			status, err = v.status(ctx, lookAt(dir))
+		}
+	}
+	return folder{v, dir, status == http.StatusMultiStatus}, err
+}
+
+// kind is what a path names.
+type kind int
+
+const (
+	nothing kind = iota
+	aFile
+	aFolder
+)
+
+// kindOf takes a path without a final slash.
+func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
+	r := request{method: http.MethodHead, path: path}
+	if f.dav {
+		r = lookAt(path)
+	}
+	resp, err := f.send(ctx, r)
+	if err != nil {
+		return nothing, err
+	}
+	defer discard(resp)
+	switch status := resp.StatusCode; {
+	case status == http.StatusMultiStatus:
+		entries, err := parseMultistatus(io.LimitReader(resp.Body, 1<<20))
+		if err != nil || len(entries) == 0 {
+			return nothing, errors.Join(errors.New("the upstream's answer to PROPFIND describes nothing"), err)
+		}
+		if entries[0].folder {
+			return aFolder, nil
+		}
+		return aFile, nil
+	case done(status) && !f.dav:
+		return aFile, nil
+	case status/100 == 3 && isFolder(resp.Header.Get("Location")):
+		return aFolder, nil
+	case absent(status) && !f.dav: // for Solid, "a" and "a/" are two names, of which only one can exist
+		status, err := f.status(ctx, request{method: http.MethodHead, path: path + "/"})
+		if done(status) {
+			return aFolder, nil
+		}
+		return nothing, err
+	case absent(status):
+		return nothing, nil
+	case refusesName(status) && !ordinary(path[len(parent(path)):]):
+		return nothing, errName(path[len(parent(path)):], "refuses")
+	}
+	return nothing, unexpected(r.method, resp.StatusCode)
+}
+
+// File is what the vault says of a file. ETag and Modified are zero if it does not tell them.
+type File struct {
+	Size     int64
+	ETag     string
+	Modified time.Time
+}
+
+// describe asks by HEAD, which gives the ETag that readers get. It counts the bytes if that gives no length.
+func (v *Vault) describe(ctx context.Context, path string) (*File, error) {
+	for method := http.MethodHead; ; method = http.MethodGet {
+		resp, err := v.send(ctx, request{method: method, path: path})
+		if err != nil {
+			return nil, err
+		}
+		file := &File{Size: resp.ContentLength, ETag: resp.Header.Get("Etag")}
+		file.Modified, _ = http.ParseTime(resp.Header.Get("Last-Modified"))
+		if resp.StatusCode != http.StatusOK {
+			err = unexpected(method, resp.StatusCode)
+		} else if method == http.MethodGet {
+			file.Size, err = io.Copy(io.Discard, resp.Body)
+		}
+		discard(resp)
+		if err != nil {
+			return nil, err
+		}
+		if file.Size >= 0 {
+			return file, nil
+		}
+	}
+}
+
+// verify returns the file at path if it has this size.
+func (v *Vault) verify(ctx context.Context, path string, size int64) (*File, error) {
+	file, err := v.describe(ctx, path)
+	if err == nil && file.Size != size {
+		return nil, fmt.Errorf("the upstream took %d bytes, and has stored %d: see dcann gate check", size, file.Size)
+	}
+	return file, err
+}
+
+// makeFolder does nothing on a server without WebDAV. It leaves it to the PUT to report a refusal.
+func (v *Vault) makeFolder(ctx context.Context, dir string) error {
+	if dir == "" {
+		return nil
+	}
+	status, err := v.status(ctx, lookAt(dir))
+	if err != nil || status != http.StatusNotFound {
+		return err
+	}
+	if err := v.makeFolder(ctx, parent(dir)); err != nil {
+		return err
+	}
+	status, err = v.status(ctx, request{method: "MKCOL", path: dir})
+	if status == http.StatusInsufficientStorage {
+		return unexpected("MKCOL", status)
+	}
+	return err
+}
+
+// parent returns "" for the root.
+func parent(path string) string {
+	return path[:strings.LastIndex(strings.TrimSuffix(path, "/"), "/")+1]
+}

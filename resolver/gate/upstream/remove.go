@@ -1,0 +1,85 @@
+package upstream
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Delete removes the file with a name in the folder dir. It removes no folder, and no file with another spelling.
+// check is as in Upload, and may be nil. A refusal is a *grant.Error.
+func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *File) error) error {
+	if err := checkFile(dir, name); err != nil {
+		return err
+	}
+	f, err := v.open(ctx, dir, false)
+	if err != nil {
+		return err
+	}
+	unlock, err := v.writes.lock(ctx, dir, name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	at, err := f.find(ctx, name)
+	if err != nil {
+		return err
+	}
+	if len(at.missing) > 0 {
+		return grant.Errorf(vault.NotFound, "there is no such file")
+	}
+	if _, err := f.checkOld(ctx, name, check); err != nil {
+		return err
+	}
+	return v.remove(ctx, dir+name)
+}
+
+// drop removes what the gate has made and no longer needs, also after ctx has ended. If that fails, there is no
+// more to do.
+func (v *Vault) drop(ctx context.Context, path string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), v.options.Timeout)
+	defer cancel()
+	_ = v.remove(ctx, path)
+}
+
+// RemoveAll removes a folder and all in it. A folder that does not exist is no error.
+func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
+	dir = strings.TrimSuffix(dir, "/") + "/"
+	if err := CheckPath(dir); err != nil {
+		return err
+	}
+	return v.remove(ctx, dir)
+}
+
+func (v *Vault) remove(ctx context.Context, path string) error {
+	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
+	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders
+		if err := v.empty(ctx, path); err != nil {
+			return err
+		}
+		status, err = v.status(ctx, request{method: http.MethodDelete, path: path})
+	}
+	if err != nil || done(status) {
+		return err
+	}
+	if absent(status) {
+		return v.Ping(ctx)
+	}
+	return unexpected(http.MethodDelete, status)
+}
+
+func (v *Vault) empty(ctx context.Context, dir string) error {
+	items, err := v.list(ctx, dir)
+	if err != nil {
+		return err
+	}
+	for _, item := range usable(items) {
+		if err := v.remove(ctx, dir+item.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}

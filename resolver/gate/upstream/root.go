@@ -1,0 +1,63 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"net/http"
+)
+
+var (
+	// errNoRoot says that a 404 cannot be believed: a proxy answers so for a server that is down, and so does a
+	// server whose directory is gone.
+	errNoRoot = errors.New("the upstream answers 404 for its own root: check that it runs, and that the gate has its right URL")
+	// errNoFolders says that the vault is a plain HTTP store, which has files but no root.
+	errNoFolders = errors.New("the upstream has no folders")
+)
+
+// Ping returns an error unless the vault answers, takes the gate's credential, and has its root.
+func (v *Vault) Ping(ctx context.Context) error {
+	if err := v.root(ctx); err != errNoFolders {
+		return err
+	}
+	return nil
+}
+
+// root asks for the root by WebDAV, and else by HEAD. 403 counts as an answer, since the gate may have rights
+// only in its customers' folders.
+func (v *Vault) root(ctx context.Context) error {
+	asked, err := v.status(ctx, lookAt(""))
+	if err != nil || asked == http.StatusMultiStatus {
+		return err
+	}
+	if failure(asked) {
+		return unexpected("PROPFIND", asked)
+	}
+	resp, err := v.send(ctx, request{method: http.MethodHead})
+	if err != nil {
+		return err
+	}
+	discard(resp)
+	solid := resp.Header.Get("Link") != "" // Solid links to a resource's description even if the resource is absent
+	switch status := resp.StatusCode; {
+	case absent(status) && (absent(asked) || solid):
+		return errNoRoot
+	case absent(status):
+		return errNoFolders
+	case failure(status):
+		return unexpected(http.MethodHead, status)
+	}
+	return nil
+}
+
+// lookAt returns the WebDAV request for the properties of one file or folder.
+func lookAt(path string) request {
+	return request{method: "PROPFIND", path: path, header: http.Header{"Depth": {"0"}}}
+}
+
+// failure reports whether a status says that the vault serves no request now, whatever its method.
+func failure(status int) bool {
+	return status/100 == 5 && status != http.StatusNotImplemented || status == http.StatusUnauthorized ||
+		status == http.StatusTooManyRequests
+}
+
+func absent(status int) bool { return status == http.StatusNotFound || status == http.StatusGone }

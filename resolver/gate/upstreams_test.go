@@ -1,0 +1,278 @@
+package gate_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"golang.org/x/net/webdav"
+
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+// TestUpstreamContract puts a gate before real servers. Each file comes back whole under its name, or was refused.
+func TestUpstreamContract(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("starts five servers")
+	}
+	for _, server := range []struct {
+		name   string
+		start  func(testing.TB) string
+		habits []string // that dcann gate check must report
+	}{
+		{"nginx", storagetest.Nginx, []string{"ignores If-None-Match", `".dot"`}},
+		{"Apache", storagetest.Apache, []string{"labels .gz", "deletes a folder"}},
+		{"sabre", storagetest.Sabre, []string{"loses a body without a length"}},
+		{"rclone", storagetest.Rclone, []string{`"CASE"`}},
+		{"Solid", storagetest.Solid, []string{"has no MOVE", `"a:b"`}},
+	} {
+		t.Run(server.name, func(t *testing.T) {
+			t.Parallel()
+			base := server.start(t)
+			whole := must(upstream.New(base, upstream.Options{}))
+			var habits string
+			for _, f := range whole.Check(t.Context()) {
+				if habits += f.Test + ": " + f.Habit + "\n"; f.Err != nil {
+					t.Fatalf("%s: %v", f.Test, f.Err)
+				}
+			}
+			if t.Log(habits); slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
+				t.Errorf("expected the habits %q", server.habits)
+			}
+			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
+			s := guardsAnUpstream(t, base+"vault/")
+			keepsOrRefusesNames(s)
+			passesBytesUnchanged(s)
+			keepsTheOldVersion(s)
+			keepsPreconditions(s)
+			tellsFilesFromFolders(s)
+			if server.name == "Solid" {
+				answer, listing := s.send(s.under(s.give(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
+				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
+					t.Errorf("the container: %s %v\n%s", answer.Status, answer.Header, listing)
+				}
+			}
+			s.is("", whole.RemoveAll(t.Context(), "vault/"))
+			hasAnOutage(s)
+			s.equal(len(must(whole.ListAll(t.Context(), "vault/"))), 0)
+		})
+	}
+}
+
+// files returns the content of each file below a folder.
+func (s *scene) files(folder string) map[string]string {
+	s.Helper()
+	holder, all := s.holder(), map[string]string{}
+	items, omitted, err := holder.Walk(s.Context(), s.path)
+	s.is("", err)
+	s.equal(omitted, 0)
+	for _, item := range items {
+		if name, ok := strings.CutPrefix(item.Name, folder); ok {
+			all[name] = must(s.get(holder, item.Name))
+			s.equal(item.Size, int64(len(all[name])))
+		}
+	}
+	return all
+}
+
+func keepsOrRefusesNames(s *scene) {
+	everywhere := []string{"Notes.txt", "Docs/a.txt", "日本 caf\u00e9.txt", "Annual%20Report.pdf", "Annual Report.pdf"}
+	stored := map[string]string{}
+	for _, name := range append(everywhere, "notes.txt", "docs/b.txt", "日本 CAF\u00c9.txt", ".git/config", ".sabredav", "a:b", "a%3Ab",
+		`a?*"<|>`, "a&#+;['] 100%", "dot.", " space ", "index.html", strings.Repeat("n", 255)) {
+		err := s.put("names/"+name, "of "+name)
+		if err == nil {
+			stored[name] = "of " + name
+		} else if slices.Contains(everywhere, name) || !errors.Is(err, vault.Invalid) && !errors.Is(err, vault.Conflict) {
+			s.Errorf("%q: %v", name, err)
+		}
+	}
+	if _, both := stored["notes.txt"]; !both && s.holder().Delete(s.Context(), s.path, "names/notes.txt") == nil {
+		s.Error("a file was deleted under another name")
+	}
+	if got := s.files("names/"); !maps.Equal(got, stored) {
+		s.Errorf("got      %q\nexpected %q", got, stored)
+	}
+}
+
+func passesBytesUnchanged(s *scene) {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write([]byte("unpacked"))
+	s.is("", w.Close())
+	large, holder, stored := strings.Repeat("\x00\xff\r\n", 50_000), s.holder(), map[string]string{}
+	for _, f := range []struct{ name, mediaType, content string }{
+		{"a.gz", "application/gzip", packed.String()}, {"empty", "", ""}, {"large", "", large},
+		{"a.ttl", "text/turtle", "<#a>   <#b> <#c> . # as typed"}, {"a.jsonld", "application/ld+json", `{ "@id":  "#a" }`},
+	} {
+		for prefix, size := range map[string]int64{"known-": int64(len(f.content)), "unknown-": -1} {
+			u := vault.Upload{Body: strings.NewReader(f.content), Size: size, Type: f.mediaType}
+			s.is("", holder.Put(s.Context(), s.path, "bytes/"+prefix+f.name, u))
+			stored[prefix+f.name] = f.content
+		}
+	}
+	s.equal(maps.Equal(s.files("bytes/"), stored), true)
+	answer, _ := s.send(holder, "GET", s.path+"/bytes/known-a.gz", "", "Accept-Encoding", "gzip")
+	s.equal(answer.Header.Get("Content-Encoding"), "")
+
+	shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
+	added := must(shop.Append(s.Context(), s.path, vault.Upload{Body: strings.NewReader(large), Size: -1}))
+	s.equal(must(s.get(holder, added.File)) == large, true)
+}
+
+func keepsTheOldVersion(s *scene) {
+	holder, before := s.holder(), s.files("")
+	token := must(holder.Token(s.Context())).AccessToken
+	other := sha256.Sum256([]byte("other"))
+	for _, name := range []string{"a.txt", "new.txt"} {
+		for _, size := range []int64{400_000, -1} {
+			cut := io.MultiReader(bytes.NewReader(make([]byte, 300_000)), iotest.ErrReader(io.ErrUnexpectedEOF))
+			r := httptest.NewRequest("PUT", s.vault.URL+s.path+"/"+name, cut)
+			r.Header.Set("Authorization", "Bearer "+token)
+			r.ContentLength = size
+			w := httptest.NewRecorder()
+			s.vault.Gate.ServeHTTP(w, r) // returns when the gate is done, which a client that has gone cannot see
+			s.equal(w.Code, http.StatusBadRequest)
+		}
+		for _, content := range []string{"", "changed"} {
+			answer, problem := s.send(holder, "PUT", s.path+"/"+name, content,
+				"Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(other[:])+":")
+			s.equal(answer.StatusCode/100 == 4 && strings.Contains(problem, "digest"), true)
+		}
+	}
+	s.equal(maps.Equal(s.files(""), before), true)
+}
+
+func keepsPreconditions(s *scene) {
+	holder := s.holder()
+	expect := func(status int, method, content string, header ...string) (etag string) {
+		s.Helper()
+		answer, _ := s.send(holder, method, s.path+"/guarded", content, header...)
+		s.equal(answer.StatusCode, status)
+		return answer.Header.Get("Etag")
+	}
+	expect(412, "PUT", "0", "If-Match", "*")
+	var wg sync.WaitGroup
+	var winners atomic.Int32
+	for range 4 {
+		wg.Go(func() {
+			u := text("1")
+			u.New = true
+			if err := holder.Put(s.Context(), s.path, "guarded", u); err == nil {
+				winners.Add(1)
+			} else if !errors.Is(err, vault.Precondition) {
+				s.Error(err)
+			}
+		})
+	}
+	wg.Wait()
+	s.equal(winners.Load(), int32(1))
+	expect(412, "PUT", "22", "If-Match", `"another"`)
+	expect(412, "PUT", "22", "If-Unmodified-Since", time.Unix(1e9, 0).UTC().Format(http.TimeFormat))
+	expect(412, "DELETE", "", "If-Match", `"another"`)
+	s.equal(must(s.get(holder, "guarded")), "1")
+	expect(204, "PUT", "333", "If-Match", expect(200, "HEAD", ""))
+	expect(204, "DELETE", "", "If-Match", expect(204, "PUT", "4444"))
+	expect(404, "DELETE", "")
+}
+
+func tellsFilesFromFolders(s *scene) {
+	s.is("", s.put("folder/file", "kept"))
+	s.is(vault.Conflict, s.holder().Delete(s.Context(), s.path, "folder"))
+	s.is(vault.Conflict, s.put("folder", "x"))
+	s.is(vault.Conflict, s.put("folder/file/below", "x"))
+	s.is(vault.NotFound, second(s.get(s.holder(), "folder")))
+	s.equal(fmt.Sprint(s.files("folder")), "map[/file:kept]")
+}
+
+// hasAnOutage expects that the gate believes no 404.
+func hasAnOutage(s *scene) {
+	holder := s.holder()
+	s.is(vault.UpstreamFailed, second(holder.List(s.Context(), s.path, "")))
+	s.is(vault.UpstreamFailed, s.read(holder))
+	s.is(vault.UpstreamFailed, s.put("a.txt", "x"))
+	s.is(vault.UpstreamFailed, holder.Delete(s.Context(), s.path, "a.txt"))
+	s.is(vault.UpstreamFailed, holder.DeletePlace(s.Context(), "purchases", s.path))
+	s.Pass(10 * time.Second)
+	if warnings := must(s.vault.Gate.Ready(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
+		s.Errorf("the warnings are %q: expected one of the upstream", warnings)
+	}
+}
+
+// beforeHandler returns a scene with a WebDAV server, whose requests go through a function.
+func beforeHandler(t *testing.T, through func(w http.ResponseWriter, r *http.Request, dav http.Handler)) *scene {
+	dav := &webdav.Handler{FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { through(w, r, dav) }))
+	t.Cleanup(server.Close)
+	return newScene(t, func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) })
+}
+
+func TestAProxyAnswers404ForADeadUpstream(t *testing.T) {
+	t.Parallel()
+	var down atomic.Bool
+	s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+		if down.Load() {
+			dav = http.NotFoundHandler()
+		}
+		dav.ServeHTTP(w, r)
+	})
+	s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
+	down.Store(true)
+	hasAnOutage(s)
+	down.Store(false)
+	s.Pass(10 * time.Second)
+	s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
+}
+
+func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
+	t.Parallel()
+	for _, moves := range []bool{true, false} {
+		s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+			if r.Method == "MOVE" && !moves {
+				w.WriteHeader(http.StatusMethodNotAllowed)
+				return
+			}
+			if r.Method == "PUT" {
+				content, _ := io.ReadAll(r.Body)
+				r.Body = io.NopCloser(bytes.NewReader(content[:min(len(content), 5)]))
+			}
+			dav.ServeHTTP(w, r)
+		})
+		shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
+		s.is(vault.UpstreamFailed, second(shop.Append(s.Context(), s.path, text("an invoice"))))
+		s.is(vault.UpstreamFailed, s.put("new.txt", "a longer text"))
+		if moves {
+			s.is(vault.UpstreamFailed, s.put("a.txt", "a longer text"))
+		}
+		s.equal(s.events(s.holder()), "granted")
+		s.equal(fmt.Sprint(s.files("")), "map[a.txt:hello]")
+	}
+}
+
+func TestOnlyAGateThatKeepsDeletedFilesSaysSo(t *testing.T) {
+	t.Parallel()
+	own := newScene(t, nil).vault.Client()
+	before := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) { dav.ServeHTTP(w, r) }).vault.Client()
+	if !own.Has(vault.FeatureDeleted) || before.Has(vault.FeatureDeleted) {
+		t.Error("expected the feature deleted only at the gate with its own files")
+	}
+}
