@@ -125,8 +125,12 @@ func TestGateBackupAndRestore(t *testing.T) {
 	s.says(cli.ExitRefused, "not the backup of a gate", "restore", s.config)
 	s.says(cli.ExitRefused, "damaged or cut off", "restore", s.file("cut"))
 	s.says(cli.ExitRefused, "did not finish")
+	s.says(cli.ExitOK, "frequencies count anew", "restore", "--data", s.file("trial"), backup)
 	s.says(cli.ExitOK, "later revocations replayed: 1", "restore", backup)
 	s.start()
+	if !strings.Contains(s.log(), "the journal and the store share a disk") {
+		t.Error("the gate does not warn that its journal is on the disk of its store")
+	}
 	c.shopGets(kept, "")
 	c.shopGets(revoked, grant.Revoked)
 

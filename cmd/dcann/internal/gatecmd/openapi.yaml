@@ -391,6 +391,13 @@ components:
               successor: {$ref: "#/components/schemas/Name"}
               receipt: {$ref: "#/components/schemas/JWS", description: "Of its end, if it was revoked or replaced"}
         next: {type: string}
+        lost:
+          type: array
+          description: With the feature `journal`, the spans of time whose writes the store may have lost.
+          items:
+            type: object
+            required: [from, to]
+            properties: {from: {type: string, format: date-time}, to: {type: string, format: date-time}}
     ReceiptLine:
       type: object
       required: [cursor, receipt]
