@@ -93,10 +93,12 @@ export class GateSession {
     await this.send(`dcann/places/${encodeURIComponent(id)}?${new URLSearchParams({ path })}`, { method: 'DELETE' })
   }
 
-  /** The holder's places and all her grants. Nothing in it is verified. @returns {Promise<{places: Place[], grants: Held[]}>} */
+  /** The holder's places and all her grants. Nothing in it is verified. lost has the spans of time whose files may be lost.
+   * @returns {Promise<{places: Place[], grants: Held[], lost?: {from: string, to: string}[]}>} */
   async holder() {
     const pages = await this.pages('dcann/holder', 'grants')
-    return { places: pages[0].places ?? [], grants: pages.flatMap((page) => page.grants) }
+    const lost = pages.find((page) => Array.isArray(page.lost))?.lost
+    return { places: pages[0].places ?? [], grants: pages.flatMap((page) => page.grants), ...(lost && { lost }) }
   }
 
   /** What the holder can bring back, oldest first. @returns {Promise<Deleted[]>} */
@@ -118,7 +120,8 @@ export class GateSession {
   }
 
   /** Ends a grant for good, and returns the receipt. It can be repeated. With a successor that the holder has deposited, the
-   * gate sends the grantee on to that. @param {string} name @param {Grant} [successor] */
+   * gate sends the grantee on to that.
+   * @param {string} name @param {{name: string, content: {aud: string}}} [successor] */
   async revoke(name, successor) {
     const query = successor ? `?${new URLSearchParams({ provider: successor.content.aud, successor: successor.name })}` : ''
     return this.#receiptIn(await this.json(`dcann/grants/${encodeURIComponent(name)}${query}`, { method: 'DELETE' }), name, ends)

@@ -220,3 +220,40 @@ test('a grant that she revokes while a move is interrupted leaves no successor',
   await shows(p, 'You have moved to Vault Two');
   await assert.rejects(filesUnder(successor, world.vault2), { reason: 'revoked' });
 });
+
+test('the wallet repeats an end that her vault has forgotten, tells of lost files, and undoes no edit of another tab', async () => {
+  const p = await phone();
+  await begin(p, { vault: 'Vault One' });
+  await addFolder(p, 'Purchases');
+  const [ended] = [await grantOne(p), await grantOne(p)];
+  await visit(p, '#/permissions', 'Permissions');
+  await p.page.locator(`li:has(a[href$=${ended}]) button`).click();
+  await says(p, 'Current (1)');
+
+  await p.page.route(`${world.vault.url}/dcann/holder?*`, async (route) => {
+    const response = await route.fetch();
+    const { places, grants } = await response.json();
+    const lost = [{ from: '2026-03-01T10:00:00Z', to: '2026-03-01T11:00:00Z' }];
+    await route.fulfill({ response, json: { places, lost, grants: grants.map((g) => ({ ...g, status: 'live', receipt: '' })) } });
+  });
+  const again = p.page.waitForRequest((r) => r.method() === 'DELETE');
+  await visit(p, '#/data', 'My data');
+  await says(p, 'Vault One has gone back to an earlier state');
+  assert.equal((await again).url(), `${world.vault.url}/dcann/grants/${ended}`);
+  await visit(p, '#/permissions', 'Permissions');
+  await says(p, 'Current (1)');
+  await p.page.unrouteAll({ behavior: 'wait' });
+
+  // The form is open while the folder changes behind it.
+  await visit(p, '#/data/purchases/edit', 'Edit “Purchases”');
+  const stale = await p.page.locator('main form').elementHandle();
+  await visit(p, '#/data', 'My data');
+  await visit(p, '#/data/purchases/edit', 'Edit “Purchases”');
+  await p.page.locator('[name=tags]').fill('shoes');
+  await press(p, 'Save');
+  await says(p, '#shoes');
+  await stale.evaluate((form) => form.ownerDocument.querySelector('main').append(form));
+  await p.page.locator('[name=tags]').fill('socks');
+  await press(p, 'Save');
+  await complains(p, 'changed in another tab or on another device');
+});

@@ -91,7 +91,7 @@ export const publish = (session, strand, { signer, licence, days }) =>
   session.exclusive('grant', async () => {
     const { gate } = await activeGateOf(session, strand.provider)
     await revokeGrantsOf(session, strand, isOpen)
-    await editStrand(session, { ...strand, visibility: 'public' })
+    await editStrand(session, strand, { visibility: 'public' })
     const iat = Math.floor(gate.now())
     await give(session, signer, {
       aud: strand.provider, grantee: { id: 'anyone' }, iat, exp: iat + days * day, paths: [strand.path],

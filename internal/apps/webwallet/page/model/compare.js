@@ -75,7 +75,7 @@ export const giveAnswer = (session, coalition, answer, consent) =>
     if (consent && !grant) {
       await revokeAll(session, grants)
       const { class: classes } = offer.permission
-      if (strand) await editStrand(session, (strand = { ...strand, class: classes }))
+      if (strand) strand = await editStrand(session, strand, { class: classes })
       else strand = await addStrand(session,
         { id: answerStrandId(questions, company.id), provider: consent.provider, class: classes, visibility: 'granted' },
         consent.invitation)

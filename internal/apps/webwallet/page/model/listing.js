@@ -1,6 +1,6 @@
 // The grants that her vaults list. To verify a thousand takes a second, so a screen verifies first those that it shows.
 import { atEachVault, gateOf } from './parties.js'
-import { link, permitOf } from './permissions.js'
+import { keepEnds, link, permitOf } from './permissions.js'
 
 /** @import { Held } from '../../../../../registry/client/js/session.js' */
 /** @import { Unreached } from './parties.js' */
@@ -28,12 +28,17 @@ export class Listing {
   #noted
   /** @type {Map<Listed, Promise<Permit | undefined>>} */
   #permits = new Map()
+  /** @type {{ provider: string, from: string, to: string }[]} the spans of time whose files a vault may have lost */
+  lost = []
 
   /** @param {Session} session */
   static async open(session) {
     const { results, unreached } = await atEachVault(session, async (provider) =>
-      (await (await gateOf(session, provider)).holder()).grants.map((held) => ({ ...held, ...peek(held.grant), provider })))
-    return new Listing(session, results.flat().sort((a, b) => b.iat - a.iat), unreached)
+      ({ ...(await (await gateOf(session, provider)).holder()), provider }))
+    const listed = results.flatMap(({ grants, provider }) => grants.map((held) => ({ ...held, ...peek(held.grant), provider })))
+    const listing = new Listing(session, listed.sort((a, b) => b.iat - a.iat), unreached)
+    listing.lost = results.flatMap(({ lost = [], provider }) => lost.map(({ from, to }) => ({ from, to, provider })))
+    return listing
   }
 
   /** @param {Session} session @param {Listed[]} listed @param {Unreached[]} unreached */
@@ -83,6 +88,6 @@ export class Listing {
   /** @param {Listed[]} some */
   async #verify(some) {
     await Promise.all(some.map((held) => this.#permit(held)))
-    return link((await Promise.all(this.#permits.values())).filter((grant) => grant !== undefined))
+    return keepEnds(this.#session, link((await Promise.all(this.#permits.values())).filter((grant) => grant !== undefined)))
   }
 }

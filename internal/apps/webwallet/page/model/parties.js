@@ -102,6 +102,13 @@ export async function isSignedBy(session, provider, receipt) {
   return false
 }
 
+/** As isSignedBy, also with a key that did not count then. @param {Session} session @param {string} provider
+ * @param {Receipt} receipt */
+export async function wasSignedBy(session, provider, receipt) {
+  const keys = (await keyringOf(session, provider, false)).map(({ id, key }) => ({ id, key }))
+  return verifyReceipt(receipt, provider, keys).then(() => true, () => false)
+}
+
 /** All keys that an organisation has and had. With fresh, the host proves them anew, and there are none if it cannot.
  * @param {Session} session @param {string} id @param {boolean} fresh */
 export function keyringOf(session, id, fresh) {

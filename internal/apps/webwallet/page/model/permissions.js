@@ -46,11 +46,27 @@ export async function grantsAt(session, provider) {
   const { grants: listed } = await (await gateOf(session, provider)).holder()
   const noted = session.store.get('ends') ?? {}
   const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, noted)))
-  return link(all.filter((grant) => grant !== undefined))
+  return keepEnds(session, link(all.filter((grant) => grant !== undefined)))
+}
+
+/**
+ * Notes the ends of grants in this browser until they expire, in case a vault should list one as live again.
+ * @param {Session} session
+ * @param {Permit[]} grants
+ */
+export function keepEnds(session, grants) {
+  const [noted, now] = [session.store.get('ends') ?? {}, session.now()]
+  const added = grants.flatMap(({ name, end, content: { exp } }) => end && exp > now && !noted[name]
+    ? [[name, { event: end.event, iat: end.iat, provider: end.provider, successor: end.successor, exp }]]
+    : [])
+  if (added.length > 0)
+    session.store.set('ends', Object.fromEntries([...Object.entries(noted).filter(([, { exp }]) => exp > now), ...added]))
+  return grants
 }
 
 /**
  * A grant that a vault lists, unless she has not signed it. Otherwise a vault could make one up, and have her sign its successor.
+ * If it is alive after its end, the end is repeated.
  * @param {Session} session
  * @param {string} provider
  * @param {Held} held
@@ -60,7 +76,21 @@ export async function permitOf(session, provider, { grant: text, status, receipt
   const grant = await hers(session, text).catch(() => undefined)
   if (grant?.content.aud !== provider) return undefined
   const end = noted[grant.name] ?? (receipt ? await endIn(session, grant, receipt) : undefined)
-  return assess(session, { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] })
+  const permit = { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] }
+  if (assess(session, permit).status === 'disputed') await endAgain(session, permit).catch(() => {}) // it stays disputed
+  return /** @type {Permit} */ (permit)
+}
+
+/** Repeats the end of a grant, and touches no other. @param {Session} session @param {Permit} grant */
+async function endAgain(session, grant) {
+  const { provider: aud, successor: name } = grant.end ?? {}
+  try {
+    await end(session, grant, aud && name ? { name, content: { aud } } : undefined)
+  } catch (error) {
+    // A vault refuses to name a successor that it has lost. The old grant must end all the same.
+    if (!name || !(error instanceof Refusal) || !['conflict', 'not-found'].includes(error.reason)) throw error
+    await end(session, grant)
+  }
 }
 
 /** @param {Session} session @param {string} text */
@@ -146,20 +176,16 @@ export async function give(session, signer, draft) {
 export const confirmGrant = async (session, grant) => (await gateOf(session, grant.content.aud)).deposit(grant)
 
 /**
- * Has a gate end a grant. The browser notes that, in case the vault should list the grant as live again.
+ * Has a gate end a grant.
  * @param {Session} session
  * @param {Permit} grant
- * @param {Grant} [successor]
+ * @param {{ name: string, content: { aud: string } }} [successor]
  */
 async function end(session, grant, successor) {
   const gate = await gateOf(session, grant.content.aud)
   const receipt = await gate.revoke(grant.name, successor)
   if (!(await isSignedBy(session, grant.content.aud, receipt))) throw new Problem('error.grant.unsigned')
-  const { event, iat, provider, successor: next } = receipt.content
-  Object.assign(grant, { end: receipt.content, held: event })
-  const noted = Object.entries(session.store.get('ends') ?? {}).filter(([, { exp }]) => exp > session.now())
-  noted.push([grant.name, { event, iat, provider, successor: next, exp: grant.content.exp }])
-  session.store.set('ends', Object.fromEntries(noted))
+  keepEnds(session, [Object.assign(grant, { end: receipt.content, held: receipt.content.event })])
   assess(session, grant)
   return receipt.content
 }

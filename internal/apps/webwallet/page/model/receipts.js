@@ -1,6 +1,6 @@
 // The receipts of all her vaults, newest first. Each is checked before it is shown, a page at a time.
 import { Chains, isAccess, owed, readReceipt } from '../../../../../registry/client/js/index.js'
-import { atEachVault, gateOf, isSignedBy, nameOf } from './parties.js'
+import { atEachVault, gateOf, isSignedBy, nameOf, wasSignedBy } from './parties.js'
 
 /** @import { Receipt, ReceiptContent } from '../../../../../registry/client/js/receipts.js' */
 /** @import { Unreached } from './parties.js' */
@@ -8,7 +8,7 @@ import { atEachVault, gateOf, isSignedBy, nameOf } from './parties.js'
 /** @import { Session } from './session.js' */
 
 /** @typedef {Pick<ReceiptContent, 'iss' | 'grant' | 'event' | 'iat' | 'path' | 'file'>} Entry */
-/** @typedef {{ kind: 'forged' | 'missing' | 'forked' | 'after-end', provider: string, grant?: string }} Fault */
+/** @typedef {{ kind: 'forged' | 'void' | 'missing' | 'forked' | 'after-end', provider: string, grant?: string }} Fault */
 
 /** So many receipts are checked without being asked. More would keep a phone busy for long. */
 export const checkedUnasked = 5000
@@ -43,12 +43,14 @@ class Source {
     }
     const receipts = await Promise.all(lines.map(async (line) => {
       const receipt = await readReceipt(line.receipt).catch(() => undefined)
-      return receipt && (await isSignedBy(session, provider, receipt)) ? receipt : undefined
+      if (receipt && (await isSignedBy(session, provider, receipt))) return { receipt, counts: true }
+      return receipt && (await wasSignedBy(session, provider, receipt)) ? { receipt } : {}
     }))
-    for (const receipt of receipts) {
-      const fault = receipt ? this.#chains.add(receipt) : { kind: /** @type {const} */ ('forged') }
-      if (fault) this.faults.push({ ...fault, provider })
-      if (receipt) this.waiting.push(receipt)
+    for (const { receipt, counts } of receipts) {
+      const fault = receipt && this.#chains.add(receipt) // a void one still fills its place in the chain
+      if (!counts) this.faults.push({ kind: receipt ? 'void' : 'forged', provider })
+      else if (fault) this.faults.push({ ...fault, provider })
+      if (receipt && counts) this.waiting.push(receipt)
     }
   }
 }

@@ -128,6 +128,7 @@ export class Session {
   /** @param {Passport} passport */
   async #take(passport) {
     if (!this.offline && passport.seq < this.passport?.seq) return // a slow read that a change has overtaken
+    const wasListed = this.strandsListed
     let shown
     if (!this.strandsListed || passport.head !== this.passport?.head) {
       const registry = this.host.registry(passport.country)
@@ -142,7 +143,8 @@ export class Session {
     await this.#keep([...passport.disclosures, ...(shown ?? [])].filter((d) => signed.has(d.digest)))
     const keys = records.flatMap((record) => record.keys).filter((k) => k.use.includes('grant'))
     this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
-    const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed
+    const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed ||
+      wasListed !== this.strandsListed
     this.passport = passport
     this.offline = false
     if (this.store.get('seen') === undefined) this.#beginNews()

@@ -58,15 +58,22 @@ export async function addStrand(session, wanted, invitation) {
 
 /**
  * Changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. A change of
- * visibility ends its open grants: they would otherwise open the files again whenever it is public.
+ * visibility ends its open grants: they would otherwise open the files again whenever it is public. It fails if another
+ * device has changed the strand since she saw it.
  * @param {Session} session
- * @param {Strand} strand
+ * @param {Strand} seen
+ * @param {Partial<Pick<Strand, 'class' | 'tags' | 'visibility'>>} changes
  */
-export async function editStrand(session, strand) {
+export async function editStrand(session, seen, changes) {
+  const strand = { ...seen, ...changes }
+  const check = (/** @type {Strand | undefined} */ now) => {
+    if (!now || !(same(now, seen) || same(now, strand))) throw new Problem('error.folder.changed')
+  }
+  await session.refresh()
+  check(strandOf(session, strand.id))
   if (strandOf(session, strand.id)?.visibility !== strand.visibility) await revokeGrantsOf(session, strand, isOpen)
-  await setStrands(session, [strand], (old) => {
-    if (!old || !samePlace(old, strand)) throw new Problem('error.folder.changed')
-  })
+  await setStrands(session, [strand], check)
+  return strand
 }
 
 /**

@@ -7,9 +7,9 @@ import { isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
-import { badge, download, empty, list, page, row, section } from '../ui/parts.js'
+import { badge, download, empty, list, notice, page, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
-import { t } from '../ui/text.js'
+import { dateTime, t } from '../ui/text.js'
 import { dotted, folderName, kindName, listOf } from '../ui/words.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -22,8 +22,13 @@ export default async function data({ session, signal }) {
   const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
   // Her vaults may be slow or silent, so who may read follows later.
   const marks = strands.map((strand) => h('span', { class: 'marks' }, audience(strand, [])))
+  const losses = h('div', { class: 'stack', role: 'status', hidden: true })
   whenShown(signal, async () => {
-    const grants = await (await Listing.open(session)).all(signal)
+    const listing = await Listing.open(session)
+    replace(losses, await Promise.all(listing.lost.map(async ({ provider, from, to }) => notice('warning', t('data.lost',
+      { vault: await nameOf(session, provider), from: dateTime(Date.parse(from)), to: dateTime(Date.parse(to)) })))))
+    losses.hidden = !losses.firstChild
+    const grants = await listing.all(signal)
     if (!signal.aborted) strands.forEach((strand, i) => replace(marks[i], audience(strand, grants)))
   })
   const warnings = h('div', { class: 'stack', role: 'status', hidden: true })
@@ -34,6 +39,7 @@ export default async function data({ session, signal }) {
   })
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
   return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
+    losses,
     warnings,
     strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [
       list(strands.map((strand, i) => row({

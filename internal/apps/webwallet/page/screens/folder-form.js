@@ -30,7 +30,7 @@ export default async function folderForm({ session, host, params: [id] }) {
     if (!old && name === linkStrandId) throw new Problem('error.folder.taken')
     if (old && !(await agreesToStop(session, { ...old, ...about }))) return
     say(t('form.saving'))
-    if (old) await editStrand(session, { ...old, ...about })
+    if (old) await editStrand(session, old, about)
     else await addStrand(session, { id: name, provider: chosenVault(data), ...about }, invitationIn(data))
     toast(t('form.saved'))
     await go(`#/data/${name}`, { replace: true })

@@ -22,6 +22,8 @@ export default {
   'country.test': 'Testland {code}',
   'banner.news': 'Ihr Pass wurde geändert, und zwar nicht in diesem Browser.',
   'banner.news.link': 'Jetzt prüfen',
+  'banner.unlisted':
+    'Das Register Ihres Landes hat Ihre Ordner nicht aufgelistet. Ordner von Ihren anderen Geräten können hier fehlen.',
   'banner.offline':
     'Das Register Ihres Landes antwortet nicht. Freigaben können Sie weiter widerrufen; andere Änderungen müssen warten.',
   'banner.leaving': 'Ihr Pass zieht in ein anderes Land um.',
@@ -416,6 +418,9 @@ export default {
   more: 'Mehr anzeigen',
   days: { one: '1 Tag', other: '{count} Tage' },
   'data.lead': 'Ihre Ordner, und wer sie lesen darf.',
+  'data.lost':
+    '{vault} ist auf einen früheren Stand zurückgefallen. Was dort zwischen {from} und {to} gespeichert wurde, kann verloren ' +
+    'sein. Fügen Sie es erneut hinzu, wenn Sie es noch haben.',
   'data.none':
     'Hier ist noch nichts. Legen Sie einen Ordner für eine Art von Daten an, etwa Ihre Einkäufe. Kein Unternehmen erhält ihn, ' +
     'bis Sie ja sagen.',
@@ -746,6 +751,8 @@ export default {
   'column.revoked': 'Freigabe beendet',
   'column.replaced': 'Freigabe ersetzt',
   'column.restored': 'Tresor wiederhergestellt',
+  'fault.void':
+    '{vault} hat Belege mit einem Schlüssel signiert, der nicht mehr galt, vielleicht einem gestohlenen. Sie sind weggelassen.',
   'fault.forged': '{vault} hat Belege ohne gültige Signatur geschickt. Sie sind weggelassen.',
   'fault.missing': '{vault} hat Belege ausgelassen; es kann also mehr Zugriffe gegeben haben, als Sie sehen.',
   'fault.forked': '{vault} hat Belege signiert, die einander widersprechen.',

@@ -22,6 +22,7 @@ export default {
   'country.test': 'Test country {code}',
   'banner.news': 'Your passport was changed, and not from this browser.',
   'banner.news.link': 'Check it now',
+  'banner.unlisted': 'Your country’s registry has not listed your folders. Those from your other devices may be missing here.',
   'banner.offline': 'Your country’s registry does not answer. You can still take back permissions; other changes have to wait.',
   'banner.leaving': 'Your passport is moving to another country.',
   'banner.details': 'Details',
@@ -378,6 +379,9 @@ export default {
   more: 'Show more',
   days: { one: '1 day', other: '{count} days' },
   'data.lead': 'Your folders, and who may read them.',
+  'data.lost':
+    '{vault} has gone back to an earlier state. What was stored there between {from} and {to} may be lost. Add it again if ' +
+    'you have it.',
   'data.none':
     'Nothing here yet. Add a folder for one kind of data, such as your purchases. No company gets it until you say yes.',
   'data.add': 'Add a folder',
@@ -695,6 +699,7 @@ export default {
   'column.revoked': 'permission ended',
   'column.replaced': 'permission replaced',
   'column.restored': 'vault restored',
+  'fault.void': '{vault} has signed receipts with a key that no longer counted, perhaps a stolen one. They are left out.',
   'fault.forged': '{vault} has sent receipts without a valid signature. They are left out.',
   'fault.missing': '{vault} has left out receipts, so there may have been more accesses than you see.',
   'fault.forked': '{vault} has signed receipts that contradict each other.',

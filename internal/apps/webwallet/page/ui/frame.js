@@ -81,6 +81,7 @@ function warnings(session) {
   return [
     session.news.length > 0 && banner('danger', t('banner.news'), '#/safety', t('banner.news.link')),
     session.offline && notice('warning', t('banner.offline')),
+    !session.offline && !session.strandsListed && session.state === 'active' && notice('warning', t('banner.unlisted')),
     session.state === 'leaving' && banner('info', t('banner.leaving'), '#/move-country', t('banner.details')),
     session.state === 'active' &&
       session.steps.names().map((name) => banner('info', t(`unfinished.${name}`), `#/${name}`, t('continue'))),
