@@ -94,7 +94,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 			return Receipt{}, grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, unsigned)
 		}
 		l.void[r.Grant] = r
-		fault := grant.Errorf(vault.WrongGate, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, unsigned)
+		fault := registry.Errorf(registry.Unverifiable, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, unsigned)
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
 	last, void := l.chains[r.Grant], l.void[r.Grant]

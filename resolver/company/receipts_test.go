@@ -2,6 +2,7 @@ package company_test
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -82,7 +83,9 @@ func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
 	v.Keys = append(v.Keys, old)
 	v.Update()
 	s.Refresh()
-	s.is(vault.WrongGate, second(signers()))
+	if _, err := signers(); !errors.Is(err, registry.Unverifiable) {
+		t.Errorf("%v: expected the fault of a void receipt", err)
+	}
 	var flags string
 	for r, err := range s.company.Receipts(t.Context(), v.ID, "") {
 		s.is("", err)

@@ -34,8 +34,8 @@ func newFetchReceiptsCommand(s *cli.Session) *cobra.Command {
 		Short: "list the receipts of all your grants at the vault of one of them",
 		Long: `Lists what the vault has signed about your grants, oldest first: given, read, added to,
 revoked, replaced, or restored from a backup. Each signature and each chain is checked. If a receipt
-is missing, out of order, or void because its key was stolen, the list goes on, and the command
-fails at its end. With -o json, each receipt is a line.`,
+is missing, out of order, or void because its key was stolen, the list goes on, and the exit
+code is 1. With -o json, each receipt is a line.`,
 		Example: `  dcann fetch receipts --key sign.pem alice.grant`,
 		Args:    cli.Exactly("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {
