@@ -25,6 +25,7 @@ type listBench struct {
 	*testing.B
 	dir, address string
 	provider     registry.ID
+	cpu          time.Duration // processor time of the last command
 }
 
 // newListBench starts a node that limits this machine as it does a stranger, but for new records.
@@ -63,6 +64,7 @@ func (l *listBench) run(args ...string) (out string, took time.Duration, peak fl
 			if err != nil {
 				l.Fatalf("dcann %s: %v: %s", args, err, &stderr)
 			}
+			l.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 			return stdout.String(), time.Since(began), peak
 		case <-tick: // the peak that Wait returns would include the memory of this process
 			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid))

@@ -53,6 +53,11 @@ func (vs *Vaults) WarnOfLosses(ctx context.Context, s *vault.Session) {
 	}
 }
 
+// Persist is Device.Persist.
+func (vs *Vaults) Persist(ctx context.Context, try func() error) error {
+	return vs.device.Persist(ctx, try)
+}
+
 // Place returns the path of a strand, and her session at its gate.
 func (vs *Vaults) Place(ctx context.Context, name string) (s *vault.Session, path string, err error) {
 	d, err := vs.record.strand(name)

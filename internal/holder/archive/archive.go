@@ -100,6 +100,16 @@ func CheckEmpty(dir wallet.Dir) error {
 	return err
 }
 
+// CheckStart refuses a file that does not begin as an export does. start is its first kilobytes.
+func CheckStart(start []byte) error {
+	if packed, err := gzip.NewReader(bytes.NewReader(start)); err == nil {
+		if h, err := tar.NewReader(packed).Next(); err == nil && h.Name == archiveMark {
+			return nil
+		}
+	}
+	return errNoExport
+}
+
 // Import makes a wallet directory from an export. dir must be missing or empty. After an error, it still is.
 func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 	if err := CheckEmpty(dir); err != nil {

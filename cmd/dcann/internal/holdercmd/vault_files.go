@@ -2,179 +2,168 @@ package holdercmd
 
 import (
 	"context"
-	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
 	"io"
-	"mime"
 	"os"
-	"path"
-	"path/filepath"
-	"strings"
+	"sync"
 
-	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/holder"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 // fileView is the result of a command about a file in a vault.
 type fileView struct {
-	Strand string `json:"strand"`
-	Name   string `json:"name,omitzero"`
-	File   string `json:"file,omitzero"` // on this machine
+	Strand  string `json:"strand"`
+	Name    string `json:"name,omitzero"`
+	File    string `json:"file,omitzero"`    // on this machine
+	Skipped bool   `json:"skipped,omitzero"` // both ends had the same content
 }
 
-type vaultPutOptions struct {
-	Access
-	to    string
-	files []string
+// transfer is one file of a batch.
+type transfer struct {
+	fileView
+	size  int64      // at its source; -1 for a stream
+	there vault.Item // what the vault lists under its name, if anything
+	named bool       // the command line names the file, not only its folder
+	done  bool
 }
 
-func newVaultPutCommand(s *cli.Session) *cobra.Command {
-	opts := new(vaultPutOptions)
-	c := &cobra.Command{
-		Use:   "put STRAND[/NAME] FILE…",
-		Short: "store files in a strand",
-		Long: `Stores files in a strand, or in a folder of it that ends in a slash. They keep their names.
-With STRAND/NAME, one file gets that name; - is standard input. A file that has the name
-already is replaced, and can be brought back for four days. A transfer that stands still ends
-after a minute, or --timeout.`,
-		Example: `  dcann vault put purchases 2026.json
-  dcann vault put purchases/scans/ *.pdf
-  echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
-		Args: cli.AtLeast("STRAND[/NAME]", "FILE"),
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.to = args[0]
-			opts.files = args[1:]
-			return withPassport(c.Context(), opts, runVaultPut)
-		},
+// filesAtOnce lets a gate commit several small files together, and stays well below its limit for one key.
+const filesAtOnce = 16
+
+// batch copies files to a vault or from it, several at a time, and shows how far it is.
+type batch struct {
+	session *cli.Session
+	files   []*transfer
+
+	mu            sync.Mutex // also guards the session's messages
+	progress      *cli.Progress
+	copied, total int64
+	left          int // files that were left out
+}
+
+// run calls copy for each file. A fault of one file is reported, and the others go on. Any other error ends the batch.
+func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) error) error {
+	what := render.Counted(len(b.files), "file", "files")
+	if len(b.files) == 1 {
+		what = b.files[0].Name
 	}
-	opts.AddFlags(s, c, false)
-	return c
-}
-
-func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport) error {
-	files, err := planUploads(opts.to, opts.files)
-	if err != nil {
-		return cli.Usage(err)
+	for _, t := range b.files {
+		b.total += max(t.size, 0)
 	}
-	s, place, err := p.Vaults.Place(ctx, files[0].Strand)
-	if err != nil {
+	b.progress = b.session.Progress(what)
+	defer b.progress.End()
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(filesAtOnce)
+	alone := len(b.files)+b.left == 1
+	for _, t := range b.files {
+		if ctx.Err() != nil {
+			break
+		}
+		group.Go(func() error {
+			err := copy(ctx, t)
+			switch t.done = err == nil; {
+			case t.Skipped:
+				b.count(t.size)
+			case err == nil || alone:
+				return err
+			case ofOneFile(err):
+				b.leaveOut(t.Strand+"/"+t.Name, err)
+			default:
+				return fmt.Errorf("%s/%s: %w", t.Strand, t.Name, err)
+			}
+			return nil
+		})
+	}
+	interrupted := ctx.Err() // Wait ends ctx
+	if err := group.Wait(); err != nil {
 		return err
 	}
-	for _, f := range files {
-		if err := upload(ctx, opts.session, s, place, f); err != nil {
-			return err
-		}
-		opts.session.Say("stored %s/%s", f.Strand, f.Name)
-	}
-	return opts.session.Show(files, func(io.Writer) {})
+	return interrupted
 }
 
-// planUploads names the files, and finds what is wrong with any of them before the first is sent.
-func planUploads(to string, local []string) (files []fileView, _ error) {
-	strand, name := inVault(to)
-	folder, taken := name == "" || strings.HasSuffix(name, "/"), map[string]bool{}
-	for _, file := range local {
-		f := fileView{strand, name, file}
-		if folder {
-			f.Name += filepath.Base(file)
-		}
-		switch info, err := os.Stat(file); {
-		case taken[f.Name]:
-			return nil, cli.Usagef("two files would be %s/%s: name a folder, with a slash at its end, "+
-				"and files with different names",
-				strand, f.Name)
-		case file == "-" && folder:
-			return nil, cli.Usagef("standard input needs a name: expected %s/%sNAME", strand, name)
-		case file == "-":
-		case err != nil:
-			return nil, err
-		case info.IsDir():
-			return nil, cli.Usagef("%s is a directory: name the files in it", file)
-		}
-		if err := vault.CheckName(f.Name); err != nil {
-			return nil, err
-		}
-		files, taken[f.Name] = append(files, f), true
+// fileError is a fault of one file on this machine.
+type fileError struct{ error }
+
+func (e fileError) Unwrap() error { return e.error }
+
+// ofOneFile reports whether an error says nothing about the other files of a batch.
+func ofOneFile(err error) bool {
+	switch grant.ReasonOf(err) {
+	case vault.Damaged, vault.NotFound, vault.Invalid, vault.TooLarge, vault.Conflict:
+		return true
 	}
-	return files, nil
+	_, local := errors.AsType[fileError](err)
+	return local
 }
 
-func upload(ctx context.Context, session *cli.Session, s *vault.Session, place string, f fileView) error {
-	u := vault.Upload{Body: session.Stdin, Size: -1, Type: mime.TypeByExtension(path.Ext(f.Name))}
-	if f.File != "-" {
-		file, err := os.Open(f.File)
-		if err != nil {
-			return cli.Usage(err)
+func (b *batch) say(format string, args ...any) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.progress != nil {
+		b.progress.End()
+	}
+	b.session.Say(format, args...)
+}
+
+func (b *batch) leaveOut(name string, cause error) {
+	b.say("WARNING: %s is left out: %v", name, cause)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.left++
+}
+
+func (b *batch) count(bytes int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.copied += bytes; b.total > 0 {
+		b.copied = min(b.copied, b.total) // a repeated upload counts twice
+	}
+	b.progress.At(b.copied, b.total)
+}
+
+// Write counts the bytes that are copied. It is for io.TeeReader.
+func (b *batch) Write(p []byte) (int, error) {
+	b.count(int64(len(p)))
+	return len(p), nil
+}
+
+// finish shows the result. It fails if a file was left out.
+func (b *batch) finish(verb string) error {
+	views, skipped, unnamed := []fileView{}, 0, len(b.files) == 0
+	for _, t := range b.files {
+		if unnamed = unnamed || !t.named; t.done {
+			views = append(views, t.fileView)
 		}
-		defer file.Close()
-		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			u.Size = info.Size()
+		if t.Skipped {
+			skipped++
 		}
-		u.Body = file
 	}
-	progress := session.Progress(f.File)
-	defer progress.End()
-	u.Body = progress.Reader(u.Body, u.Size)
-	return s.Put(ctx, place, f.Name, u)
+	if unnamed || skipped > 0 {
+		b.say("%s %s; %d unchanged", verb, render.Counted(len(views)-skipped, "file", "files"), skipped)
+	}
+	err := b.session.Show(views, func(io.Writer) {})
+	if b.left > 0 {
+		return errors.Join(err, fmt.Errorf("%s left out: see the warnings above", render.Counted(b.left, "file is", "files are")))
+	}
+	return err
 }
 
-type vaultGetOptions struct {
-	Access
-	out  string
-	path string
-}
-
-func newVaultGetCommand(s *cli.Session) *cobra.Command {
-	opts := new(vaultGetOptions)
-	c := &cobra.Command{
-		Use:   "get STRAND/NAME [--out FILE]",
-		Short: "fetch a file from a strand",
-		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show, since a
-company may have written the file. With --out, the file there is whole, or stays as it was.
-A transfer that stands still ends after a minute, or --timeout.`,
-		Example: `  dcann vault get purchases/2026.json
-  dcann vault get purchases/scans/march.pdf --out march.pdf`,
-		Args: cli.Exactly("STRAND/NAME"),
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.path = args[0]
-			return withPassport(c.Context(), opts, runVaultGet)
-		},
-	}
-	opts.AddFlags(s, c, false)
-	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write it to")
-	return c
-}
-
-func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport) error {
-	strand, name := inVault(opts.path)
-	if name == "" {
-		return cli.Usagef("expected STRAND/NAME: dcann vault ls %s lists the files", strand)
-	}
-	s, place, err := p.Vaults.Place(ctx, strand)
+// digestOf returns the SHA-256 of a file, in the form of vault.Item.
+func digestOf(path string) (string, error) {
+	f, err := os.Open(path)
 	if err != nil {
-		return err
+		return "", err
 	}
-	file, err := s.Get(ctx, place, name)
-	if err != nil {
-		return err
-	}
-	defer file.Body.Close()
-	if opts.out == "" {
-		return opts.session.PrintContent(file.Body)
-	}
-	if info, err := os.Stat(opts.out); err == nil && info.IsDir() {
-		opts.out = filepath.Join(opts.out, path.Base(name))
-	} else if err == nil && !info.Mode().IsRegular() {
-		return cli.Usagef("--out %s is not a regular file: leave --out out, and redirect the output", opts.out)
-	}
-	progress := opts.session.Progress(name)
-	err = durable.WriteVia(filepath.Join(filepath.Dir(opts.out), ".new-"+rand.Text()), opts.out,
-		progress.Reader(file.Body, file.ContentLength), 0o600)
-	if progress.End(); err != nil {
-		return err
-	}
-	return opts.session.Did(fileView{strand, name, opts.out}, "wrote %s", opts.out)
+	defer f.Close()
+	hash := sha256.New()
+	_, err = io.Copy(hash, f)
+	return hex.EncodeToString(hash.Sum(nil)), err
 }

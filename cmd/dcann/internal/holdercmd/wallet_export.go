@@ -1,8 +1,11 @@
 package holdercmd
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -122,12 +125,11 @@ func importWallet(s *cli.Session, file string) (v exported, err error) {
 	if err := archive.CheckEmpty(s.Wallet); err != nil { // before she types a passphrase
 		return v, err
 	}
-	content, err := cli.ReadAtMost(file, archive.MaxExport/2*3) // the armor of a seal adds a third
+	content, sealed, err := readExport(file)
 	if err != nil {
 		return v, err
 	}
-	_, sealed := keyfile.Parse(content[:min(len(content), keyfile.MaxBytes)])
-	v = exported{File: file, Wallet: string(s.Wallet), Sealed: errors.Is(sealed, keyfile.ErrSealed)}
+	v = exported{File: file, Wallet: string(s.Wallet), Sealed: sealed}
 	if v.Sealed {
 		if content, err = s.Keyring().Unseal(file, content); err != nil {
 			return v, cli.Usage(fmt.Errorf("%s: %w", file, err))
@@ -135,4 +137,31 @@ func importWallet(s *cli.Session, file string) (v exported, err error) {
 	}
 	v.Files, err = archive.Import(s.Wallet, content)
 	return v, err
+}
+
+// readExport reads a file of dcann wallet export. It refuses another file by its beginning or its size, before it reads on.
+func readExport(file string) (content []byte, sealed bool, _ error) {
+	const limit = archive.MaxExport / 2 * 3 // the armor of a seal adds a third
+	f, err := os.Open(file)
+	if err != nil {
+		return nil, false, cli.Usage(err)
+	}
+	defer f.Close()
+	r := bufio.NewReaderSize(f, keyfile.MaxBytes)
+	start, err := r.Peek(keyfile.MaxBytes)
+	if err != nil && err != io.EOF {
+		return nil, false, cli.Usage(err)
+	}
+	_, err = keyfile.Parse(start)
+	if sealed = errors.Is(err, keyfile.ErrSealed); !sealed {
+		if err := archive.CheckStart(start); err != nil {
+			return nil, false, err
+		}
+	}
+	if info, err := f.Stat(); err == nil && info.Size() > limit {
+		return nil, false, cli.Usagef("%s has %s: an export of a wallet has at most %s", file, cli.ByteCount(info.Size()),
+			cli.ByteCount(limit))
+	}
+	content, err = cli.ReadLimited(r, file, limit)
+	return content, sealed, err
 }

@@ -1,0 +1,217 @@
+package holdercmd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+type vaultGetOptions struct {
+	Access
+	out  string
+	path string
+}
+
+func newVaultGetCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultGetOptions)
+	c := &cobra.Command{
+		Use:   "get STRAND[/NAME] [--out FILE]",
+		Short: "fetch a file or a folder from a strand",
+		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show, since a
+company may have written the file. With --out, the file there is whole, or stays as it was.
+
+For a strand, or a folder of it that ends in a slash, --out is the directory that gets its
+files. Those that are there with the same content are skipped, others with their names are
+replaced, and none is deleted. A file that cannot be fetched is named, the others are fetched,
+and the exit code is 1. A transfer that stands still ends after a minute, or --timeout.
+A vault that limits requests is waited for just as long, or for --retry.`,
+		Example: `  dcann vault get purchases/2026.json
+  dcann vault get purchases/scans/march.pdf --out march.pdf
+  dcann vault get purchases/scans/ --out Scans`,
+		Args: cli.Exactly("STRAND/NAME"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.path = args[0]
+			return withPassport(c.Context(), opts, runVaultGet)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write it to")
+	return c
+}
+
+func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport) error {
+	strand, name := inVault(opts.path)
+	folder := name == "" || strings.HasSuffix(name, "/")
+	if folder && opts.out == "" {
+		return cli.Usagef("expected STRAND/NAME, or --out for a folder: dcann vault ls %s lists the files", strand)
+	}
+	s, place, err := p.Vaults.Place(ctx, strand)
+	if err != nil {
+		return err
+	}
+	if folder {
+		p.Vaults.WarnOfLosses(ctx, s)
+		d := &downloads{batch: batch{session: opts.session}, vault: s, place: place}
+		return d.getFolder(ctx, strand, name, opts.out)
+	}
+	file, err := s.Get(ctx, place, name)
+	if errors.Is(err, vault.NotFound) {
+		if items, _ := s.List(ctx, place, name); len(items) > 0 {
+			return fmt.Errorf("%w: %s is a folder, so end it with a slash, and name a directory with --out", err, opts.path)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	defer file.Body.Close()
+	if opts.out == "" {
+		return opts.session.PrintContent(file.Body)
+	}
+	if info, err := os.Stat(opts.out); err == nil && info.IsDir() {
+		opts.out = filepath.Join(opts.out, path.Base(name))
+	} else if err == nil && !info.Mode().IsRegular() {
+		return cli.Usagef("--out %s is not a regular file: leave --out out, and redirect the output", opts.out)
+	}
+	progress := opts.session.Progress(name)
+	err = durable.WriteVia(beside(opts.out), opts.out, progress.Reader(file.Body, file.ContentLength), 0o600)
+	if progress.End(); err != nil {
+		return err
+	}
+	return opts.session.Did(fileView{Strand: strand, Name: name, File: opts.out}, "wrote %s", opts.out)
+}
+
+// beside returns a name for a temporary file in the directory of a file.
+func beside(file string) string { return filepath.Join(filepath.Dir(file), ".new-"+rand.Text()) }
+
+// downloads is the batch of dcann vault get.
+type downloads struct {
+	batch
+	vault *vault.Session
+	place string
+}
+
+func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) error {
+	items, omitted, err := d.vault.Walk(ctx, d.place)
+	if err != nil {
+		return err
+	}
+	depth, folder := strings.Count(folder, "/"), norm.NFC.String(folder)
+	for _, item := range items {
+		if strings.HasPrefix(norm.NFC.String(item.Name), folder) {
+			below := strings.SplitN(item.Name, "/", depth+1)[depth]
+			if !filepath.IsLocal(below) {
+				d.leaveOut(strand+"/"+item.Name, errors.New("no file on this machine can have that name"))
+				continue
+			}
+			view := fileView{Strand: strand, Name: item.Name, File: filepath.Join(out, below)}
+			d.files = append(d.files, &transfer{fileView: view, size: item.Size, there: item})
+		}
+	}
+	if folder != "" && len(d.files)+d.left+omitted == 0 {
+		return grant.Errorf(vault.NotFound, "strand %s has no folder %.80q", strand, folder)
+	}
+	if err := os.MkdirAll(out, 0o700); err != nil {
+		return cli.Usagef("--out: %w", err)
+	}
+	if err := d.dropClashes(out); err != nil {
+		return err
+	}
+	if err := d.run(ctx, d.get); err != nil {
+		return err
+	}
+	if err = d.finish("wrote"); omitted > 0 {
+		err = errors.Join(err, fmt.Errorf("the vault cannot pass on the names of %d of the files in %s: ask its provider", omitted,
+			strand))
+	}
+	return err
+}
+
+// dropClashes leaves out each file that would overwrite another, because the disk takes their names for the same. The
+// disks of macOS and Windows ignore case, and that of macOS also Unicode normalisation.
+func (d *downloads) dropClashes(out string) error {
+	probe := filepath.Join(out, ".new-"+rand.Text())
+	if err := os.WriteFile(probe+"a\u00e9", nil, 0o600); err != nil {
+		return err
+	}
+	defer os.Remove(probe + "a\u00e9")
+	_, otherCase := os.Stat(probe + "A\u00e9")
+	_, otherForm := os.Stat(probe + "ae\u0301")
+	first := map[string]string{}
+	d.files = slices.DeleteFunc(d.files, func(t *transfer) bool {
+		key := t.File
+		if otherCase == nil {
+			key = strings.ToLower(key)
+		}
+		if otherForm == nil {
+			key = norm.NFC.String(key)
+		}
+		other, clash := first[key]
+		if clash {
+			d.leaveOut(t.Strand+"/"+t.Name, fmt.Errorf("this disk takes it for %s: fetch it alone, with --out", other))
+		} else {
+			first[key] = t.Name
+		}
+		return clash
+	})
+	return nil
+}
+
+func (d *downloads) get(ctx context.Context, t *transfer) error {
+	old, absent := os.Stat(t.File)
+	if absent == nil && !old.Mode().IsRegular() {
+		return fileError{fmt.Errorf("%s is not a regular file", t.File)}
+	}
+	if absent == nil && old.Size() == t.size && t.there.SHA256 != "" {
+		sum, err := digestOf(t.File)
+		if t.Skipped = err == nil && sum == t.there.SHA256; t.Skipped {
+			return nil
+		}
+	}
+	if err := os.MkdirAll(filepath.Dir(t.File), 0o700); err != nil {
+		return fileError{err}
+	}
+	file, err := d.vault.Get(ctx, d.place, t.Name)
+	if err != nil {
+		return err
+	}
+	defer file.Body.Close()
+	if absent == nil {
+		return durable.WriteVia(beside(t.File), t.File, io.TeeReader(file.Body, &d.batch), 0o600)
+	}
+	return create(t.File, io.TeeReader(file.Body, &d.batch))
+}
+
+// create writes a new file, whole or not at all. It does not wait for the disk: the vault still has the file, and after
+// a power failure the same command finds what differs.
+func create(file string, content io.Reader) error {
+	f, err := os.OpenFile(beside(file), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return fileError{err}
+	}
+	_, err = io.Copy(f, content)
+	if err = errors.Join(err, f.Close()); err == nil {
+		if err = os.Rename(f.Name(), file); err != nil {
+			err = fileError{err}
+		}
+	}
+	if err != nil {
+		_ = os.Remove(f.Name())
+	}
+	return err
+}

@@ -1,0 +1,213 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"mime"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+type vaultPutOptions struct {
+	Access
+	to    string
+	files []string
+}
+
+func newVaultPutCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultPutOptions)
+	c := &cobra.Command{
+		Use:   "put STRAND[/NAME] FILE…",
+		Short: "store files and folders in a strand",
+		Long: `Stores files and folders in a strand, or in a folder of it that ends in a slash. They keep their
+names; FOLDER/. is only what is in the folder. With STRAND/NAME, one file or folder gets that
+name; - is standard input. A file that has the name already is replaced, and can be brought
+back for four days.
+
+Of several files, those that the vault has with the same content are skipped, so after an
+interruption the same command goes on. A file that cannot be stored is named, the others are
+stored, and the exit code is 1. A transfer that stands still ends after a minute, or --timeout.
+A vault that limits requests is waited for just as long, or for --retry.`,
+		Example: `  dcann vault put purchases 2026.json
+  dcann vault put purchases/scans/ *.pdf
+  dcann vault put purchases Receipts
+  echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
+		Args: cli.AtLeast("STRAND[/NAME]", "FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.to = args[0]
+			opts.files = args[1:]
+			return withPassport(c.Context(), opts, runVaultPut)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport) (err error) {
+	strand, name := inVault(opts.to)
+	u := &uploads{batch: batch{session: opts.session}, strand: strand, taken: map[string]bool{}}
+	for _, file := range opts.files {
+		if err := u.plan(name, file); err != nil {
+			return cli.Usage(err)
+		}
+	}
+	if u.vault, u.place, err = p.Vaults.Place(ctx, strand); err != nil {
+		return err
+	}
+	if err := u.list(ctx); err != nil {
+		return err
+	}
+	err = u.run(ctx, func(ctx context.Context, t *transfer) error {
+		if t.size < 0 { // a stream cannot be read again
+			return u.put(ctx, t)
+		}
+		return p.Vaults.Persist(ctx, func() error { return u.put(ctx, t) })
+	})
+	if err != nil {
+		return err
+	}
+	return u.finish("stored")
+}
+
+// uploads is the batch of dcann vault put.
+type uploads struct {
+	batch
+	strand string
+	taken  map[string]bool // names, in the normal form by which a gate compares them
+	vault  *vault.Session
+	place  string
+}
+
+// plan adds an argument to the batch. So what is wrong with any argument shows before the first file is sent.
+func (u *uploads) plan(name, file string) error {
+	if name == "" || strings.HasSuffix(name, "/") {
+		if file == "-" {
+			return cli.Usagef("standard input needs a name: expected %s/%sNAME", u.strand, name)
+		}
+		if base := filepath.Base(file); base != "." && base != ".." && base != string(filepath.Separator) {
+			name += base
+		}
+	}
+	t := &transfer{fileView: fileView{Strand: u.strand, Name: name, File: file}, size: -1, named: true}
+	if file == "-" {
+		return u.add(t)
+	}
+	info, err := os.Stat(file)
+	switch {
+	case err != nil:
+		return err
+	case info.IsDir():
+		return u.planFolder(name, file)
+	case info.Mode().IsRegular():
+		t.size = info.Size()
+	}
+	return u.add(t)
+}
+
+// planFolder adds the files below a folder. It follows links to files, and none to folders, which could form a circle.
+func (u *uploads) planFolder(name, folder string) error {
+	if name = strings.TrimSuffix(name, "/"); name != "" {
+		if err := vault.CheckName(name); err != nil {
+			return err
+		}
+	}
+	entries, err := os.ReadDir(folder)
+	for _, e := range entries {
+		t := &transfer{fileView: fileView{Strand: u.strand, Name: path.Join(name, e.Name()), File: filepath.Join(folder, e.Name())}}
+		var info fs.FileInfo
+		var fault error
+		if e.IsDir() {
+			fault = u.planFolder(t.Name, t.File)
+		} else if info, fault = os.Stat(t.File); fault == nil && !info.Mode().IsRegular() {
+			fault = errors.New("it is a link to a folder, or a special file")
+		} else if fault == nil {
+			t.size = info.Size()
+			fault = u.add(t)
+		}
+		if fault != nil {
+			u.leaveOut(t.File, fault)
+		}
+	}
+	return err
+}
+
+func (u *uploads) add(t *transfer) error {
+	key := norm.NFC.String(t.Name)
+	if u.taken[key] {
+		return cli.Usagef("two files would be %s/%s: name a folder, with a slash at its end, and files with different names",
+			t.Strand, t.Name)
+	}
+	if err := vault.CheckName(t.Name); err != nil {
+		return err
+	}
+	u.files, u.taken[key] = append(u.files, t), true
+	return nil
+}
+
+// list notes what the vault has under the names of the files. For a single file, a listing could cost more than it saves.
+func (u *uploads) list(ctx context.Context) error {
+	if len(u.files) == 0 || len(u.files) == 1 && u.files[0].named {
+		return nil
+	}
+	if !u.vault.Gate.Has(vault.FeatureDigests) {
+		u.say("this vault knows no digests of its files, so none is skipped")
+		return nil
+	}
+	listed, there := map[string]bool{}, map[string]vault.Item{}
+	for _, t := range u.files {
+		if folder, _ := path.Split(t.Name); !listed[folder] {
+			items, err := u.vault.List(ctx, u.place, folder)
+			if err != nil && !ofOneFile(err) {
+				return err
+			}
+			for _, item := range items {
+				there[folder+item.Name] = item
+			}
+			listed[folder] = true
+		}
+		var exact bool
+		if t.there, exact = there[t.Name]; !exact {
+			t.there = there[norm.NFC.String(t.Name)]
+		}
+	}
+	return nil
+}
+
+func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
+	up := vault.Upload{Body: u.session.Stdin, Size: -1, Type: mime.TypeByExtension(path.Ext(t.Name))}
+	if t.size >= 0 && u.vault.Gate.Has(vault.FeatureDigests) {
+		if up.SHA256, err = digestOf(t.File); err != nil {
+			return fileError{cli.Usage(err)}
+		}
+		if t.Skipped = up.SHA256 == t.there.SHA256 && !t.there.Damaged; t.Skipped {
+			return nil
+		}
+	}
+	if t.File != "-" {
+		file, err := os.Open(t.File)
+		if err != nil {
+			return fileError{cli.Usage(err)}
+		}
+		defer file.Close()
+		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
+			up.Size = info.Size()
+		}
+		up.Body = file
+	}
+	up.Body = io.TeeReader(up.Body, &u.batch)
+	if err = u.vault.Put(ctx, u.place, t.Name, up); err == nil && t.named {
+		u.say("stored %s/%s", t.Strand, t.Name)
+	}
+	return err
+}
