@@ -96,13 +96,14 @@ func backUpRows(ctx context.Context, s store, out *frameWriter, names io.Writer,
 	return s.Snapshot(ctx, func(r storage.Reader) error {
 		var unlisted error
 		err := r.Scan("", "", func(key string, value []byte) bool {
-			if key == keyGate || key == keyScrub || strings.HasPrefix(key, assertions) || withFiles && strings.HasPrefix(key, marks) {
+			if key == keyGate || key == keyScrub || strings.HasPrefix(key, assertions) ||
+				withFiles && strings.HasPrefix(key, marks) {
 				return true
 			}
 			if v, ok := versionIn(key, value); ok {
 				unlisted = list.Encode(listedFile{[]byte(key), v.File})
 			}
-			if err := cbor.Wellformed(value); err != nil { // a restore takes it as a string of bytes, which is no valid row either
+			if err := cbor.Wellformed(value); err != nil { // a restore takes a string of bytes, which is no valid row either
 				s.decoded.damaged(key, err)
 				value, _ = cbor.Marshal(value)
 			}

@@ -90,7 +90,8 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 			from = ""
 		}
 		var some []entry[anyValue]
-		if err := s.store.view(ctx, func(t *rows) error { some = scan[anyValue](t, prefix, from, scrubPage); return nil }); err != nil {
+		err := s.store.view(ctx, func(t *rows) error { some = scan[anyValue](t, prefix, from, scrubPage); return nil })
+		if err != nil {
 			return after, err
 		}
 		for _, e := range some {

@@ -38,7 +38,8 @@ func givenTime(h http.Header) (*int64, error) {
 	case text == "":
 		return nil, nil
 	case err != nil || year < 1 || year > 9999:
-		return nil, grant.Errorf(vault.Invalid, "%s is %.40q: expected a time such as 2026-03-01T12:00:00Z", vault.HeaderModified, text)
+		return nil, grant.Errorf(vault.Invalid, "%s is %.40q: expected a time such as 2026-03-01T12:00:00Z",
+			vault.HeaderModified, text)
 	}
 	return new(given.Unix()), nil
 }
@@ -116,7 +117,8 @@ func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
 				return nil
 			}
 			for _, e := range some {
-				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(), SHA256: hex.EncodeToString(e.value.SHA256)}
+				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(),
+					SHA256: hex.EncodeToString(e.value.SHA256)}
 				if folder, _, nested := strings.Cut(e.key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
 				} else if m := (mark{}); anyMarked && t.get(marks+files+at.route()+e.key, &m) {
