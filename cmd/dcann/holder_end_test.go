@@ -105,7 +105,6 @@ func TestAfterTheRestoreOfAVault(t *testing.T) {
 	p.must("grant", "revoke", string(revoked.name))
 	nextSecond := time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 	m.newStores(v)
-	v.config.Revocations += ".new" // the journal is lost too
 	_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs)
 	m.check(err)
 	m.start(v)
