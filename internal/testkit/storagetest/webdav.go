@@ -95,13 +95,11 @@ func newDAV(t testing.TB, what, packages string, needed ...string) *dav {
 		_, err := os.Stat(path)
 		d.need(err)
 	}
-	dir, err := os.MkdirTemp("", "dcann-dav") // another user cannot enter t.TempDir
-	Must(t, err)
+	dir := sharedDir(t)
 	t.Cleanup(func() {
 		if log, _ := os.ReadFile(filepath.Join(dir, "error.log")); t.Failed() {
 			t.Logf("the end of error.log:\n%s", log[max(0, len(log)-2000):])
 		}
-		Must(t, os.RemoveAll(dir))
 	})
 	d.dir, d.address = dir, "127.0.0.1:"+testkit.Port(t)
 	Must(t, d.command("mkdir", "files").Run())
@@ -122,10 +120,7 @@ func (d *dav) file(name, text string) string {
 
 func (d *dav) command(name string, args ...string) *exec.Cmd {
 	d.t.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil { // only root has /usr/sbin on the PATH
-		path, err = exec.LookPath("/usr/sbin/" + name)
-	}
+	path, err := lookPath(name)
 	d.need(err)
 	cmd := exec.Command(path, args...)
 	cmd.Dir, cmd.Env = d.dir, []string{"HOME=" + d.dir, "TMPDIR=" + d.dir}

@@ -67,6 +67,21 @@ func TestWebDAV(t *testing.T) {
 	}
 }
 
+// TestOutageDuringAWrite has a proxy answer 404 from the look-up of a file until its PUT.
+func TestOutageDuringAWrite(t *testing.T) {
+	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == "DELETE":
+			t.Error("a file that only seemed to be new was deleted")
+		case r.URL.Path != "/":
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}), Options{})
+	if _, _, err := v.Put(t.Context(), "s/", "a", Upload{Body: strings.NewReader("x"), Size: 1}); err == nil {
+		t.Error("Put succeeded")
+	}
+}
+
 func TestScratchFilesOfAKilledGate(t *testing.T) {
 	root := t.TempDir()
 	v := at(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})

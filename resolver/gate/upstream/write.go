@@ -90,6 +90,7 @@ func (v *Vault) Create(ctx context.Context, path, contentType string, body io.Re
 
 var (
 	errFolderName = fmt.Errorf("%w: a file's name cannot end in a slash", ErrPath)
+	errVanished   = errors.New("the upstream answered a write with 404")
 	errOvertaken  = grant.Errorf(vault.Precondition, "another upload has written this file meanwhile")
 )
 
@@ -126,6 +127,8 @@ func (v *Vault) write(ctx context.Context, r request) error {
 		return err
 	case status == http.StatusPreconditionFailed:
 		return errOvertaken
+	case absent(status):
+		return errVanished
 	case status == http.StatusRequestEntityTooLarge:
 		return grant.Errorf(vault.TooLarge, "the server behind this vault takes no file of this size")
 	case status == http.StatusBadRequest && r.body != nil, status == http.StatusUnsupportedMediaType,
@@ -233,16 +236,21 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 		r.header.Set("If-Match", old.ETag)
 	}
 	ctx = context.WithoutCancel(ctx) // a client that leaves now must not cut the write
-	var file *File
-	if err = f.write(ctx, r); err == nil {
-		if file, err = f.verify(ctx, path, u.Size); err == nil {
-			return *file, created, nil
+	if err := f.write(ctx, r); err != nil {
+		// The server may have kept the beginning. After a 404, the finding that the file is new was wrong too.
+		if created && staged == "" && !errors.Is(err, errOvertaken) && !errors.Is(err, errVanished) {
+			f.drop(ctx, path)
 		}
+		return File{}, false, err
 	}
-	if created && staged == "" && !errors.Is(err, errOvertaken) { // the server may have kept the beginning
-		f.drop(ctx, path)
+	file, err := f.verify(ctx, path, u.Size)
+	if err != nil {
+		if created {
+			f.drop(ctx, path)
+		}
+		return File{}, false, err
 	}
-	return File{}, false, err
+	return *file, created, nil
 }
 
 // writes is what the writes of a Vault share.
