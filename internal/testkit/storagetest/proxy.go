@@ -17,7 +17,8 @@ func NginxProxy(t testing.TB, address, directives string) (log string) {
 	program, err := lookPath("nginx")
 	Need(t, "nginx", "install the package nginx", err)
 	dir := t.TempDir()
-	Must(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`daemon off; master_process off; pid pid; error_log errors; events {}
+	Must(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`daemon off; master_process off; pid pid;
+		error_log errors; events {}
 		http { access_log off; client_body_temp_path 1; proxy_temp_path 2; fastcgi_temp_path 3; uwsgi_temp_path 4; scgi_temp_path 5;
 		`+directives+"\n}"), 0o600))
 	start(t, exec.Command(program, "-p", dir, "-e", "errors", "-c", "nginx.conf"), os.Kill, func(ctx context.Context) error {

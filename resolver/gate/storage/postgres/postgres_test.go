@@ -118,7 +118,8 @@ func TestParametersOfLibpq(t *testing.T) {
 	if second.TLSConfig.MinVersion != tls.VersionTLS13 {
 		t.Error("ssl_min_protocol_version has no effect")
 	}
-	for _, bad := range strings.Fields("gssencmode=require sslcrl=x keepalives_idle=soon hostaddr=127.0.0.1 ssl_max_protocol_version=3") {
+	const refused = "gssencmode=require sslcrl=x keepalives_idle=soon hostaddr=127.0.0.1 ssl_max_protocol_version=3"
+	for bad := range strings.FieldsSeq(refused) {
 		name, _, _ := strings.Cut(bad, "=")
 		_, err := parse(url + bad)
 		if refusal, _ := errors.AsType[storage.SettingError](err); !strings.Contains(string(refusal), name) {
