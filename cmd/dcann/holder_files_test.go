@@ -17,6 +17,7 @@ func TestFilesThatChangeDuringAMove(t *testing.T) {
 	t.Parallel()
 	m := newMarket(t)
 	first, second := m.vault("First Vault"), m.vault("Second Vault")
+	first.earlier.Store(true) // it cannot freeze a place
 	p, _ := m.alice(first)
 	for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
 		p.put("purchases/"+name, "first")

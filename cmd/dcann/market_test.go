@@ -77,6 +77,7 @@ type testVault struct {
 	id, url string
 	config  gate.Config
 	gate    atomic.Pointer[gate.Gate]
+	earlier atomic.Bool // it answers as the gate of a release that lists no features
 	line    atomic.Pointer[func(w http.ResponseWriter, r *http.Request, pass http.Handler)]
 }
 
@@ -94,11 +95,15 @@ func (m *market) vault(name string) *testVault {
 func (m *market) vaultAt(name, address string, serve func(http.Handler) *httptest.Server) *testVault {
 	v := new(testVault)
 	server := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var pass http.Handler = v.gate.Load()
+		if v.earlier.Load() {
+			pass = asEarlierGate(pass)
+		}
 		if does := v.line.Load(); does != nil {
-			(*does)(w, r, v.gate.Load())
+			(*does)(w, r, pass)
 			return
 		}
-		v.gate.Load().ServeHTTP(w, r)
+		pass.ServeHTTP(w, r)
 	}))
 	m.t.Cleanup(server.Close)
 	v.url = fmt.Sprintf(address, server.Listener.Addr().(*net.TCPAddr).Port)

@@ -100,7 +100,7 @@ func newPassport(rec *record) *Passport {
 	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, map[registry.ID]bool{}}
 	p.Revocations = &Revocations{dev, rec, gs, store, p.Grants}
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
-	p.Trash = &Trash{rec, gs, p.Vaults}
+	p.Trash = &Trash{dev, rec, gs, p.Vaults}
 	p.Links = &Links{dev, rec, orgs, p.Vaults}
 	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links}
 	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}

@@ -20,7 +20,7 @@
 //
 //	owner.json         the passport, its registry, and the names of this device's keys
 //	grants/NAME.json   a grant with its receipts and its company's name
-//	moves/ID.json      the old place of a strand and what was copied from it, while the strand moves
+//	moves/ID.json      the two places of a moving strand, and what was copied; an earlier gate notes neither
 //	wishes.json        what she looks for among offers (package wishes)
 //	passports/ID.json  the last operation that was sent for a passport, and where to (package passports)
 //	decoys/ID.json     digests of other keys that she has said are no strands (package inventory)

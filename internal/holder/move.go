@@ -3,36 +3,36 @@ package holder
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"maps"
-	"os"
+	"fmt"
 	"slices"
 
-	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// moveFile is the content of moves/ID.json. Once the passport has the new strand, nothing else says where the old one is.
-type moveFile struct {
-	V      int                `json:"v"`
-	From   registry.Strand    `json:"from"`
-	Copied map[string]version `json:"copied"` // by the file's name
-}
-
-// move is the move of one strand.
+// move is the move of one strand. from is to if the strand has arrived and nothing is left to do.
 type move struct {
-	from, to       registry.Strand
-	swapped        bool // the passport has the new strand
-	copied         map[string]version
-	source, target *vault.Session
+	from, to registry.Strand
+	room     vault.Room
+	fresh    bool // the new place was empty when this device began the move
+	frozen   bool // this attempt has frozen the old place
+	unnoted  bool // it fetches the files of an undone move, and has no file in the wallet directory
+	*copier
 }
 
 // Moved is the result of Move.
 type Moved struct {
 	Strands []Strand `json:"strands"`
 	Grants  []*Grant `json:"grants"` // the successors
+}
+
+// MoveOptions are her decisions about a move.
+type MoveOptions struct {
+	To         registry.ID
+	Invitation string
+	Final      bool // delete the old place also at a vault that keeps no deleted files
+	Abandon    bool // give up damaged files, and a place whose vault does not answer
 }
 
 // Moves takes strands from one provider to another.
@@ -49,24 +49,19 @@ type Moves struct {
 	successors  *Successors
 }
 
-// Move takes strands to another provider, with their files and grants. The steps are: new places, copies, one
-// operation that swaps the strands, successors for the grants that she confirms, and the end of the old places. No
-// step loses anything if the next one fails, and Move can be called again.
-func (ms *Moves) Move(ctx context.Context, names []string, to registry.ID, invitation string) (done Moved, err error) {
-	target, err := ms.gates.active(ctx, to)
-	if err != nil {
+// Move takes strands to another provider, with their files and grants, by the steps of FORMAT.md, "Moving a strand".
+// No step loses anything if the next one fails, and any of her devices can call Move again.
+func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done Moved, err error) {
+	if _, err := ms.gates.active(ctx, o.To); err != nil {
 		return done, err
 	}
-	moves, err := ms.planMoves(unique(names), to)
-	if err != nil {
-		return done, err
-	}
-	for _, m := range moves {
-		if m.target = target; !m.swapped {
-			if _, err := ms.filesToMove(ctx, m); err != nil { // a refusal comes before any question or copy
-				return done, err
-			}
+	var moves []*move
+	for _, name := range unique(names) {
+		m, err := ms.plan(ctx, name, o)
+		if err != nil {
+			return done, err
 		}
+		moves = append(moves, m)
 	}
 	grants, err := ms.grantsToMove(ctx, moves)
 	if err != nil {
@@ -77,92 +72,189 @@ func (ms *Moves) Move(ctx context.Context, names []string, to registry.ID, invit
 			return done, err
 		}
 	}
+	if err := ms.prepare(ctx, slices.DeleteFunc(slices.Clone(moves), func(m *move) bool { return m.swapped }), o); err != nil {
+		return done, err
+	}
 	var want []registry.Strand
 	for _, m := range moves {
-		if err := ms.prepare(ctx, m, invitation); err != nil {
+		d, err := ms.record.strand(m.to.ID) // with an edit that another device has made during the copy
+		if err != nil {
 			return done, err
 		}
-		want = append(want, m.to)
+		d.Strand.Provider, d.Strand.Path = m.to.Provider, m.to.Path
+		want = append(want, d.Strand)
 	}
 	if done.Strands, err = ms.vaults.setStrands(ctx, want...); err != nil {
 		return done, err
 	}
-	if done.Grants, err = ms.carry(ctx, grants, moves, to); err != nil {
+	if done.Grants, err = ms.carry(ctx, grants, moves, o.To); err != nil {
 		return done, err
 	}
 	for _, m := range moves {
-		if err := ms.leave(ctx, m); err != nil {
-			return done, err
+		if m.from.Provider != m.to.Provider {
+			err = errors.Join(err, ms.leave(ctx, m, o))
 		}
 	}
-	return done, nil
+	return done, err
 }
 
-func (ms *Moves) moveFile(name string) string {
-	return walletfile.Path(ms.device.Wallet.Dir, "moves", name+".json")
-}
-
-// planMoves finds out how far each strand has come. from is to for one that has arrived.
-func (ms *Moves) planMoves(names []string, to registry.ID) (moves []*move, err error) {
-	for _, name := range names {
-		d, err := ms.record.strand(name)
+// plan finds out how far a strand has come. A refusal comes here, before any question or copy.
+func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, error) {
+	d, err := ms.record.strand(name)
+	if err != nil {
+		return nil, err
+	}
+	arrived := d.Strand.Provider == o.To
+	from, to := d.Strand, placed(d.Strand, vault.End{Provider: o.To})
+	if arrived {
+		to = d.Strand
+	}
+	open, err := ms.unfinished(ctx, d.Strand, arrived)
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range open {
+		switch {
+		case u.Stage != Leaving && u.Other != o.To:
+			ms.device.say("WARNING: %v", u.Problem())
+		case u.Stage != Leaving:
+		case u.unreached != nil && o.Abandon:
+			ms.device.say("WARNING: the old place of %s stays as it is at %s: %v", name, u.Vault, u.unreached)
+			err = ms.finished(ctx, d.Strand)
+		case u.unreached != nil && u.inferred && !arrived:
+			ms.device.say("WARNING: %s does not say whether it still has files of %s: %v", u.Vault, name, u.unreached)
+		case u.unreached != nil:
+			err = fact.OtherEndSilent.Of(fmt.Errorf("%s may still have files of %s: %w", u.Vault, name, u.unreached))
+		case arrived:
+			from = placed(from, u.end)
+		case u.gone:
+		default:
+			err = u.Problem()
+		}
 		if err != nil {
 			return nil, err
 		}
-		m := &move{from: d.Strand, to: d.Strand, swapped: d.Strand.Provider == to}
-		var begun moveFile
-		switch err := walletfile.Read(ms.moveFile(name), &begun); {
-		case errors.Is(err, fs.ErrNotExist):
-		case err != nil:
-			return nil, err
-		case m.swapped:
-			m.from = begun.From
-		case begun.From.Provider != d.Strand.Provider:
-			return nil, fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict,
-				"the last move of %s is not finished. To leave its old place as it is, delete %s", name, ms.moveFile(name)),
-				name, d.Strand.Provider)
-		}
-		m.copied = map[string]version{}
-		maps.Copy(m.copied, begun.Copied)
-		m.to.Provider, moves = to, append(moves, m)
 	}
-	return moves, nil
+	m, err := ms.between(ctx, from, to)
+	if err != nil {
+		return nil, err
+	}
+	if m.swapped = arrived; !arrived {
+		m.room, err = m.source.room(ctx)
+	}
+	if err == nil && from.Provider != to.Provider && keepsNoDeleted(m.source.Session) {
+		ms.device.say("WARNING: %s keeps no deleted files: the old place of %s cannot be brought back", m.source.vault, name)
+	}
+	return m, err
 }
 
-// prepare does all that comes before the passport changes.
-func (ms *Moves) prepare(ctx context.Context, m *move, invitation string) error {
-	if m.swapped {
-		return nil
+// between returns a move between two places, with what this device has noted of it.
+func (ms *Moves) between(ctx context.Context, from, to registry.Strand) (_ *move, err error) {
+	m := &move{from: from, to: to, copier: &copier{device: ms.device, copied: map[string]version{}}}
+	if m.source, err = ms.gates.folder(ctx, from); err != nil {
+		return nil, err
 	}
-	place, err := m.target.Place(ctx, m.to.ID, invitation)
+	if m.target, err = ms.gates.folder(ctx, to); err != nil {
+		return nil, err
+	}
+	note, err := readMoveFile(ms.device, from.ID)
+	if err == nil && endOf(note.From) == endOf(from) && (note.To.Provider == "" || note.To.Provider == to.Provider) {
+		if m.fresh = note.Fresh; note.Copied != nil {
+			m.copied = note.Copied
+		}
+	}
+	return m, err
+}
+
+// prepare takes the steps before the swap. After a failure the old places take writes again, and the copies stay.
+func (ms *Moves) prepare(ctx context.Context, moves []*move, o MoveOptions) error {
+	steps := []func(context.Context, *move) error{
+		func(ctx context.Context, m *move) error { return ms.begin(ctx, m, o.Invitation) },
+		func(ctx context.Context, m *move) error { _, err := m.pass(ctx); return errors.Join(err, m.note()) },
+		func(ctx context.Context, m *move) error { return m.announce(ctx, true) },
+		func(ctx context.Context, m *move) error { return errors.Join(m.untilEqual(ctx), m.note()) },
+	}
+	for _, step := range steps {
+		for _, m := range moves {
+			if err := step(ctx, m); err != nil {
+				return ms.suspend(ctx, moves, err)
+			}
+		}
+	}
+	return nil
+}
+
+// begin gets the new place, and tells both gates of the move.
+func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err error) {
+	ask := vault.PlaceRequest{Invitation: invitation}
+	if m.target.keepsMoves() {
+		ask.From, ask.Room = endOf(m.from), m.room
+	} else {
+		ms.device.say("%s runs an earlier gate: it checks no room in advance, and gives the files new times", m.target.vault)
+	}
+	place, err := m.target.Move(ctx, m.to.ID, ask)
 	if err != nil {
 		return err
 	}
-	m.to.Path = place.Path
-	return errors.Join(ms.copyAll(ctx, m), ms.keepMove(m))
+	m.to.Path, m.target.path = place.Path, place.Path
+	there, err := m.target.files(ctx)
+	m.fresh = m.fresh || err == nil && len(there) == 0
+	if err := errors.Join(err, m.note(), m.announce(ctx, false)); err != nil {
+		return err
+	}
+	m.onlyCopies, err = ms.onlyCopies(ctx, m)
+	m.guard = func(ctx context.Context) error { return ms.stillAt(ctx, m.from) }
+	return err
 }
 
-func (ms *Moves) keepMove(m *move) error {
-	return walletfile.Write(ms.moveFile(m.to.ID), moveFile{walletfile.Version, m.from, m.copied})
+// onlyCopies reports whether nothing but a move has written to the new place.
+func (ms *Moves) onlyCopies(ctx context.Context, m *move) (bool, error) {
+	place, _, err := m.target.place(ctx)
+	theirs, _ := registry.ParseDisclosure(place.Disclosure)
+	_, signed := ms.record.lastSigned(slices.DeleteFunc(append(slices.Clone(ms.record.known), theirs),
+		func(d registry.Disclosure) bool { return endOf(d.Strand) != endOf(m.to) })...)
+	return err == nil && !signed && !place.Used && (m.fresh || m.target.keepsMoves()), err
 }
 
-// leave ends the old place. Its grants end first, so that nothing is appended after the last copy.
-func (ms *Moves) leave(ctx context.Context, m *move) error {
-	if m.from.Provider == m.to.Provider {
+// errElsewhere says that the passport has changed during a move.
+var errElsewhere = registry.Errorf(registry.Conflict, "another device has moved the strand meanwhile: repeat this to go on")
+
+// stillAt checks that the passport's newest record has the strand at this place.
+func (ms *Moves) stillAt(ctx context.Context, s registry.Strand) error {
+	if err := ms.record.load(ctx); err != nil {
+		return err
+	}
+	if d, err := ms.record.strand(s.ID); err != nil || endOf(d.Strand) != endOf(s) {
+		return errElsewhere
+	}
+	return nil
+}
+
+// suspend lets the old places take writes again, and adds to cause where the copies are.
+func (ms *Moves) suspend(ctx context.Context, moves []*move, cause error) error {
+	if errors.Is(cause, errElsewhere) {
+		return cause
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTime)
+	defer cancel()
+	for _, m := range moves {
+		if m.to.Path == "" {
+			continue
+		}
+		if m.frozen && m.announce(ctx, false) != nil {
+			ms.device.say("WARNING: %s takes no writes until you finish or cancel its move", m.from.ID)
+		}
+		ms.device.say("%v", Unfinished{Strand: m.to.ID, Stage: Copying, Other: m.to.Provider, Vault: m.target.vault}.Problem())
+	}
+	return cause
+}
+
+// announce tells the old gate where the files go, and whether the place still takes writes.
+func (m *move) announce(ctx context.Context, freeze bool) error {
+	if !m.source.keepsMoves() {
 		return nil
 	}
-	if err := ms.endGrants(ctx, m); err != nil {
-		return err
-	}
-	source := ms.gates.sessions[m.from.Provider]
-	held, err := source.Holder(ctx)
-	if err == nil && slices.ContainsFunc(held.Places, func(p vault.Place) bool { return p.Path == m.from.Path }) {
-		if err = ms.copyChanges(ctx, m); err == nil {
-			err = source.DeletePlace(ctx, m.from.ID, m.from.Path)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	return os.Remove(ms.moveFile(m.to.ID))
+	m.frozen = freeze // also if the answer is lost
+	_, err := m.source.Move(ctx, m.from.ID, vault.PlaceRequest{Path: m.from.Path, To: endOf(m.to), Freeze: freeze})
+	return err
 }

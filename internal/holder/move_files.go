@@ -2,160 +2,283 @@ package holder
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
-	"strings"
+	"slices"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// maxPasses bounds the copying from a place that cannot be frozen, and keeps changing.
+const maxPasses = 5
+
 // version is the content that a file had at the old place when it was copied.
 type version struct {
-	ETag   string `json:"etag,omitzero"` // a strong one, which saves reading the file again
 	SHA256 string `json:"sha256"`
 }
 
-// filesToMove lists the old place. It refuses one whose list is not whole, since the move ends with its deletion.
-func (ms *Moves) filesToMove(ctx context.Context, m *move) (_ []vault.Item, err error) {
-	if m.source, err = ms.gates.session(ctx, m.from.Provider); err != nil {
+// copier gives the target the files of the source. It overwrites and deletes only what it knows to be a copy. Of other
+// files with the same name, the target gets both.
+type copier struct {
+	device         *Device
+	source, target folder
+	guard          func(context.Context) error // fails if another device has changed the passport's place
+
+	swapped    bool // the passport has the target, so what she has done there stays
+	onlyCopies bool // before the swap: nothing but a move has written to the target
+	unchanged  bool // after the swap: the source has been frozen since it was compared
+
+	copied map[string]version // by the source's name, also in earlier attempts
+	sent   map[string]string  // digests by the target's name, in this attempt
+
+	// What the last pass has found.
+	have    map[string]*vault.Item     // the target's files
+	trash   map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
+	damaged []string                   // the source's files that could not be copied
+	bytes   int64                      // of the source
+}
+
+// untilEqual repeats passes until one has compared all names, sizes and digests, and found nothing to do.
+func (c *copier) untilEqual(ctx context.Context) error {
+	for range maxPasses {
+		if changed, err := c.pass(ctx); !changed || err != nil {
+			return err
+		}
+	}
+	return c.errRestless()
+}
+
+func (c *copier) errRestless() error {
+	return registry.Errorf(registry.Unavailable, "the files of %s keep changing at %s", c.source.strand, c.source.vault)
+}
+
+// list lists both places, and returns the source's files.
+func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
+	c.have, c.trash, c.damaged, c.bytes = nil, nil, nil, 0
+	files, err := c.source.files(ctx)
+	if err != nil {
 		return nil, err
 	}
-	files, omitted, err := m.source.Walk(ctx, m.from.Path)
-	if err == nil && omitted > 0 {
-		err = registry.Errorf(registry.Conflict, "%s cannot pass on the names of %d of the files or folders in %s, so a move "+
-			"would lose them: rename or delete them with that vault's own tools, or ask its provider to, and move again",
-			ms.parties.nameOf(ctx, m.from.Provider), omitted, m.from.ID)
+	there, err := c.target.Files(ctx, c.target.path)
+	if err != nil {
+		return nil, err
 	}
-	return files, err
+	c.have = make(map[string]*vault.Item, len(there))
+	for i := range there {
+		c.have[there[i].Name] = &there[i]
+	}
+	return files, c.guard(ctx) // after the listing: it then has no file that she wrote after another device's swap
 }
 
-// copyAll gives the new place the files of the old one, before the swap. A vault keeps what is overwritten, so a
-// needless copy would count for her quota.
-func (ms *Moves) copyAll(ctx context.Context, m *move) error {
-	files, err := ms.filesToMove(ctx, m)
-	if err != nil {
-		return err
+// pass compares both places once, and copies what differs.
+func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
+	defer func() { c.have, c.trash = nil, nil }()
+	files, err := c.list(ctx)
+	if err == nil && !c.swapped {
+		changed, err = c.dropStale(ctx, files)
 	}
-	copies, err := m.target.Files(ctx, m.to.Path)
 	if err != nil {
-		return err
+		return false, err
 	}
-	left := map[string]bool{}
-	for _, f := range copies {
-		left[f.Name] = true
+	bring := c.before
+	if c.swapped {
+		bring = c.after
 	}
 	for _, f := range files {
-		var old, there version
-		if left[f.Name] {
-			if old, there, err = m.versions(ctx, f.Name); err != nil {
-				return err
+		c.bytes += f.Size
+		switch did, err := bring(ctx, f); {
+		case errors.Is(err, vault.Damaged):
+			c.damaged = append(c.damaged, f.Name)
+		case errors.Is(err, errVanished):
+			changed = true
+		case err != nil:
+			return false, fmt.Errorf("copy %s/%s: %w", c.source.strand, f.Name, err)
+		default:
+			changed = changed || did
+		}
+	}
+	return changed, nil
+}
+
+// dropStale deletes the copies of files that she has deleted at the source since.
+func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed bool, _ error) {
+	listed := make(map[string]bool, len(files))
+	for _, f := range files {
+		listed[f.Name] = true
+	}
+	for name := range c.have {
+		if listed[name] {
+			continue
+		}
+		there, err := c.there(ctx, name)
+		if err == nil && (c.onlyCopies || there == c.copied[name].SHA256) {
+			changed, err = true, c.target.Delete(ctx, c.target.path, name)
+			delete(c.copied, name)
+			delete(c.sent, name)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	return changed, nil
+}
+
+// before brings one file to the target before the swap.
+func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ error) {
+	if c.have[f.Name] == nil {
+		return true, c.copy(ctx, f, f.Name)
+	}
+	want, there, err := c.digests(ctx, f)
+	switch {
+	case err != nil:
+		return false, err
+	case there == want:
+		c.copied[f.Name] = version{want}
+		return false, nil
+	case c.onlyCopies || there == c.copied[f.Name].SHA256 || there == unreadable || c.sent[f.Name] != "":
+	case c.have[conflictName(f.Name, there)] == nil:
+		other := conflictName(f.Name, there)
+		c.device.say("WARNING: %s has another %s/%s: it becomes %s", c.target.vault, c.target.strand, f.Name, other)
+		if _, err := c.transfer(ctx, c.target, *c.have[f.Name], other); err != nil {
+			return false, err
+		}
+	}
+	return true, c.copy(ctx, f, f.Name)
+}
+
+// after brings one file to the target after the swap. She may have changed or deleted its copy since.
+func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error) {
+	want, there, err := c.digests(ctx, f)
+	if err != nil || there == want {
+		return false, err
+	}
+	if hers, err := c.replacedByHer(ctx, f, want); hers || err != nil {
+		return false, err
+	}
+	if was := c.copied[f.Name].SHA256; there == "" || there == was || c.have[f.Name].SHA256 == want { // the last: a damaged copy
+		return true, c.copy(ctx, f, f.Name)
+	}
+	other := conflictName(f.Name, want)
+	if there, err = c.there(ctx, other); err != nil || there == want {
+		return false, err
+	}
+	c.device.say("WARNING: %s/%s has changed at both vaults: the version of %s becomes %s", c.source.strand, f.Name,
+		c.source.vault, other)
+	return true, c.copy(ctx, f, other)
+}
+
+// replacedByHer reports whether the target has had this version, and keeps it as deleted. Without that evidence, the
+// target may have lost the copy.
+func (c *copier) replacedByHer(ctx context.Context, f vault.Item, want string) (bool, error) {
+	noted := c.copied[f.Name].SHA256 == want
+	if !noted && !c.unchanged {
+		return false, nil
+	}
+	if c.trash == nil {
+		all, err := c.target.Deleted(ctx)
+		if err != nil {
+			return false, err
+		}
+		c.trash = map[string][]vault.Deleted{}
+		for _, d := range all {
+			if d.Path == c.target.path {
+				c.trash[d.Name] = append(c.trash[d.Name], d)
 			}
 		}
-		if delete(left, f.Name); old.SHA256 != "" && old.SHA256 == there.SHA256 {
-			m.copied[f.Name] = old
-		} else if err := ms.copyFile(ctx, m, f.Name, f.Name); err != nil {
-			return err
-		}
 	}
-	for name, was := range m.copied {
-		if !left[name] {
-			continue
-		}
-		there, err := versionAt(ctx, m.target, m.to.Path, name, version{})
-		if err == nil && there.SHA256 == was.SHA256 { // she has deleted it since an earlier attempt
-			err = m.target.Delete(ctx, m.to.Path, name)
-		}
-		if err != nil {
-			return err
-		}
-		delete(m.copied, name)
-	}
-	return nil
+	return slices.ContainsFunc(c.trash[f.Name], func(d vault.Deleted) bool {
+		return d.Size == f.Size && (d.SHA256 == want || d.SHA256 == "" && noted)
+	}), nil
 }
 
-// copyChanges copies what was added or changed at the old place since copyAll. What she has done at the new place
-// since the swap stays. Of a file that has changed at both, the new place gets both versions.
-func (ms *Moves) copyChanges(ctx context.Context, m *move) error {
-	files, err := ms.filesToMove(ctx, m)
+// differences returns the names of the source's files that the target lacks, or has with other content.
+func (c *copier) differences(ctx context.Context) (names []string, _ error) {
+	files, err := c.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range files {
+		want, there, err := c.digests(ctx, f)
+		if err != nil && !errors.Is(err, vault.Damaged) {
+			return nil, err
+		}
+		if err != nil || there != want {
+			names = append(names, f.Name)
+		}
+	}
+	return names, nil
+}
+
+func conflictName(name, digest string) string { return fmt.Sprintf("%s.conflict-%.8s", name, digest) }
+
+// unreadable stands for the digest of a file at the target that is damaged.
+const unreadable = "unreadable"
+
+// errVanished says that the source no longer has a file that it has listed.
+var errVanished = errors.New("the file is gone")
+
+func vanished(err error) error {
+	if errors.Is(err, vault.NotFound) {
+		return errVanished
+	}
+	return err
+}
+
+// digests returns those of a file at the source and at the target. They differ if the listed sizes do.
+func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string, err error) {
+	if want, err = c.source.digest(ctx, f); err != nil {
+		return "", "", vanished(err)
+	}
+	there, err = c.there(ctx, f.Name)
+	if twin := c.have[f.Name]; there == want && twin.SHA256 != "" && f.SHA256 != "" && twin.Size != f.Size {
+		there = unreadable
+	}
+	return want, there, err
+}
+
+// there returns the digest of the target's file with this name, or "" if it has none.
+func (c *copier) there(ctx context.Context, name string) (string, error) {
+	f := c.have[name]
+	if f == nil {
+		return "", nil
+	}
+	sum, err := c.target.digest(ctx, *f)
+	if f.Damaged || errors.Is(err, vault.Damaged) {
+		return unreadable, nil
+	}
+	return sum, err
+}
+
+// copy copies a file of the source, and notes its version.
+func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
+	sum, err := c.transfer(ctx, c.source, f, as)
+	if errors.Is(err, vault.Precondition) || err == nil && c.sent[as] == sum {
+		return registry.Errorf(registry.Conflict, "%s does not keep this file as it was sent. It may take names that differ only "+
+			"in case for the same: rename the file, or choose another vault", c.target.vault)
+	}
 	if err != nil {
 		return err
 	}
-	for _, f := range files {
-		was := m.copied[f.Name]
-		old, err := versionAt(ctx, m.source, m.from.Path, f.Name, was)
+	if c.sent == nil {
+		c.sent = map[string]string{}
+	}
+	if c.sent[as] = sum; as == f.Name {
+		c.copied[as] = version{sum}
+	}
+	c.device.say("copied %s/%s", c.source.strand, as)
+	return nil
+}
+
+// transfer stores a file of either place at the target, with its time. It overwrites only a file that was listed.
+func (c *copier) transfer(ctx context.Context, from folder, f vault.Item, as string) (sum string, err error) {
+	err = c.device.Persist(ctx, func() error {
+		answer, err := from.open(ctx, f)
 		if err != nil {
-			return err
+			return vanished(err)
 		}
-		if old.SHA256 == was.SHA256 {
-			continue
-		}
-		switch there, unread := versionAt(ctx, m.target, m.to.Path, f.Name, version{}); {
-		case errors.Is(unread, vault.NotFound), unread == nil && there.SHA256 == was.SHA256:
-			err = ms.copyFile(ctx, m, f.Name, f.Name)
-		case unread != nil:
-			err = unread
-		case there.SHA256 == old.SHA256:
-			m.copied[f.Name] = old
-		default:
-			other := f.Name + ".conflict-" + old.SHA256[:8]
-			ms.device.say("WARNING: %s/%s has changed at both vaults: the old vault's version becomes %s", m.to.ID, f.Name, other)
-			err = ms.copyFile(ctx, m, f.Name, other)
-		}
-		if err = errors.Join(err, ms.keepMove(m)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// copyFile copies a file of the old place, and notes its version.
-func (ms *Moves) copyFile(ctx context.Context, m *move, name, as string) error {
-	file, err := m.source.Get(ctx, m.from.Path, name)
-	hash := sha256.New()
-	if err == nil {
-		defer file.Body.Close()
-		err = m.target.Put(ctx, m.to.Path, as,
-			vault.Upload{Body: io.TeeReader(file.Body, hash), Size: file.ContentLength, Type: file.Header.Get("Content-Type")})
-	}
-	if err != nil {
-		return fmt.Errorf("copy %s/%s: %w", m.to.ID, name, err)
-	}
-	m.copied[name] = version{strong(file.Header.Get("Etag")), hex.EncodeToString(hash.Sum(nil))}
-	ms.device.say("copied %s/%s", m.to.ID, as)
-	return nil
-}
-
-// versions returns those of a file at the old place and at the new one.
-func (m *move) versions(ctx context.Context, name string) (old, there version, err error) {
-	if old, err = versionAt(ctx, m.source, m.from.Path, name, m.copied[name]); err == nil {
-		there, err = versionAt(ctx, m.target, m.to.Path, name, version{})
-	}
-	return old, there, err
-}
-
-// versionAt returns the version of a file. It reads the content unless that still has the ETag of known.
-func versionAt(ctx context.Context, s *vault.Session, path, name string, known version) (version, error) {
-	file, err := s.Get(ctx, path, name)
-	if err != nil {
-		return version{}, err
-	}
-	defer file.Body.Close()
-	tag, hash := strong(file.Header.Get("Etag")), sha256.New()
-	if tag != "" && tag == known.ETag {
-		return known, nil
-	}
-	_, err = io.Copy(hash, file.Body)
-	return version{tag, hex.EncodeToString(hash.Sum(nil))}, err
-}
-
-// strong returns an ETag if it changes with the content (RFC 9110, section 8.8.3).
-func strong(etag string) string {
-	if !strings.HasPrefix(etag, `"`) {
-		return ""
-	}
-	return strings.ToValidUTF8(etag, "")
+		sum, err = c.target.store(ctx, as, answer, vault.Upload{Modified: f.Modified, New: c.have[as] == nil})
+		return err
+	})
+	return sum, err
 }

@@ -100,9 +100,13 @@ func (ms *Moves) endGrants(ctx context.Context, m *move) error {
 	if err != nil {
 		return err
 	}
+	successors := map[grant.Name][]*Grant{}
+	for _, g := range there {
+		successors[g.Replaces] = append(successors[g.Replaces], g)
+	}
 	for _, g := range grants {
 		if g.names(m.from) { // an interrupted move may have deposited a successor of a grant that she has revoked since
-			if err := ms.revocations.revokeStrays(ctx, g, there); err != nil {
+			if err := ms.revocations.revokeStrays(ctx, g, successors[g.Name]); err != nil {
 				return err
 			}
 		}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
@@ -20,13 +22,15 @@ type Deleted struct {
 
 // Trash lists and brings back what her vaults keep of deleted files and places.
 type Trash struct {
+	device *Device
 	record *record
 	gates  *gates
 	vaults *Vaults
 }
 
-// List returns what her vaults can bring back, oldest first: of the strand with this name, or of all for
-// "". Names of files begin with prefix. The error tells of vaults that were not reached.
+// List returns what her vaults can bring back, oldest first: of the strand with this name, or of all for "". That
+// includes the vaults from which a strand has moved. Names of files begin with prefix. The error tells of vaults that
+// were not reached.
 func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted, unreached error) {
 	var providers []registry.ID
 	for _, d := range tr.record.known {
@@ -40,61 +44,150 @@ func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted,
 		providers = tr.record.providers()
 	}
 	for _, provider := range unique(providers) {
-		s, err := tr.gates.session(ctx, provider)
-		var all []vault.Deleted
-		if err == nil {
-			all, err = s.Deleted(ctx)
-		}
-		unreached = errors.Join(unreached, err)
-		for _, d := range all {
-			if (name == "" || d.Place == name) && strings.HasPrefix(d.Name, prefix) {
-				list = append(list, Deleted{d, provider})
-			}
+		all, err := tr.at(ctx, provider)
+		list, unreached = append(list, all...), errors.Join(unreached, err)
+	}
+	for _, d := range tr.record.strands() {
+		if (name == "" || d.Strand.ID == name) && unreached == nil {
+			list = append(list, tr.leftBehind(ctx, d.Strand, providers)...)
 		}
 	}
+	list = slices.DeleteFunc(list, func(d Deleted) bool {
+		return name != "" && d.Place != name || !strings.HasPrefix(d.Name, prefix)
+	})
 	slices.SortStableFunc(list, func(a, b Deleted) int { return a.Deleted.Deleted.Compare(b.Deleted.Deleted) })
 	return list, unreached
 }
 
-// Undelete brings back the last version of a file, or the one with this id. Without a file, it brings back the
-// place if that was deleted, with its strand, and each file that is missing in it.
-func (tr *Trash) Undelete(ctx context.Context, name, file, version string) (back []Deleted, err error) {
-	if file == "" && version == "" {
+// at returns all that one vault can bring back.
+func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []Deleted, _ error) {
+	s, err := tr.gates.session(ctx, provider)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.Deleted(ctx)
+	for _, d := range all {
+		list = append(list, Deleted{d, provider})
+	}
+	return list, err
+}
+
+// DeleteFile deletes a file of a strand. It tells her first if the vault cannot bring the file back.
+func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
+	d, err := tr.record.strand(name)
+	if err != nil {
+		return err
+	}
+	here, err := tr.gates.folder(ctx, d.Strand)
+	if err != nil {
+		return err
+	}
+	if keepsNoDeleted(here.Session) {
+		tr.device.say("WARNING: %s keeps no deleted files, so %s/%s cannot be brought back", here.vault, name, file)
+	}
+	return here.Delete(ctx, here.path, file)
+}
+
+// Selection chooses what Undelete brings back. The zero value chooses the place if it was deleted, with its strand, and
+// the last version of each file that is missing in it.
+type Selection struct {
+	File    string    // only this file, in its last version
+	Version string    // the version with this id
+	At      time.Time // each file in the version that it had then
+}
+
+// Undelete brings back files of a strand, also from the vaults that it has moved from. A file that has the name now is
+// deleted in turn.
+func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back []Deleted, err error) {
+	if sel.File == "" && sel.Version == "" {
 		if back, err = tr.undeletePlace(ctx, name); err != nil {
 			return nil, err
 		}
 	}
-	s, path, err := tr.vaults.Place(ctx, name)
+	d, err := tr.record.strand(name)
 	if err != nil {
 		return back, err
 	}
-	all, err := tr.List(ctx, name, "")
+	here, err := tr.gates.folder(ctx, d.Strand)
 	if err != nil {
 		return back, err
 	}
-	there := map[string]bool{"": true}
-	if file == "" && version == "" {
-		files, err := s.Files(ctx, path)
-		if err != nil {
-			return back, err
-		}
-		for _, f := range files {
-			there[f.Name] = true
-		}
+	chosen, err := tr.choose(ctx, d.Strand, here, sel)
+	if err != nil {
+		return back, err
 	}
-	for _, d := range slices.Backward(all) {
-		if d.Path != path || there[d.Name] || file != "" && d.Name != file || version != "" && d.ID != version {
-			continue
-		}
-		if err := s.Undelete(ctx, d.ID); err != nil {
-			return back, err
-		}
-		there[d.Name], back = true, append(back, d)
-	}
-	if back == nil && file+version != "" {
+	done, err := tr.restore(ctx, d.Strand, here, chosen)
+	switch {
+	case err != nil || done != nil:
+	case keepsNoDeleted(here.Session):
+		err = registry.Errorf(registry.NotFound, "%s keeps no deleted files, so no file of %s can be brought back", here.vault, name)
+	case sel.Version != "" || sel.File != "" && sel.At.IsZero():
 		err = fact.NoVersion.Of(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), name)
 	}
-	return back, err
+	return append(back, done...), err
+}
+
+// choose returns the deleted versions that a selection names, at most one of each file.
+func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel Selection) (chosen []Deleted, _ error) {
+	all, err := tr.at(ctx, s.Provider)
+	if err != nil {
+		return nil, err
+	}
+	all = slices.DeleteFunc(all, func(d Deleted) bool { return d.Path != s.Path || d.Name == "" })
+	all = slices.DeleteFunc(append(tr.leftBehind(ctx, s, nil), all...), func(d Deleted) bool {
+		return sel.File != "" && d.Name != sel.File || sel.Version != "" && d.ID != sel.Version
+	})
+	var files []vault.Item
+	if sel.File+sel.Version == "" || !sel.At.IsZero() {
+		if files, err = here.Files(ctx, s.Path); err != nil {
+			return nil, err
+		}
+	}
+	if !sel.At.IsZero() {
+		chosen, newer := versionsAt(sel.At, all, files)
+		for _, name := range newer {
+			if sel.File == "" || sel.File == name {
+				tr.device.say("WARNING: %s/%s was stored after that time and has no earlier version: it stays", s.ID, name)
+			}
+		}
+		return chosen, nil
+	}
+	there := map[string]bool{}
+	for _, f := range files {
+		there[f.Name] = true
+	}
+	for _, d := range slices.Backward(all) {
+		if !there[d.Name] {
+			there[d.Name], chosen = true, append(chosen, d)
+		}
+	}
+	return chosen, nil
+}
+
+// versionsAt returns the deleted versions that were in force at a time, and the names of the files that are newer and
+// had none. deleted is oldest first. It goes by the gate's own times, since a thief can give a file any other.
+func versionsAt(at time.Time, deleted []Deleted, files []vault.Item) (chosen []Deleted, newer []string) {
+	best := map[string]Deleted{}
+	for _, d := range deleted { // an earlier gate gives no Stored: then the first version that was deleted later counts
+		if old, ok := best[d.Name]; d.Deleted.Deleted.After(at) && !d.Stored.After(at) && (!ok || d.Stored.After(old.Stored)) {
+			best[d.Name] = d
+		}
+	}
+	for _, f := range files {
+		stored := f.Stored
+		if stored.IsZero() {
+			stored = f.Modified
+		}
+		if d, ok := best[f.Name]; stored.After(at) && !ok {
+			newer = append(newer, f.Name)
+		} else if !stored.After(at) && !d.Stored.After(stored) {
+			delete(best, f.Name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(best)) {
+		chosen = append(chosen, best[name])
+	}
+	return chosen, newer
 }
 
 // undeletePlace brings back a place that is gone, and puts its strand back into the passport.

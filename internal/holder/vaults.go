@@ -2,6 +2,7 @@ package holder
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -290,11 +291,23 @@ func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error 
 	}
 	what := fmt.Sprintf("This deletes all files of %s at %s, and revokes its grants for good.", d.Strand.ID,
 		vs.parties.nameOf(ctx, d.Strand.Provider))
+	if keepsNoDeleted(s) {
+		what += " This vault keeps no deleted files, so none can be brought back."
+	}
 	if err := vs.device.agree([]string{what}, "Do you want that?"); err != nil {
 		return err
 	}
 	if err := vs.revocations.OfStrand(ctx, func(o registry.Disclosure) bool { return o.Digest == d.Digest }); err != nil {
 		return err
+	}
+	grants, err := vs.grants.at(ctx, d.Strand.Provider)
+	if err == nil { // the wallet may never ask this vault again
+		err = vs.grants.receipts.fetch(ctx, d.Strand.Provider, grants)
+	}
+	if err != nil && !errors.Is(err, registry.Unverifiable) {
+		return err
+	} else if err != nil {
+		vs.device.say("WARNING: %v", err)
 	}
 	return s.DeletePlace(ctx, d.Strand.ID, d.Strand.Path)
 }

@@ -95,6 +95,33 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	return body.result(w.result(h.contents.write(w, c.r, at, body)))
 }
 
+// readDeleted answers GET dcann/deleted/{id}. A holder fetches a deleted file with it after its place has moved away.
+func (h *dataHandlers) readDeleted(c *call, id string) error {
+	ctx := c.r.Context()
+	who, err := h.tokens.client(ctx, c.caller(), recentProof, vault.ScopeHolder)
+	if err != nil {
+		return err
+	}
+	var d deleted
+	own, keeps := h.contents.(*stored)
+	if _, err := h.files.store.read(ctx, deletedOf+string(who.id)+"/"+id, &d); err != nil {
+		return err
+	}
+	if !keeps || d.Name == "" {
+		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was brought back already, or is over four days old")
+	}
+	w := &transfer{call: c}
+	w.watch(nil, func() error {
+		_, err := h.tokens.verify(ctx, c.from, recentProof, who.token)
+		return err
+	})
+	err = own.serve(w, c.r, target{who.id, d.Path, d.Name}, d.File)
+	if why, damaged := errors.AsType[flaw](err); damaged {
+		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
+	}
+	return w.result(err)
+}
+
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
 	a, err := h.access.allow(ctx, name, key, grant.Read, containing(route))

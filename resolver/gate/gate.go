@@ -152,6 +152,7 @@ func (g *Gate) features() (all []vault.Feature) {
 	if g.config.Revocations != "" {
 		all = append(all, vault.FeatureJournal)
 	}
+	all = append(all, vault.FeatureMoves)
 	if g.config.Upstream == nil {
 		all = append(all, vault.FeatureDigests, vault.FeatureTimes, vault.FeatureDeleted)
 	}

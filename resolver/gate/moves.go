@@ -106,3 +106,21 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 func (ms *moveSet) writable(ctx context.Context, at target) error {
 	return ms.store.view(ctx, func(t *rows) error { return t.writable(at) })
 }
+
+// shown returns a place as its holder sees it.
+func (p *place) shown(holder grant.Party) vault.Place {
+	state := vault.Waiting
+	if holder.Record == nil {
+		state = vault.Unknown
+	} else if p.inRecord(holder.Record) != nil {
+		state = vault.Ready
+	}
+	shown := vault.Place{ID: p.ID, Path: p.Path, State: state, Arrived: p.Arrived, Frozen: p.Frozen, Used: p.Used}
+	if p.From != nil {
+		shown.From = *p.From
+	}
+	if p.To != nil {
+		shown.To = *p.To
+	}
+	return shown
+}

@@ -78,23 +78,6 @@ func (ps *placeSet) add(t *rows, a account, p place) error {
 	return nil
 }
 
-func (p *place) shown(holder grant.Party) vault.Place {
-	state := vault.Waiting
-	if holder.Record == nil {
-		state = vault.Unknown
-	} else if p.inRecord(holder.Record) != nil {
-		state = vault.Ready
-	}
-	shown := vault.Place{ID: p.ID, Path: p.Path, State: state, Arrived: p.Arrived, Frozen: p.Frozen, Used: p.Used}
-	if p.From != nil {
-		shown.From = *p.From
-	}
-	if p.To != nil {
-		shown.To = *p.To
-	}
-	return shown
-}
-
 // disclose stores the disclosure of a place's strand, and accepts the strand if it is public. d is text, parsed.
 func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {

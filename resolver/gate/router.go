@@ -97,7 +97,12 @@ func (rt *router) route(c *call) error {
 		return c.take("places", func(c *call) error { return rt.handlers.place(c, id) }, http.MethodPut, http.MethodDelete)
 	}
 	if id, ok := strings.CutPrefix(route, vault.PathDeleted+"/"); ok {
-		return c.take("deleted", func(c *call) error { return rt.handlers.undelete(c, id) }, http.MethodPost)
+		return c.take("deleted", func(c *call) error {
+			if c.r.Method == http.MethodGet {
+				return rt.data.readDeleted(c, id)
+			}
+			return rt.handlers.undelete(c, id)
+		}, http.MethodGet, http.MethodPost)
 	}
 	return grant.Errorf(vault.NotFound, "a gate has no such route")
 }

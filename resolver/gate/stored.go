@@ -118,7 +118,7 @@ func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
 			}
 			for _, e := range some {
 				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(),
-					SHA256: hex.EncodeToString(e.value.SHA256)}
+					SHA256: hex.EncodeToString(e.value.SHA256), Stored: time.Unix(e.value.Modified, 0).UTC()}
 				if folder, _, nested := strings.Cut(e.key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
 				} else if m := (mark{}); anyMarked && t.get(marks+files+at.route()+e.key, &m) {

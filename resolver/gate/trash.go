@@ -2,6 +2,7 @@ package gate
 
 import (
 	"context"
+	"encoding/hex"
 	"strings"
 	"time"
 
@@ -86,6 +87,9 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 			d, when := e.value, time.Unix(e.value.Time, 0).UTC()
 			l.Items = append(l.Items, vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
 				Deleted: when, Until: when.Add(KeepDeleted)})
+			if item := &l.Items[i]; d.Name != "" {
+				item.SHA256, item.Stored = hex.EncodeToString(d.File.SHA256), time.Unix(d.File.Modified, 0).UTC()
+			}
 			if i == page-1 {
 				l.Next = e.key
 			}

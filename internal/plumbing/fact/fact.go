@@ -43,6 +43,11 @@ const (
 	VaultSilent     Fact = "vault-silent"    // strand
 	NoVersion       Fact = "no-version"      // strand
 	MoveUnfinished  Fact = "move-unfinished" // strand, provider
+	MoveBegun       Fact = "move-begun"      // strand, provider
+	MoveUndone      Fact = "move-undone"     // strand
+	MoveFinal       Fact = "move-final"      // strand, provider
+	MoveDamaged     Fact = "move-damaged"
+	OtherEndSilent  Fact = "other-end-silent"
 
 	// Grants.
 	NoGrant              Fact = "no-grant"

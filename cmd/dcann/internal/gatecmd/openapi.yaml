@@ -168,6 +168,15 @@ paths:
         "200": {description: Oldest first, content: {application/json: {schema: {$ref: "#/components/schemas/DeletedList"}}}}
         default: {$ref: "#/components/responses/Problem"}
   /dcann/deleted/{id}:
+    get:
+      operationId: getDeleted
+      summary: The content of a deleted file, also if its place is deleted
+      description: It needs the features `moves` and `deleted`.
+      security: [{token: [holder]}]
+      parameters: [{name: id, in: path, required: true, schema: {type: string}}]
+      responses:
+        "200": {description: The file, content: {"*/*": {schema: {type: string, format: binary}}}}
+        default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: undelete
       summary: Bring a file or a place back
@@ -419,6 +428,7 @@ components:
               modified: {$ref: "#/components/schemas/Time"}
               sha256: {type: string, pattern: "^[0-9a-f]{64}$", description: Absent if the gate does not know it}
               damaged: {type: boolean, description: The gate has found the content missing or changed}
+              stored: {$ref: "#/components/schemas/Time"}
         next: {type: string}
         omitted: {type: integer, description: How many files of an upstream vault have names that the gate cannot pass on}
     DeletedList:
@@ -436,6 +446,8 @@ components:
               path: {type: string, description: The path of the place}
               name: {type: string, description: Of a file; absent for a whole place}
               size: {type: integer}
+              sha256: {type: string, pattern: "^[0-9a-f]{64}$"}
+              stored: {$ref: "#/components/schemas/Time"}
               deleted: {$ref: "#/components/schemas/Time"}
               until: {$ref: "#/components/schemas/Time"}
         next: {type: string}
@@ -472,7 +484,7 @@ components:
             bad-signature, wrong-scope, invitation, blocked, quota]
         - {title: "404", enum: [not-found]}
         - {title: "405", enum: [method]}
-        - {title: "409", enum: [conflict, damaged]}
+        - {title: "409", enum: [conflict, damaged, moving]}
         - {title: "412", enum: [precondition]}
         - {title: "413", enum: [too-large]}
         - {title: "416", enum: [range]}

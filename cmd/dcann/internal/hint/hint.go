@@ -43,6 +43,11 @@ var hints = map[fact.Fact]string{
 	fact.VaultSilent:     ". To take the strand out of your passport without its vault: dcann strand remove --id %s",
 	fact.NoVersion:       ": see dcann vault ls --deleted %s",
 	fact.MoveUnfinished:  ". To finish it: dcann strand move --to %[2]s %[1]s",
+	fact.MoveBegun:       ". To finish it: dcann strand move --to %[2]s %[1]s. To delete them, add --cancel",
+	fact.MoveUndone:      ". To be offered them, and to delete the place there: dcann strand move --cancel %s",
+	fact.MoveFinal:       ". To delete it: dcann strand move --yes --to %[2]s %[1]s",
+	fact.MoveDamaged:     ". To give them up, add --abandon",
+	fact.OtherEndSilent:  ". If that vault is gone for good, add --abandon",
 
 	fact.NoGrant: ": see dcann grant list",
 	fact.NotRevoked: ". If the vault stays silent, take the strand out of your passport, which an honest vault obeys: " +

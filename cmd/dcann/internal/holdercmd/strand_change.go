@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry"
@@ -60,53 +59,6 @@ func runStrandEdit(ctx context.Context, opts *strandEditOptions, p *holder.Passp
 		return err
 	}
 	return opts.session.Did(edited, "strand %s is changed", edited.ID)
-}
-
-type strandMoveOptions struct {
-	Access
-	to         string
-	invitation string
-	strands    []string
-}
-
-// NewStrandMoveCommand returns dcann strand move.
-func NewStrandMoveCommand(s *cli.Session) *cobra.Command {
-	opts := new(strandMoveOptions)
-	c := &cobra.Command{
-		Use:   "move STRAND… --to DID",
-		Short: "take strands to another provider, with their files and grants",
-		Long: `Copies the files to the new provider, changes your passport, gives each grant that you confirm
-a successor there, and deletes the old place. The old vault sends companies on to the new one, so
-they need not ask you again. Strands that share a grant move together.
-
-If it is interrupted, type it again: it goes on where it was. Of a file that changes at both
-vaults meanwhile, you get both versions. A transfer that stands still ends after a minute, or --timeout.`,
-		Example: `  dcann strand move purchases --to did:dcann:xz:b…`,
-		Args:    cli.AtLeast("STRAND"),
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.strands = args
-			return withPassport(c.Context(), opts, runStrandMove)
-		},
-	}
-	opts.AddFlags(s, c, true)
-	c.Flags().StringVar(&opts.to, "to", "", "identifier of the new provider")
-	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
-	cli.Required(c, "to")
-	return c
-}
-
-func runStrandMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
-	provider, err := cli.ParseID(opts.to)
-	if err != nil {
-		return err
-	}
-	moved, err := p.Moves.Move(ctx, opts.strands, provider, opts.invitation)
-	if err != nil {
-		return err
-	}
-	return opts.session.Did(moved, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
-		render.Counted(len(moved.Strands), "strand", "strands"),
-		render.Counted(len(moved.Grants), "grant", "grants"))
 }
 
 // RevokeStrand revokes the grants of a strand of the wallet's own passport, before dcann strand remove takes it out.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -120,6 +121,8 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
+	moves, _ := p.Moves.Announced(ctx, strand)
+	warnOfMoves(opts.session, moves)
 	return render.ShowTable(opts.session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
 		if strings.HasSuffix(f.Name, "/") {
 			return []string{"", "", f.Name}
@@ -156,7 +159,8 @@ func newVaultRmCommand(s *cli.Session) *cobra.Command {
 		Short: "delete a file, or a whole strand",
 		Long: `Deletes a file. With only a strand, it asks first, and then revokes the strand's grants,
 deletes all its files, and takes it out of your passport. For four days dcann vault undelete
-brings the files back, but no grant.`,
+brings the files back, but no grant. A vault before another server keeps no deleted files:
+the command says so before it deletes.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
 		Args: cli.Exactly("STRAND[/NAME]"),
@@ -177,11 +181,7 @@ func runVaultRm(ctx context.Context, opts *vaultRmOptions, p *holder.Passport) e
 		}
 		return opts.session.Did(fileView{Strand: strand}, "strand %s is deleted", strand)
 	}
-	s, path, err := p.Vaults.Place(ctx, strand)
-	if err == nil {
-		err = s.Delete(ctx, path, name)
-	}
-	if err != nil {
+	if err := p.Trash.DeleteFile(ctx, strand, name); err != nil {
 		return err
 	}
 	return opts.session.Did(fileView{Strand: strand, Name: name}, "deleted %s", opts.path)
@@ -190,6 +190,7 @@ func runVaultRm(ctx context.Context, opts *vaultRmOptions, p *holder.Passport) e
 type vaultUndeleteOptions struct {
 	Access
 	version string
+	at      string
 	path    string
 }
 
@@ -200,9 +201,12 @@ func newVaultUndeleteCommand(s *cli.Session) *cobra.Command {
 		Short: "bring back what was deleted or overwritten in the last four days",
 		Long: `Brings back the last version of a file; what has its name now is deleted in turn. With only a
 strand, it brings back the strand if that is gone, and each file that is missing in it.
+With --at, it gives each file the version that it had at that time, and names the files that
+are new since. It also finds what was deleted at the vault that the strand has moved from.
 dcann vault ls --deleted lists all versions.`,
 		Example: `  dcann vault undelete purchases/2026.json
-  dcann vault undelete purchases`,
+  dcann vault undelete purchases
+  dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
 		Args: cli.Exactly("STRAND[/NAME]"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
@@ -211,19 +215,36 @@ dcann vault ls --deleted lists all versions.`,
 	}
 	opts.AddFlags(s, c, false)
 	c.Flags().StringVar(&opts.version, "version", "", "bring back this version, as dcann vault ls --deleted shows it")
+	c.Flags().StringVar(&opts.at, "at", "", "bring back the versions of this `time`, such as 2026-03-01T12:00:00Z")
 	return c
 }
 
 func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder.Passport) error {
 	strand, name := inVault(opts.path)
-	back, err := p.Trash.Undelete(ctx, strand, name, opts.version)
+	sel := holder.Selection{File: name, Version: opts.version}
+	if opts.session.Command.Flags().Changed("at") {
+		var err error
+		if sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at))); err != nil || opts.version != "" {
+			return cli.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z, and no --version", opts.at)
+		}
+		if time.Since(sel.At) > 4*24*time.Hour {
+			opts.session.Say("WARNING: a vault keeps versions for four days, so those that were replaced before then are gone")
+		}
+	}
+	back, err := p.Trash.Undelete(ctx, strand, sel)
 	for _, d := range back {
 		opts.session.Say("brought back %s/%s", d.Place, d.Name)
 	}
-	if err != nil {
-		return err
+	if name == "" {
+		moves, _ := p.Moves.Unfinished(ctx, strand)
+		warnOfMoves(opts.session, moves)
 	}
-	if back == nil {
+	switch {
+	case err != nil:
+		return err
+	case back == nil && !sel.At.IsZero():
+		opts.session.Say("no file of %s had another version at that time", strand)
+	case back == nil:
 		opts.session.Say("no file of %s was missing", strand)
 	}
 	return opts.session.Show(back, func(io.Writer) {})

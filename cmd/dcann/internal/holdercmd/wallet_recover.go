@@ -133,6 +133,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		s.Say("undone: operation %s, and all after it. To see whether files were deleted: dcann vault ls --deleted", done.Undone)
 	}
 	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
+	moves, _ := p.Moves.Unfinished(ctx)
+	warnOfMoves(s, moves)
 	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {
 		s.Say("WARNING: not all your grants were looked at: %v. Go on with dcann grant list", err)
 	}

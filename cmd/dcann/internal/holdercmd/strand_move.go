@@ -1,0 +1,122 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/holder"
+)
+
+type strandMoveOptions struct {
+	Access
+	to           string
+	move         holder.MoveOptions
+	cancel, list bool
+	strands      []string
+}
+
+// NewStrandMoveCommand returns dcann strand move.
+func NewStrandMoveCommand(s *cli.Session) *cobra.Command {
+	opts := new(strandMoveOptions)
+	c := &cobra.Command{
+		Use:   "move STRAND… --to DID",
+		Short: "take strands to another provider, with their files and grants",
+		Long: `Copies the files to the new provider, compares them, changes your passport, gives each grant that
+you confirm a successor there, compares again, and deletes the old place. The old vault sends
+companies on to the new one, so they need not ask you again. Strands that share a grant move together.
+
+If it is interrupted, type it again on any of your devices, or add --cancel. From the first
+comparison on, the old place takes no writes. It is not deleted while it has a damaged file, and
+only with --yes at a vault that keeps no deleted files. A transfer that stands still ends after a
+minute, or --timeout.`,
+		Example: `  dcann strand move purchases --to did:dcann:xz:b…
+  dcann strand move --list
+  dcann strand move purchases --cancel`,
+		Args: func(c *cobra.Command, args []string) error {
+			if opts.list {
+				return nil
+			}
+			return cli.AtLeast("STRAND")(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.strands = args
+			run, err := opts.choose(c)
+			if err != nil {
+				return err
+			}
+			return withPassport(c.Context(), opts, run)
+		},
+	}
+	opts.AddFlags(s, c, true)
+	f := c.Flags()
+	f.StringVar(&opts.to, "to", "", "identifier of the new provider")
+	f.StringVar(&opts.move.Invitation, "invitation", "", invitationHelp)
+	f.BoolVar(&opts.list, "list", false, "list the moves that are unfinished or were undone")
+	f.BoolVar(&opts.cancel, "cancel", false, "keep the strand where your passport has it, and delete its place at the other vault")
+	f.BoolVar(&opts.move.Abandon, "abandon", false, "give up damaged files, and a place whose vault does not answer")
+	return c
+}
+
+// choose checks the flags, and returns what they ask for.
+func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context, *strandMoveOptions, *holder.Passport) error,
+	err error) {
+	opts.move.Final = opts.prompt.Yes
+	named := c.Flags().Changed("to")
+	if named {
+		opts.move.To, err = cli.ParseID(opts.to)
+	}
+	switch {
+	case opts.list && (named || opts.cancel || opts.move.Abandon):
+		return nil, cli.Usagef("--list changes nothing: expected no --to, --cancel or --abandon with it")
+	case opts.list:
+		return runListMoves, err
+	case opts.cancel:
+		return runCancelMove, err
+	case !named:
+		return nil, cli.Usagef("%s needs --to: see %[1]s --help", c.CommandPath())
+	}
+	return runStrandMove, err
+}
+
+func runStrandMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
+	moved, err := p.Moves.Move(ctx, opts.strands, opts.move)
+	if err != nil {
+		return err
+	}
+	return opts.session.Did(moved, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
+		render.Counted(len(moved.Strands), "strand", "strands"),
+		render.Counted(len(moved.Grants), "grant", "grants"))
+}
+
+func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
+	var all []holder.Unfinished
+	for _, name := range opts.strands {
+		cancelled, err := p.Moves.Cancel(ctx, name, opts.move)
+		if err != nil {
+			return err
+		}
+		if all = append(all, cancelled...); cancelled == nil {
+			opts.session.Say("no move of %s was found. If another vault has copies, name it with --to", name)
+		}
+	}
+	return opts.session.Did(all, "cancelled %s", render.Counted(len(all), "move", "moves"))
+}
+
+func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
+	list, unreached := p.Moves.Unfinished(ctx, opts.strands...)
+	err := render.ShowTable(opts.session, list, "STRAND\tSTAGE\tOTHER VAULT\tPROVIDER", func(u holder.Unfinished) []string {
+		return []string{u.Strand, string(u.Stage), u.Vault, string(u.Other)}
+	})
+	return errors.Join(err, unreached, p.Vaults.Incomplete())
+}
+
+// warnOfMoves tells her of unfinished moves. It is a by-product of another command, so it ignores vaults that do not answer.
+func warnOfMoves(s *cli.Session, list []holder.Unfinished) {
+	for _, u := range list {
+		s.Say("WARNING: %v", u.Problem())
+	}
+}

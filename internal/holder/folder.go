@@ -1,0 +1,138 @@
+package holder
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+	"net/http"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// folder is one place of a strand, with her session at its gate.
+type folder struct {
+	*vault.Session
+	strand, path string
+	vault        string // the provider's name in the registry
+}
+
+func (gs *gates) folder(ctx context.Context, s registry.Strand) (folder, error) {
+	session, err := gs.session(ctx, s.Provider)
+	return folder{session, s.ID, s.Path, gs.parties.nameOf(ctx, s.Provider)}, err
+}
+
+func (f folder) keepsMoves() bool { return f.Gate.Has(vault.FeatureMoves) }
+
+// keepsNoDeleted reports whether a gate says that a deletion is final. An earlier gate does not say.
+func keepsNoDeleted(s *vault.Session) bool {
+	return s.Gate.Has(vault.FeatureMoves) && !s.Gate.Has(vault.FeatureDeleted)
+}
+
+// place returns what the gate says of the place.
+func (f folder) place(ctx context.Context) (_ vault.Place, exists bool, _ error) {
+	places, err := f.Places(ctx)
+	for _, p := range places {
+		if p.ID == f.strand && p.Path == f.path {
+			return p, true, err
+		}
+	}
+	return vault.Place{}, false, err
+}
+
+// files lists the place. It refuses a list that is not whole, since a move ends with a deletion.
+func (f folder) files(ctx context.Context) ([]vault.Item, error) {
+	files, omitted, err := f.Walk(ctx, f.path)
+	if err == nil && omitted > 0 {
+		err = registry.Errorf(registry.Conflict, "%s cannot pass on the names of %d of the files or folders in %s, so a move "+
+			"would lose them: rename or delete them with that vault's own tools, or ask its provider to, and move again",
+			f.vault, omitted, f.strand)
+	}
+	return files, err
+}
+
+// room returns what another vault needs for the files.
+func (f folder) room(ctx context.Context) (r vault.Room, _ error) {
+	files, err := f.files(ctx)
+	for _, file := range files {
+		r.Files, r.Bytes, r.Largest = r.Files+1, r.Bytes+max(file.Size, 0), max(r.Largest, file.Size)
+	}
+	return r, err
+}
+
+// open opens a listed file. It fails with Damaged if the file is shorter than listed, which an earlier gate lets pass.
+func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, error) {
+	answer, err := f.Get(ctx, f.path, file.Name)
+	if err == nil && file.SHA256 == "" && answer.ContentLength >= 0 && answer.ContentLength < file.Size {
+		answer.Body.Close()
+		return nil, grant.Errorf(vault.Damaged, "it has %d bytes: expected %d", answer.ContentLength, file.Size)
+	}
+	return answer, err
+}
+
+// digest returns the SHA-256 of a listed file. It reads the file unless the gate itself stores it and knows its digest.
+func (f folder) digest(ctx context.Context, file vault.Item) (string, error) {
+	if file.SHA256 != "" && !keepsNoDeleted(f.Session) {
+		return file.SHA256, nil
+	}
+	answer, err := f.open(ctx, file)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	hash := sha256.New()
+	_, err = io.Copy(hash, answer.Body)
+	return hex.EncodeToString(hash.Sum(nil)), err
+}
+
+// store stores the body of an answer as a file, and returns its SHA-256. It closes the body. Its error is Damaged
+// only if the answer's file is.
+func (f folder) store(ctx context.Context, name string, from *http.Response, u vault.Upload) (string, error) {
+	defer from.Body.Close()
+	hash := sha256.New()
+	body := &failedReader{Reader: io.TeeReader(from.Body, hash)}
+	u.Body, u.Size, u.Type, u.Exact = body, from.ContentLength, from.Header.Get("Content-Type"), true
+	if sum, _ := vault.ParseDigest(from.Header); sum != nil {
+		u.SHA256 = hex.EncodeToString(sum)
+	}
+	if u.Size == 0 { // a transport may not read an empty body
+		_, _ = io.Copy(io.Discard, body)
+	}
+	err := f.Put(ctx, f.path, name, u)
+	switch unread := body.failure(); {
+	case unread != nil:
+		return "", unread
+	case errors.Is(err, vault.Damaged):
+		return "", grant.Errorf(vault.Unreachable, "the file has changed on its way to %s", f.vault)
+	case err != nil:
+		return "", err
+	}
+	return hex.EncodeToString(hash.Sum(nil)), nil
+}
+
+// failedReader keeps the error of a reader, which a transport would hide. It holds back the bytes that come with an
+// error, so that no server takes the upload for a whole one.
+type failedReader struct {
+	io.Reader
+	err atomic.Pointer[error] // a transport reads in its own goroutine
+}
+
+func (r *failedReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if err != nil && err != io.EOF {
+		r.err.Store(&err)
+		return 0, err
+	}
+	return n, err
+}
+
+func (r *failedReader) failure() error {
+	if err := r.err.Load(); err != nil {
+		return *err
+	}
+	return nil
+}

@@ -1,0 +1,207 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// cleanUpTime bounds a step that must also run after an interruption.
+const cleanUpTime = 10 * time.Second
+
+// leave ends the old place. Its grants end first, so that nothing is appended after the last comparison.
+func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
+	if err := ms.endGrants(ctx, m); err != nil {
+		return err
+	}
+	place, exists, err := m.source.place(ctx)
+	if err != nil {
+		return err
+	}
+	if exists {
+		m.swapped, m.unchanged, m.sent = true, place.Frozen, nil
+		m.guard = func(ctx context.Context) error { return ms.stillAt(ctx, m.to) }
+		if kept, err := m.drain(ctx, o); kept || err != nil {
+			return err
+		}
+	} else if keepsNoDeleted(m.source.Session) { // the gate may have deleted the place, and its upstream not yet the files
+		if err := m.source.DeletePlace(ctx, m.from.ID, m.from.Path); err != nil {
+			return err
+		}
+	}
+	return ms.finished(ctx, m.to)
+}
+
+// drain deletes the old place once the new one has all its files. kept says that the deletion waits for her word.
+func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
+	for range maxPasses {
+		if err := m.announce(ctx, true); err != nil {
+			return false, err
+		}
+		if err := errors.Join(m.untilEqual(ctx), m.note()); err != nil {
+			return false, err
+		}
+		switch names := strings.Join(m.damaged, ", "); {
+		case names != "" && !o.Abandon:
+			return false, fact.MoveDamaged.Of(registry.Errorf(registry.Conflict, "%s has the other files of %s now, but these are "+
+				"damaged at %s: %s. The old place stays: ask its provider to restore them, and repeat this",
+				m.target.vault, m.to.ID, m.source.vault, names))
+		case names != "":
+			m.device.say("WARNING: these damaged files of %s are given up: %s", m.to.ID, names)
+		}
+		if keepsNoDeleted(m.source.Session) && !o.Final {
+			m.device.say("WARNING: %v", fact.MoveFinal.Of(fmt.Errorf(
+				"the old place of %s stays at %s, since its deletion cannot be undone", m.to.ID, m.source.vault),
+				m.to.ID, m.to.Provider))
+			return true, nil
+		}
+		if err := m.source.DeletePlace(ctx, m.from.ID, m.from.Path); err != nil {
+			return false, err
+		}
+		if late, err := m.reopenIfWritten(ctx); !late || err != nil {
+			return false, err
+		}
+	}
+	return false, m.errRestless()
+}
+
+// reopenIfWritten brings the old place back if it was deleted with another size than was compared. An earlier gate
+// cannot freeze a place, so an upload can end between the comparison and the deletion.
+func (m *move) reopenIfWritten(ctx context.Context) (late bool, _ error) {
+	if m.source.keepsMoves() {
+		return false, nil
+	}
+	all, err := m.source.Deleted(ctx)
+	for _, d := range all {
+		if d.Name == "" && d.Path == m.from.Path && d.Size != 0 && d.Size != m.bytes { // 0 with an upstream
+			return true, m.source.Undelete(ctx, d.ID)
+		}
+	}
+	return false, err
+}
+
+// finished notes at the strand's gate and on this device that the move to there has ended.
+func (ms *Moves) finished(ctx context.Context, s registry.Strand) error {
+	return ms.forget(ctx, s, vault.PlaceRequest{Path: s.Path, Arrived: true})
+}
+
+func (ms *Moves) forget(ctx context.Context, s registry.Strand, step vault.PlaceRequest) error {
+	here, err := ms.gates.folder(ctx, s)
+	if err == nil && here.keepsMoves() {
+		_, err = here.Move(ctx, s.ID, step)
+	}
+	if err != nil {
+		return err
+	}
+	return removeMoveFile(ms.device, s.ID)
+}
+
+// Cancel ends the move of a strand that the passport does not have, or no longer has. The strand takes writes again, and
+// the place at the other vault is deleted. She is first offered the files that are only there. o.To may name that vault.
+func (ms *Moves) Cancel(ctx context.Context, name string, o MoveOptions) (cancelled []Unfinished, _ error) {
+	// A swap that an interrupted move has sent may still take effect, so it is settled first.
+	err := ms.record.change(ctx, ms.record.keys.rotation, func(*registry.Replay) (*wallet.Draft, error) { return nil, errDone })
+	if err != nil {
+		return nil, err
+	}
+	d, err := ms.record.strand(name)
+	if err != nil {
+		return nil, err
+	}
+	open, err := ms.cancellable(ctx, d.Strand, o.To)
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range open {
+		if err := ms.cancel(ctx, d.Strand, u, o); err != nil {
+			return cancelled, err
+		}
+		cancelled = append(cancelled, u)
+	}
+	return cancelled, nil
+}
+
+func (ms *Moves) cancel(ctx context.Context, s registry.Strand, u Unfinished, o MoveOptions) error {
+	here, err := ms.gates.folder(ctx, s)
+	if err != nil {
+		return err
+	}
+	place, _, err := here.place(ctx)
+	if err == nil && place.Frozen { // first, so that a silent vault does not lock her out
+		_, err = here.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, To: place.To})
+	}
+	switch {
+	case err != nil:
+	case u.unreached != nil && o.Abandon:
+		ms.device.say("WARNING: the files of %s at %s stay as they are: %v", s.ID, u.Vault, u.unreached)
+	case u.unreached != nil:
+		err = fact.OtherEndSilent.Of(fmt.Errorf("%s takes writes, but its files at %s are not deleted: %w",
+			s.ID, u.Vault, u.unreached))
+	case !u.gone:
+		err = ms.dropOther(ctx, s, placed(s, u.end), o)
+	}
+	if err != nil || place.To != (vault.End{}) && place.To != u.end {
+		return err
+	}
+	return ms.forget(ctx, s, vault.PlaceRequest{Path: s.Path, Cancel: true})
+}
+
+// dropOther deletes the place to which a strand was to move, or had moved.
+func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o MoveOptions) error {
+	m, err := ms.between(ctx, s, other)
+	if err != nil {
+		return err
+	}
+	if _, err := m.source.files(ctx); err != nil { // the copies may be all that is left
+		return err
+	}
+	if err := ms.stillAt(ctx, s); err != nil {
+		return err
+	}
+	if copies, err := ms.onlyCopies(ctx, m); err != nil {
+		return err
+	} else if copies {
+		return m.target.DeletePlace(ctx, other.ID, other.Path)
+	}
+	back := &move{from: other, to: s, unnoted: true, copier: &copier{device: ms.device, source: m.target, target: m.source,
+		copied: map[string]version{}, swapped: true, guard: func(ctx context.Context) error { return ms.stillAt(ctx, s) }}}
+	fetch, err := back.offer(ctx)
+	if err == nil {
+		err = ms.endGrants(ctx, back)
+	}
+	switch {
+	case err != nil:
+	case fetch:
+		_, err = back.drain(ctx, MoveOptions{Final: true, Abandon: o.Abandon})
+	default:
+		err = back.source.DeletePlace(ctx, other.ID, other.Path)
+	}
+	return err
+}
+
+// offer asks whether she wants the files that only the source has, and whether the source may be deleted.
+func (m *move) offer(ctx context.Context) (fetch bool, _ error) {
+	names, err := m.differences(ctx)
+	if fetch = true; err == nil && names != nil {
+		lines := []string{fmt.Sprintf("%s has these files, which %s lacks or has with other content:", m.source.vault, m.target.vault)}
+		for _, name := range names {
+			lines = append(lines, "  "+m.to.ID+"/"+name)
+		}
+		fetch, err = m.device.Confirm(lines, "Do you want copies? They replace none of your files.")
+	}
+	if err != nil {
+		return false, err
+	}
+	lines := []string{fmt.Sprintf("This deletes all files of %s at %s, and revokes its grants there.", m.to.ID, m.source.vault)}
+	if keepsNoDeleted(m.source.Session) {
+		lines = append(lines, "That vault keeps no deleted files.")
+	}
+	return fetch, m.device.agree(lines, "Do you want that?")
+}

@@ -1,0 +1,136 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// leftBehind returns the deleted files of the places that a strand has moved from, oldest first. It skips the vaults in
+// asked. She may have left a vault because it is dead, so one that does not answer is only reported.
+func (tr *Trash) leftBehind(ctx context.Context, s registry.Strand, asked []registry.ID) (list []Deleted) {
+	ends, _ := tr.record.placesBefore(s)
+	if here, err := tr.gates.folder(ctx, s); err == nil && here.keepsMoves() {
+		if place, _, _ := here.place(ctx); place.From != (vault.End{}) && !slices.Contains(ends, place.From) {
+			ends = slices.Insert(ends, 0, place.From)
+		}
+	}
+	for _, end := range slices.Backward(ends) {
+		if slices.Contains(asked, end.Provider) {
+			continue
+		}
+		all, err := tr.at(ctx, end.Provider)
+		if err != nil {
+			tr.device.say("WARNING: a vault that %s has moved from may keep deleted files of it: %v", s.ID, err)
+		}
+		list = append(list, slices.DeleteFunc(all, func(d Deleted) bool { return d.Path != end.Path || d.Name == "" })...)
+	}
+	return list
+}
+
+// restore brings deleted versions into the strand's present place, and returns those that are back.
+func (tr *Trash) restore(ctx context.Context, s registry.Strand, here folder, chosen []Deleted) (back []Deleted, _ error) {
+	elsewhere := map[vault.End][]Deleted{}
+	for _, d := range chosen {
+		if end := (vault.End{Provider: d.Provider, Path: d.Path}); end != endOf(s) {
+			elsewhere[end] = append(elsewhere[end], d)
+		} else if err := here.Undelete(ctx, d.ID); err != nil {
+			return back, fmt.Errorf("%s/%s: %w", s.ID, d.Name, err)
+		} else {
+			back = append(back, d)
+		}
+	}
+	var failed error
+	for end, versions := range elsewhere {
+		done, err := tr.fetch(ctx, s, here, end, versions)
+		back, failed = append(back, done...), errors.Join(failed, err)
+	}
+	return back, failed
+}
+
+// fetch copies deleted versions from a place that the strand has left.
+func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end vault.End,
+	versions []Deleted) (back []Deleted, failed error) {
+	old, err := tr.gates.folder(ctx, placed(s, end))
+	if err != nil {
+		return nil, err
+	}
+	copyOne := func(d Deleted, open func() (*http.Response, error)) error {
+		return tr.device.Persist(ctx, func() error {
+			answer, err := open()
+			if err != nil {
+				return err
+			}
+			_, err = here.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer), New: keepsNoDeleted(here.Session)})
+			if errors.Is(err, vault.Precondition) {
+				return registry.Errorf(registry.Conflict, "%s keeps no deleted files, so the present file would be lost: "+
+					"delete that first", here.vault)
+			}
+			return err
+		})
+	}
+	bring := func(d Deleted) error {
+		return copyOne(d, func() (*http.Response, error) { return old.GetDeleted(ctx, d.ID) })
+	}
+	if !old.keepsMoves() { // an earlier gate serves only the present files of a place that exists
+		if err := reopen(ctx, old, s); err != nil {
+			return nil, err
+		}
+		defer func() {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTime)
+			defer cancel()
+			failed = errors.Join(failed, old.DeletePlace(ctx, s.ID, end.Path))
+		}()
+		bring = func(d Deleted) error {
+			if err := old.Undelete(ctx, d.ID); err != nil {
+				return err
+			}
+			err := copyOne(d, func() (*http.Response, error) { return old.Get(ctx, end.Path, d.Name) })
+			if err != nil { // it becomes a deleted version again
+				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTime)
+				defer cancel()
+				err = errors.Join(err, old.Delete(ctx, end.Path, d.Name))
+			}
+			return err
+		}
+	}
+	for _, d := range versions {
+		if err := bring(d); err == nil {
+			back = append(back, d)
+		} else if failed = errors.Join(failed, fmt.Errorf("%s/%s: %w", s.ID, d.Name, err)); vault.Temporary(err) {
+			break
+		}
+	}
+	return back, failed
+}
+
+// timeOf returns the time of the file in an answer, or zero.
+func timeOf(answer *http.Response) time.Time {
+	if given, err := time.Parse(time.RFC3339, answer.Header.Get(vault.HeaderModified)); err == nil {
+		return given
+	}
+	stored, _ := http.ParseTime(answer.Header.Get("Last-Modified"))
+	return stored
+}
+
+// reopen brings back the place that a finished move has deleted.
+func reopen(ctx context.Context, old folder, s registry.Strand) error {
+	all, err := old.Deleted(ctx)
+	if err != nil {
+		return err
+	}
+	for _, d := range all {
+		if d.Name == "" && d.Path == old.path {
+			return old.Undelete(ctx, d.ID)
+		}
+	}
+	return fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished", s.ID, old.vault),
+		s.ID, s.Provider)
+}
