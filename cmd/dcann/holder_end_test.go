@@ -117,7 +117,7 @@ func TestAfterTheRestoreOfAVault(t *testing.T) {
 	p.must("grant", "confirm", "--yes", string(kept.name), string(later.name))
 	m.reads(kept, "shoes")
 	m.reads(later, "shoes")
-	m.reads(revoked, "paused")
+	m.reads(revoked, "revoked") // the wallet has found it paused, and has repeated its ending
 
 	v.disturb(silentAt(http.MethodPost, vault.PathGrants))
 	p.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
