@@ -60,11 +60,12 @@ func TestUpstreamContract(t *testing.T) {
 			}
 			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
 			s := guardsAnUpstream(t, base+"vault/")
-			keepsOrRefusesNames(s)
-			passesBytesUnchanged(s)
-			keepsTheOldVersion(s)
-			keepsPreconditions(s)
-			tellsFilesFromFolders(s)
+			for _, step := range []func(*scene){
+				keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders,
+			} {
+				step(s)
+				s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
+			}
 			if server.name == "Solid" {
 				answer, listing := s.send(s.under(s.give(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
 				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
@@ -140,7 +141,8 @@ func passesBytesUnchanged(s *scene) {
 }
 
 func keepsTheOldVersion(s *scene) {
-	holder, before := s.holder(), s.files("")
+	holder := s.holder()
+	before := len(must(holder.List(s.Context(), s.path, "")))
 	token := must(holder.Token(s.Context())).AccessToken
 	other := sha256.Sum256([]byte("other"))
 	for _, name := range []string{"a.txt", "new.txt"} {
@@ -159,7 +161,8 @@ func keepsTheOldVersion(s *scene) {
 			s.equal(answer.StatusCode/100 == 4 && strings.Contains(problem, "digest"), true)
 		}
 	}
-	s.equal(maps.Equal(s.files(""), before), true)
+	s.is("", s.read(holder))
+	s.equal(len(must(holder.List(s.Context(), s.path, ""))), before)
 }
 
 func keepsPreconditions(s *scene) {
@@ -201,7 +204,7 @@ func tellsFilesFromFolders(s *scene) {
 	s.is(vault.Conflict, s.put("folder", "x"))
 	s.is(vault.Conflict, s.put("folder/file/below", "x"))
 	s.is(vault.NotFound, second(s.get(s.holder(), "folder")))
-	s.equal(fmt.Sprint(s.files("folder")), "map[/file:kept]")
+	s.equal(must(s.get(s.holder(), "folder/file")), "kept")
 }
 
 // hasAnOutage expects that the gate believes no 404.

@@ -76,8 +76,10 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return nothing, err
 	case absent(status):
 		return nothing, nil
-	case refusesName(status) && !ordinary(path[len(parent(path)):]):
-		return nothing, errName(path[len(parent(path)):], "refuses")
+	}
+	dir := parent(path)
+	if name := path[len(dir):]; !ordinary(name) && f.refusesName(ctx, resp.StatusCode, dir) {
+		return nothing, errName(name, "refuses")
 	}
 	return nothing, unexpected(r.method, resp.StatusCode)
 }

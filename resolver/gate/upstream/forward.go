@@ -90,7 +90,7 @@ func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error)
 	reading := r.method == http.MethodGet || r.method == http.MethodHead
 	oddForAFile := status/100 == 3 || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
 	if reading && oddForAFile && !isFolder(r.path) {
-		if kind, _ := (folder{Vault: v, dav: true}).kindOf(ctx, r.path); kind == aFolder {
+		if asked, _ := v.status(ctx, lookAt(r.path+"/")); asked == http.StatusMultiStatus {
 			return http.StatusNotFound, nil
 		}
 	}

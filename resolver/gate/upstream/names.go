@@ -45,7 +45,14 @@ func errName(name, does string) error {
 	return grant.Errorf(vault.Invalid, "the server behind this vault %s the name %.80q: choose another", does, name)
 }
 
-func refusesName(status int) bool {
+// refusesName reports whether the status of a request for an unusual name in dir is due to that name. Solid answers
+// 401 or 500 for a name that is too long for its disk, so these count if the vault then takes an ordinary name.
+func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
+	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
+		control := dir + scratchName()
+		defer f.drop(ctx, control)
+		return f.write(ctx, put(control, "", strings.NewReader("x"), 1)) == nil
+	}
 	return status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusLocked && !failure(status)
 }
 
@@ -122,7 +129,7 @@ func (f folder) try(ctx context.Context, name string) error {
 	switch {
 	case err != nil:
 		return err
-	case refusesName(status):
+	case f.refusesName(ctx, status, scratch):
 		return errName(name, "refuses")
 	case !done(status):
 		return unexpected(http.MethodPut, status)
