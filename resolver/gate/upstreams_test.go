@@ -278,4 +278,7 @@ func TestOnlyAGateThatKeepsDeletedFilesSaysSo(t *testing.T) {
 	if !own.Has(vault.FeatureDeleted) || before.Has(vault.FeatureDeleted) {
 		t.Error("expected the feature deleted only at the gate with its own files")
 	}
+	if !before.Has(vault.FeatureMoves) {
+		t.Error("expected a feature before an upstream too: clients take a gate without any for an earlier release")
+	}
 }
