@@ -46,6 +46,9 @@ type Error struct {
 	// (Conflict). It is the text of the wire.Cursor to use instead.
 	After    string // for events: forget all events after this one, and go on after it
 	MinIndex string // for min_index: writes after this index are lost
+
+	// Cause may tell a program more than Kind does. It is never sent.
+	Cause error
 }
 
 // Error implements error.
@@ -53,6 +56,9 @@ func (e *Error) Error() string { return e.Detail }
 
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
+
+// Is reports whether the cause is target, for errors.Is.
+func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cause, target) }
 
 // KindOf returns the kind of err, and Internal for an error without one.
 func KindOf(err error) Kind {

@@ -193,10 +193,12 @@ func (s framed) checkProcess(t *testing.T) {
 			t.Fatal(err)
 		}
 		writeText(t, damaged, "x")
-		await(func() error {
-			return expectAnswer(ready.Monitor+"/readyz", `^503 not ready: .*`+filepath.Base(damaged), 0)
-		})
-		await(func() error { return expectAnswer(ready.HTTP+s.probes+"/readyz", `^503 not ready\n$`, 2) })
+		private, public := `^503 not ready: .*`, `^503 not ready\n$`
+		if s.name == "gate" { // holders can still revoke
+			private, public = `^200 ok\nwarning: .*`, `^200 ok\n$`
+		}
+		await(func() error { return expectAnswer(ready.Monitor+"/readyz", private+filepath.Base(damaged), 0) })
+		await(func() error { return expectAnswer(ready.HTTP+s.probes+"/readyz", public, 2) })
 	}
 
 	_ = cmd.Process.Signal(syscall.SIGTERM)

@@ -70,8 +70,9 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
-		Run:      server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),
-		Describe: func(ready *server.Readiness) { ready.Issuer = g.Issuer() },
-		Close:    func() error { return errors.Join(g.Close(), stores.close()) },
+		OutlivesCache: true, // holders can still revoke
+		Run:           server.Runs(func(ctx context.Context) { process.Every(ctx, readyEvery, func() { m.look(ctx, g, env.Log) }) }),
+		Describe:      func(ready *server.Readiness) { ready.Issuer = g.Issuer() },
+		Close:         func() error { return errors.Join(g.Close(), stores.close()) },
 	}, nil
 }

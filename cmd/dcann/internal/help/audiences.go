@@ -104,7 +104,7 @@ To ask everybody at once, see dcann offer --help.`,
 5. Invite a customer. She gives the code to dcann vault add.
   dcann gate invite --data ./vault
 
-6. List your customers' folders, and make backups.
+6. List your customers' places, and make backups.
   dcann gate place list --data ./vault
   dcann gate backup --data ./vault --to vault.backup`,
 }, {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
 )
 
 // hints has the text that follows the error of each fact. Its verbs take the subjects of the fact.
@@ -95,6 +96,8 @@ func factsIn(err error) (all []*fact.Error) {
 	case hinted:
 	case *fact.Error:
 		return append([]*fact.Error{e}, factsIn(e.Err)...)
+	case *registry.Error:
+		return factsIn(e.Cause)
 	case interface{ Unwrap() error }:
 		return factsIn(e.Unwrap())
 	case interface{ Unwrap() []error }:

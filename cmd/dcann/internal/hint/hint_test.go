@@ -15,6 +15,8 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
 )
 
 func TestAHintFollowsItsFact(t *testing.T) {
@@ -101,4 +103,17 @@ func marking(n ast.Node) (name string, subjects []any) {
 		subjects = append(subjects, "subject")
 	}
 	return constant.Sel.Name, subjects
+}
+
+// A program of an earlier release may assert the type of a wallet's error.
+func TestAWalletsErrorKeepsItsType(t *testing.T) {
+	proved := wallet.Proved{Bundle: &proof.Bundle{Record: new(proof.History)}}
+	proved.News.Erasure = true
+	err := (&wallet.Wallet{Say: t.Logf}).KeepKnown(proved)
+	if _, ok := err.(*registry.Error); !ok || !errors.Is(err, fact.ErasedElsewhere) || !errors.Is(err, registry.Gone) {
+		t.Fatalf("the error is %#v", err)
+	}
+	if text := Add(err).Error(); !strings.HasSuffix(text, hints[fact.ErasedElsewhere]) {
+		t.Errorf("no hint in %q", text)
+	}
 }

@@ -134,7 +134,7 @@ RestartSec={{if .Watchdog}}1{{else}}10{{end}}
 RestartPreventExitStatus={{.Usage}}
 {{if .Watchdog}}# The server gives signs of life while its storage answers.
 WatchdogSec={{.Watchdog}}
-TimeoutStopSec={{.Stop}}
+{{end}}{{if or .Watchdog (gt .Stop 90)}}TimeoutStopSec={{.Stop}}
 {{end}}# Go ends with status 2 after a panic or the watchdog's SIGABRT, which would forbid a restart.
 # With this setting it ends by the signal. A core dump would hold the keys.
 Environment=GOTRACEBACK=crash

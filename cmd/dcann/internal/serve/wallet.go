@@ -101,7 +101,6 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 		}
 		resolver.Run(ctx)
 	})
-	env.Session.Say("the wallet is at %s", address)
 	return parts, nil
 }
 

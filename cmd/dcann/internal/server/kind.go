@@ -77,7 +77,7 @@ type Env struct {
 
 	// Only the server of an organisation has these. The signer has a key id if the setting names one, or under Proved.
 	Signer     grant.Signer
-	Registries *Registries // see OpenRegistries
+	Registries *Registries        // see OpenRegistries
 	Resolver   *resolver.Resolver // only under Proved; it keeps passports in memory
 }
 
@@ -94,6 +94,8 @@ type Parts struct {
 	// Ready returns why the server cannot do its work, or only a part of it. It must not block. Strangers see the
 	// texts unless the server is an organisation's, so they must name no file.
 	Ready func() (warnings []string, notReady error)
+	// OutlivesCache is set if the server is still needed while its resolver's cache is damaged. That is only a warning then.
+	OutlivesCache bool
 	// Alive returns an error if the server hangs: see Kind.Watchdog.
 	Alive func() error
 	// Describe adds to the ready file, and to the log line "ready".

@@ -72,7 +72,7 @@ func (o *organisation) signer(a *cli.Session) (grant.Signer, error) {
 // confirmDomain answers at pathDomain. It does so while the server is not ready too: accreditation needs the file.
 func (o *organisation) confirmDomain(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == pathDomain && isRead(r) {
+		if r.URL.Path == pathDomain && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
 			Text(w, http.StatusOK, o.id)
 			return
 		}

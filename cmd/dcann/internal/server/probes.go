@@ -23,7 +23,8 @@ var (
 	oneLine = style{reasons: true, between: ", but "}      // the address of any other server
 )
 
-// probes answers livez, readyz and metrics, and passes other requests to next.
+// probes answers livez, readyz and metrics, and passes other requests to next. It takes any method: HAProxy checks with
+// OPTIONS.
 type probes struct {
 	style   style
 	below   func() string // the path above the three; nil means /
@@ -38,7 +39,7 @@ func (p probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		prefix = p.below()
 	}
 	switch name, below := strings.CutPrefix(r.URL.Path, prefix); {
-	case !below || !isRead(r):
+	case !below:
 		p.next.ServeHTTP(w, r)
 	case name == "livez":
 		Text(w, http.StatusOK, "ok")
@@ -63,8 +64,6 @@ func (p probes) ready(w http.ResponseWriter) {
 		Text(w, http.StatusOK, "ok")
 	}
 }
-
-func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 
 // Text answers with one line of plain text, which no cache may keep.
 func Text(w http.ResponseWriter, status int, line string) {

@@ -135,10 +135,15 @@ func (f *frame) health() (warnings []string, notReady error) {
 	if f.Registries == nil {
 		return warnings, notReady
 	}
+	warnings = slices.Clip(warnings) // the role may share its slice
 	if zone := f.Registries.warning(); zone != "" {
-		warnings = append(slices.Clip(warnings), zone) // the role may share its slice
+		warnings = append(warnings, zone)
 	}
-	return warnings, cmp.Or(f.Registries.damage(), notReady)
+	damage := f.Registries.damage()
+	if damage != nil && f.parts.OutlivesCache {
+		return append(warnings, damage.Error()), notReady
+	}
+	return warnings, cmp.Or(damage, notReady)
 }
 
 // public returns the handler of the public address. An organisation has no metrics there: they would tell strangers when
@@ -246,7 +251,13 @@ func (f *frame) announce() error {
 		return nil
 	}
 	f.announced = true
-	return process.ReadyFileError(process.Announce(r, f.readyFile))
+	if err := process.Announce(r, f.readyFile); err != nil {
+		return process.ReadyFileError(err)
+	}
+	if r.Wallet != "" {
+		f.Session.Say("the wallet is at %s", r.Wallet)
+	}
+	return nil
 }
 
 // group runs the parts of a server. The first one that returns stops the others.
