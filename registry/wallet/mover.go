@@ -86,12 +86,12 @@ func (m *mover) leave(ctx context.Context) error {
 		left := final.Time().Sub(m.now())
 		switch {
 		case !l.Leaving() && (signed || waiting):
-			return marked(fact.TransferUndone, registry.Errorf(registry.Conflict, "the transfer was undone"), m.ID)
+			return fact.TransferUndone.Of(registry.Errorf(registry.Conflict, "the transfer was undone"), m.ID)
 		case !l.Leaving():
 			signed, err = true, m.Transfer(ctx)
 		case l.LastMove().To != m.To:
 			to := l.LastMove().To
-			return marked(fact.TransferPending, registry.Errorf(registry.Conflict, "%s is moving to %s already", m.ID, to), to)
+			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "%s is moving to %s already", m.ID, to), to)
 		case left > m.Wait || -left > m.Overdue:
 			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s",
 				wire.Time(final))

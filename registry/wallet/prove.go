@@ -36,9 +36,9 @@ func (w *Wallet) Accept(t Proved) error {
 func (w *Wallet) KeepKnown(t Proved) error {
 	switch w.sayNews(t); {
 	case t.News.Erasure:
-		return marked(fact.ErasedElsewhere, registry.Errorf(registry.Gone, "the record was erased without this wallet"))
+		return fact.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased without this wallet"))
 	case len(t.News.Operations) > 0:
-		return marked(fact.ChangedElsewhere, registry.Errorf(registry.Conflict, "the record was changed without this wallet"),
+		return fact.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed without this wallet"),
 			t.Bundle.Record.ID)
 	}
 	return w.keep(t)
@@ -87,7 +87,7 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 		return t, fact.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, t.trust.From))
 	}
 	if to := t.Bundle.Record.To; to != "" {
-		return t, marked(fact.Emigrated, registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry", id, to))
+		return t, fact.Emigrated.Of(registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry", id, to))
 	}
 	if t.News, err = t.Kept.Review(t.Bundle, t.Answer.Record(id)); err == nil && t.Kept.Proof != nil {
 		err = t.checkGrowth(ctx, c)

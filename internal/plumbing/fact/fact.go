@@ -3,6 +3,8 @@
 // the command line.
 package fact
 
+import "github.com/dcann/dcann/registry"
+
 // Fact is a situation. It is an error itself, for errors.Is(err, fact.NoGrant).
 type Fact string
 
@@ -71,8 +73,16 @@ type Error struct {
 	Err      error
 }
 
-// Of marks err with f.
-func (f Fact) Of(err error, subjects ...any) error { return &Error{f, subjects, err} }
+// Of marks err with f. A *registry.Error keeps its type, since programs may assert it.
+func (f Fact) Of(err error, subjects ...any) error {
+	marked := &Error{f, subjects, err}
+	if e, ok := err.(*registry.Error); ok {
+		refusal := *e
+		refusal.Cause = marked
+		return &refusal
+	}
+	return marked
+}
 
 func (e *Error) Error() string { return e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
