@@ -68,6 +68,14 @@ func TestPages(t *testing.T) {
 	}
 }
 
+// TestTrialPage types the indented lines of dcann help trial.
+func TestTrialPage(t *testing.T) {
+	t.Parallel()
+	page := script(t, "..", nil, testkit.Binary(t), "help", "trial")
+	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)
+	typePage(t, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
+}
+
 // TestPagesHideNoCommands checks that each block names its language, and that TestPages finds every shell block.
 func TestPagesHideNoCommands(t *testing.T) {
 	t.Parallel()

@@ -29,7 +29,8 @@ person's data lives and which keys sign the person's permissions.
   dcann help companies       register, ask a person for her data, and read it
   dcann help providers       run a vault for your customers
   dcann help operators       run the registry of a country
-  dcann help verification    check a registry's answers`
+  dcann help verification    check a registry's answers
+  dcann help trial           play all parties on this machine`
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetOut(s.Stdout)
 	root.SetErr(s.Stderr)

@@ -220,8 +220,12 @@ func (r *Request) Check(company Party, now time.Time) error {
 		return p.notAccredited(r.Company, company.Uses, seconds(r.Life))
 	}
 	if domain := company.Record.Domain; !onDomain(r.RedirectURI, domain) {
-		return registry.Errorf(registry.Forbidden, "redirect_uri %.80q is not on the accredited domain of %s, which is %q",
-			r.RedirectURI, r.Company, domain)
+		scheme := "https"
+		if strings.HasPrefix(domain, "localhost:") {
+			scheme = "http"
+		}
+		return registry.Errorf(registry.Forbidden, "redirect_uri %.80q is not on the accredited domain of %s: expected %s://%s/…",
+			r.RedirectURI, r.Company, scheme, domain)
 	}
 	return nil
 }

@@ -15,8 +15,9 @@ func (a audience) page() *cobra.Command {
 	return &cobra.Command{Use: a.name, Aliases: []string{a.singular}, Short: "first steps for " + a.title, Long: a.steps}
 }
 
-const nameRegistry = `Name your country's registry. For a trial, "dcann serve --dev --country xz --data ./d" runs one
-at http://127.0.0.1:7400.
+const nameRegistry = `These steps need a real registry and real domains. To try them on this machine, follow "dcann help trial".
+
+Name your country's registry.
   export DCANN_REGISTRY=https://registry.example
 `
 
@@ -96,10 +97,11 @@ To ask everybody at once, see dcann offer --help.`,
 3. Ask the registry's operator to accredit you. Go on when your status is active.
   dcann org show "$vault"
 
-4. Get the trust file with which answers are verified, and start the gate.
-   dcann gate --help has its address, TLS and storage.
+4. Get the trust file with which answers are verified, and start the gate. It serves the endpoint with your
+   certificate. dcann gate --help also shows how to run it behind a proxy.
   dcann trust > trust.txt
-  dcann gate --provider "$vault" --sign-key sign.pem --data ./vault --trust trust.txt &
+  dcann gate --provider "$vault" --sign-key sign.pem --data ./vault --trust trust.txt --invitations \
+      --http :443 --tls-cert cert.pem --tls-key key.pem &
 
 5. Invite a customer. She gives the code to dcann vault add.
   dcann gate invite --data ./vault

@@ -19,6 +19,7 @@ func Install(root *cobra.Command) {
 	for _, a := range audiences {
 		root.AddCommand(a.page())
 	}
+	root.AddCommand(trialPage())
 	addAliases(root)
 	root.SetHelpCommand(newHelpCommand(root))
 	root.SetUsageFunc(func(c *cobra.Command) error {

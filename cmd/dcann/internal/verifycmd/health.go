@@ -2,6 +2,7 @@ package verifycmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -45,9 +47,6 @@ func runHealth(ctx context.Context, opts *healthOptions) error {
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return cli.Usagef("expected the URL of a server, such as http://127.0.0.1:7400")
 	}
-	if u.Path == "" || u.Path == "/" {
-		u.Path = wire.PathReady
-	}
 	said, err := awaitHealth(ctx, s, u)
 	if err != nil {
 		return err
@@ -68,7 +67,7 @@ func awaitHealth(ctx context.Context, s *cli.Session, u *url.URL) (string, error
 	client := &http.Client{Transport: transport, Timeout: s.Timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	for end := time.Now().Add(s.Retry); ; {
-		said, err := askHealth(ctx, client, u)
+		said, err := askServer(ctx, client, *u)
 		if err == nil {
 			return said, nil
 		}
@@ -82,6 +81,23 @@ func awaitHealth(ctx context.Context, s *cli.Session, u *url.URL) (string, error
 	}
 }
 
+// askServer asks u if it has a path. Otherwise it asks /readyz, and then the path of a gate's public address.
+func askServer(ctx context.Context, client *http.Client, u url.URL) (string, error) {
+	if u.Path != "" && u.Path != "/" {
+		return askHealth(ctx, client, &u)
+	}
+	u.Path = wire.PathReady
+	said, err := askHealth(ctx, client, &u)
+	if !errors.Is(err, errWantsToken) {
+		return said, err
+	}
+	u.Path = "/" + vault.PathReserved + "readyz"
+	return askHealth(ctx, client, &u)
+}
+
+// errWantsToken is how a gate answers /readyz: it takes the path for that of a file.
+var errWantsToken = errors.New("answers 401: it expects a token")
+
 func askHealth(ctx context.Context, client *http.Client, u *url.URL) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
@@ -92,6 +108,9 @@ func askHealth(ctx context.Context, client *http.Client, u *url.URL) (string, er
 		return "", err
 	}
 	defer answer.Body.Close()
+	if answer.StatusCode == http.StatusUnauthorized {
+		return "", fmt.Errorf("%s %w", u.Redacted(), errWantsToken)
+	}
 	body, err := io.ReadAll(io.LimitReader(answer.Body, 16<<10))
 	said := strings.TrimSpace(string(body))
 	if err == nil && (answer.StatusCode != http.StatusOK || !strings.HasPrefix(said, "ok")) { // a proxy's own page can have 200

@@ -1,0 +1,51 @@
+package help
+
+import "github.com/spf13/cobra"
+
+// trialPage returns the help topic in which one person plays all parties. TestTrialPage types its indented lines.
+func trialPage() *cobra.Command {
+	return &cobra.Command{Use: "trial", Short: "play all parties on this machine", Long: trialSteps}
+}
+
+const trialSteps = `Play operator, provider, company and holder on this machine. Type these lines in an empty directory.
+In a test country such as xz, a domain can be localhost:PORT. Its URLs then begin with http://.
+
+1. The operator starts a registry.
+  dcann serve --dev --country xz --data ./d &
+  export DCANN_REGISTRY=http://127.0.0.1:7400 DCANN_WALLET=$PWD/wallet
+  dcann --retry 30s trust > trust.txt
+  export DCANN_TRUST=$PWD/trust.txt
+
+2. A provider and a company register.
+  for key in vault vault-sign shop shop-sign; do dcann key new --out $key.pem; done
+  vault=$(dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" --role provider \
+      --domain localhost:7430 --endpoint http://localhost:7430/)
+  shop=$(dcann org create --rotation shop.pem --sign-key shop-sign.pem --name "Corner Shop" --role recipient \
+      --domain localhost:7450 --use ServicePersonalisation:PurchasesAndSpendingHabit)
+
+3. The operator accredits both. Nothing serves their domains yet, so this skips the check of dcann org accredit.
+  dcann org status --accreditation-key d/accreditation.pem --status active "$vault"
+  dcann org status --accreditation-key d/accreditation.pem --status active "$shop"
+
+4. The provider starts its gate.
+  dcann gate --provider "$vault" --sign-key vault-sign.pem --data ./vault --trust trust.txt --http 127.0.0.1:7430 &
+  dcann health --retry 60s http://localhost:7430
+
+5. A holder gets a passport, and stores a file.
+  dcann wallet init --sheet sheet.txt
+  dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$vault"
+  echo '{"shoes":38}' > 2026.json
+  dcann vault put purchases 2026.json
+
+6. The company asks, she says yes, and the company reads.
+  link=$(dcann request --key shop-sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
+      --life P90D --redirect-uri http://localhost:7450/back "$shop")
+  answer=$(dcann grant approve --yes "$link")
+  dcann fetch grant --key shop-sign.pem "$link" "$answer" > alice.grant
+  dcann fetch get --key shop-sign.pem alice.grant 2026.json
+
+7. She sees who has read, and revokes the grant.
+  dcann receipts
+  dcann grant revoke "Corner Shop"
+
+Stop the two servers with: kill %1 %2`
