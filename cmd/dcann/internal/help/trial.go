@@ -27,12 +27,12 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
   dcann org status --accreditation-key d/accreditation.pem --status active "$vault"
   dcann org status --accreditation-key d/accreditation.pem --status active "$shop"
 
-4. The provider starts its gate.
+4. A holder gets a passport. The command waits until the registry has published it, and with it both accreditations.
+  dcann wallet init --sheet sheet.txt
+
+5. The provider starts its gate, and she stores a file there.
   dcann gate --provider "$vault" --sign-key vault-sign.pem --data ./vault --trust trust.txt --http 127.0.0.1:7430 &
   dcann health --retry 60s http://localhost:7430
-
-5. A holder gets a passport, and stores a file.
-  dcann wallet init --sheet sheet.txt
   dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$vault"
   echo '{"shoes":38}' > 2026.json
   dcann vault put purchases 2026.json
