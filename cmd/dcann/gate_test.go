@@ -111,7 +111,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 			s.check(c.put("a.txt", "again"))
 		}
 	}
-	said := s.says(cli.ExitOK, "no good copy of 1 of the files", "backup", "--to", s.file("partial"))
+	said := s.says(cli.ExitRefused, "no good copy of 1 of the files", "backup", "--to", s.file("partial"))
 	if said += s.must("backup", "show", s.file("partial")); strings.Contains(said, "verified") {
 		t.Errorf("a backup that lacks a file: %s", said)
 	}

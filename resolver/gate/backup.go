@@ -114,7 +114,8 @@ func backUpRows(ctx context.Context, s store, out *frameWriter, names io.Writer,
 	})
 }
 
-// backUpBlobs copies each blob. Of a damaged one it copies what is left, and adds a mark.
+// backUpBlobs copies each blob. Of a damaged one it copies what is left, and adds a mark before the blob's last
+// frame, so that a restore can keep a better copy.
 func backUpBlobs(ctx context.Context, d *damages, out *frameWriter, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
@@ -136,12 +137,12 @@ func backUpBlobs(ctx context.Context, d *damages, out *frameWriter, names io.Rea
 		if err != nil && !damaged {
 			return fmt.Errorf("back up the blob %s: %w", name, err)
 		}
-		if why != flawMissing {
-			out.frame(frameBlob, name, nil)
-		}
 		if damaged && (d.note(ctx, key, name, why) || why != flawMissing) { // or else it was removed since the snapshot
 			value, _ := cbor.Marshal(mark{name, why, d.now().Unix()}) // texts and numbers always encode
 			out.frame(frameRow, marks+key, value)
+		}
+		if why != flawMissing {
+			out.frame(frameBlob, name, nil)
 		}
 	}
 	return out.err

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -164,6 +165,25 @@ func TestDamageStopsNoBackup(t *testing.T) {
 	s.equal(s.item("row").Damaged, true)
 	s.is(vault.Damaged, second(s.get(s.holder(), "changed")))
 	s.is("", s.holder().Delete(ctx, s.path, "row"))
+}
+
+func TestARestoreKeepsAMendedBlob(t *testing.T) {
+	t.Parallel()
+	s, ctx := newScene(t, nil), t.Context()
+	s.is("", s.put("changed", "2"))
+	blob := s.blobOf("changed")
+	s.setBlob(blob, "7")
+	var backup bytes.Buffer
+	s.is("", s.vault.Gate.Backup(ctx, &backup, true))
+	s.setBlob(blob, "2")
+
+	blobs := s.vault.Config.Blobs
+	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+	s.Stores(&s.vault.Config)
+	s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs)).Damaged, 1)
+	content := must(blobs.Open(ctx, blob))
+	defer content.Close()
+	s.equal(string(must(io.ReadAll(content))), "2")
 }
 
 func TestTheScrubCompletesWhatAReleaseStored(t *testing.T) {

@@ -81,6 +81,7 @@ type restore struct {
 	key   string
 	value []byte
 
+	damaged string        // the blob of the last mark
 	changes []func(*rows) // not yet written
 }
 
@@ -177,12 +178,12 @@ func (r *restore) copy(ctx context.Context) error {
 		case err != nil:
 		case r.kind == frameRow && strings.HasPrefix(key, reached): // each gate replays its whole journal at its start
 		case r.kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
-			if strings.HasPrefix(key, marks) {
-				r.done.Damaged++
-			}
-			err = r.change(ctx, func(t *rows) { t.put(key, anyValue(value)) })
+			err = r.copyRow(ctx, key, value)
 		case r.kind == frameBlob && r.blobs != nil:
-			err = r.blobs.Put(ctx, key, &blobFrames{restore: r, ended: len(value) == 0})
+			frames := &blobFrames{restore: r, name: key, ended: len(value) == 0}
+			if err = r.blobs.Put(ctx, key, frames.reader(ctx)); frames.kept {
+				err = nil
+			}
 		case r.kind == frameEnd && bytes.Equal(value, r.sum.Sum(nil)):
 			return r.change(ctx, nil)
 		default:
@@ -194,26 +195,68 @@ func (r *restore) copy(ctx context.Context) error {
 	}
 }
 
-// blobFrames reads the content of one blob, beginning with the frame that was read last.
-type blobFrames struct {
-	*restore
-	ended bool
+// copyRow restores one row, and notes if that marks a blob as damaged.
+func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
+	if m := (mark{}); strings.HasPrefix(key, marks) && cbor.Unmarshal(value, &m) == nil {
+		r.done.Damaged++
+		r.damaged = m.Blob
+	}
+	return r.change(ctx, func(t *rows) { t.put(key, anyValue(value)) })
 }
 
-func (b *blobFrames) Read(p []byte) (int, error) {
-	if len(b.value) == 0 && !b.ended {
-		name := b.key
-		if err := b.next(); err != nil || b.kind != frameBlob || b.key != name {
-			return 0, errDamaged
+// blobFrames has the content of one blob, beginning with the frame that was read last.
+type blobFrames struct {
+	*restore
+	name  string
+	ended bool
+	kept  bool // the backup's copy is damaged, and the store has one of its own, which may have been mended
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+// reader returns the content. It fails at the end if the blob is to be kept, which makes the store drop the upload.
+func (b *blobFrames) reader(ctx context.Context) io.Reader {
+	return readerFunc(func(p []byte) (int, error) {
+		if len(b.value) == 0 && !b.ended {
+			if err := b.nextPart(ctx); err != nil {
+				return 0, err
+			}
 		}
-		b.ended = len(b.value) == 0
+		if !b.ended {
+			n := copy(p, b.value)
+			b.value = b.value[n:]
+			return n, nil
+		}
+		if b.damaged != b.name {
+			return 0, io.EOF
+		}
+		there, err := b.blobs.Open(ctx, b.name)
+		if errors.Is(err, storage.ErrNotFound) {
+			return 0, io.EOF
+		} else if err != nil {
+			return 0, err
+		}
+		b.kept = true
+		return 0, errors.Join(errors.New("the stored blob is kept"), there.Close())
+	})
+}
+
+// nextPart reads the blob's next frame, and the mark that may stand before it.
+func (b *blobFrames) nextPart(ctx context.Context) error {
+	err := b.next()
+	if err == nil && b.kind == frameRow && strings.HasPrefix(b.key, marks) {
+		if err := b.copyRow(ctx, b.key, b.value); err != nil {
+			return err
+		}
+		err = b.next()
 	}
-	if b.ended {
-		return 0, io.EOF
+	if err != nil || b.kind != frameBlob || b.key != b.name {
+		return errDamaged
 	}
-	n := copy(p, b.value)
-	b.value = b.value[n:]
-	return n, nil
+	b.ended = len(b.value) == 0
+	return nil
 }
 
 // replay repeats the acts since the backup, and notes that all else since then is lost.

@@ -16,6 +16,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -26,7 +28,7 @@ func newBackupCommand(a *cli.Session) *cobra.Command {
 		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. What comes
 is verified while it is written, and the file gets its name only when it is whole and on disk. With
 --to -, the exit code says whether it is whole. The files in the vault of --upstream are not in it.
-A damaged file stops no backup of the others: the command warns, and does not say "verified".
+A damaged file stops no backup of the others: the backup is written, and the exit code is 1.
 
 A backup has all your customers' data, and none of the gate's keys. It lacks later revocations,
 deletions and blocks: a restore takes them from the gate's journal, the file of --revocations.`,
@@ -52,10 +54,14 @@ deletions and blocks: a restore takes them from the gate's journal, the file of 
 			size = out.done
 			return cmp.Or(out.err, body.failure, err)
 		})
-		if err == nil {
-			a.Say("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got))
+		if err != nil {
+			return err
 		}
-		return err
+		a.Say("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got))
+		if got.Damaged > 0 { // a timer that saw success would rotate the good backups away
+			return grant.Errorf(vault.Damaged, "the backup has all other files: keep it, and keep your earlier backups too")
+		}
+		return nil
 	})
 	cli.Required(c, "to")
 	return c
