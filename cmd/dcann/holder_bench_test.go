@@ -90,13 +90,15 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	record := &registry.Record{Endpoints: []registry.Endpoint{{URL: h.url}}}
 	gate, err := vault.Discover(h.Context(), h.provider, record, http.DefaultTransport)
 	h.check(err)
-	s, by := gate.As(h.signer(id, "auth-1", dir, "keys", "auth.pem"), vault.ScopeHolder), h.signer(id, "grant-1", dir, "keys", "grant.pem")
+	s := gate.As(h.signer(id, "auth-1", dir, "keys", "auth.pem"), vault.ScopeHolder)
+	by := h.signer(id, "grant-1", dir, "keys", "grant.pem")
 	held, err := s.Holder(h.Context())
 	h.check(err)
+	allows := grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{dpv.PersonalDataPrefix + purchases},
+		Purpose: dpv.PurposePrefix + "Marketing"}
 	for now := time.Now().Unix(); len(grants) < count; {
 		g, err := grant.Content{Aud: h.provider, Grantee: grant.Grantee{ID: h.shop, Epoch: 1}, Nonce: rand.Text(), Iat: now,
-			Exp: now + 86400, Paths: []string{held.Places[0].Path}, Permission: grant.Permission{Actions: []grant.Action{grant.Read},
-				Class: []string{dpv.PersonalDataPrefix + purchases}, Purpose: dpv.PurposePrefix + "Marketing"}}.Sign(by)
+			Exp: now + 86400, Paths: []string{held.Places[0].Path}, Permission: allows}.Sign(by)
 		h.check(err)
 		_, err = s.Deposit(h.Context(), g)
 		h.check(err)

@@ -168,6 +168,7 @@ func TestWhatLiesElsewhereIsNotReportedAsAbsent(t *testing.T) {
 	}
 	d.phone.writes(nil)
 	d.phone.hasGrants("live", "replaced", "revoked")
+	d.laptop.secondDevice(d.market).hasGrants("live", "replaced", "revoked") // it never knew the old vault
 }
 
 func TestAWalletRepeatsItsEndings(t *testing.T) {

@@ -251,7 +251,9 @@ func TestAVaultThatLies(t *testing.T) {
 		return strings.Replace(list, signatures[1], signatures[0], 1)
 	}))
 	p.fails(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
-	v.disturb(rewriting(vault.PathReceipts, func(list string) string { return strings.Replace(list, `"receipt":"`, `"receipt":"!`, 1) }))
+	v.disturb(rewriting(vault.PathReceipts, func(list string) string {
+		return strings.Replace(list, `"receipt":"`, `"receipt":"!`, 1)
+	}))
 	if _, out, _ := p.types(t.Context(), "receipts"); !strings.Contains(out, " read ") {
 		t.Errorf("a line that is no receipt has ended the list:\n%s", out)
 	}

@@ -97,7 +97,7 @@ func newPassport(rec *record) *Passport {
 	store := &grantStore{device: dev, record: rec, parties: orgs}
 	p := new(Passport)
 	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
-	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, map[registry.ID]bool{}}
+	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, map[registry.ID]bool{}, nil}
 	p.Revocations = &Revocations{dev, rec, gs, store, p.Grants}
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
 	p.Trash = &Trash{dev, rec, gs, p.Vaults}

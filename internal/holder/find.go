@@ -17,42 +17,58 @@ import (
 // company for its grants that have not ended. The result may be good in part: the error then tells of a vault that
 // was not reached, where a company may have more.
 func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
-	return gr.find(ctx, gr.record.providers(), words, (*Grant).toRevoke)
+	all, unreached := gr.List(ctx)
+	return find(all, unreached, words, (*Grant).toRevoke)
 }
 
 // History is Find with a company's ended grants. Without words, it returns all. It also asks the vaults that she has left,
-// since another device may have given grants there. Such a vault may be gone for good, so its failure is only a warning.
+// since another device may have given grants there.
 func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error) {
-	for _, provider := range gr.record.everyProvider() {
-		if slices.Contains(gr.record.providers(), provider) {
-			continue
-		}
-		brief, cancel := context.WithTimeout(ctx, formerPatience)
-		if err := gr.merge(brief, provider); vault.Temporary(err) {
-			gr.device.say("WARNING: of a vault that you have left, only what this wallet keeps is shown: %v", err)
-		}
-		cancel()
-	}
 	return gr.historyAt(ctx, gr.record.providers(), words)
 }
 
-const formerPatience = 10 * time.Second
-
-// WholeHistory is History for which the vaults that she has left must answer too. What she has earned there is still owed.
+// WholeHistory is History for which the vaults of her past strands must answer too. What she has earned there is still owed.
 func (gr *Grants) WholeHistory(ctx context.Context, words ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), words)
 }
 
 func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words []string) ([]*Grant, error) {
-	if len(words) == 0 {
-		return gr.listOf(ctx, providers)
+	if err := gr.store.open(); err != nil {
+		return nil, err
 	}
-	return gr.find(ctx, providers, words, func(*Grant) bool { return true })
+	asked, unreached := gr.mergeAll(ctx, providers)
+	gr.mergeFormer(ctx, asked)
+	if len(words) == 0 {
+		return gr.all(ctx), unreached
+	}
+	return find(gr.all(ctx), unreached, words, func(*Grant) bool { return true })
 }
 
-func (gr *Grants) find(ctx context.Context, providers []registry.ID, words []string,
-	counts func(*Grant) bool) (found []*Grant, incomplete error) {
-	all, unreached := gr.listOf(ctx, providers)
+// The limits of mergeFormer. Vaults name the ones before them without proof.
+const (
+	maxFormer      = 32
+	formerPatience = 10 * time.Second
+)
+
+// mergeFormer lists the vaults of her past strands, and those that a place has moved from, unless they were asked. Such a
+// vault may be gone for good, so its failure is only a warning.
+func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
+	for range maxFormer {
+		left := slices.DeleteFunc(slices.Concat(gr.record.everyProvider(), gr.movedFrom),
+			func(id registry.ID) bool { return slices.Contains(asked, id) })
+		if len(left) == 0 {
+			return
+		}
+		asked = append(asked, left[0])
+		brief, cancel := context.WithTimeout(ctx, formerPatience)
+		if err := gr.merge(brief, left[0]); vault.Temporary(err) {
+			gr.device.say("WARNING: of a vault that you have left, only what this wallet keeps is shown: %v", err)
+		}
+		cancel()
+	}
+}
+
+func find(all []*Grant, unreached error, words []string, counts func(*Grant) bool) (found []*Grant, incomplete error) {
 	for _, word := range words {
 		switch ids := companiesNamed(all, word); {
 		case len(ids) > 1:

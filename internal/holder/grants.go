@@ -20,20 +20,23 @@ type Grants struct {
 	gates    *gates
 	store    *grantStore
 	receipts *Receipts
-	listed   map[registry.ID]bool // the vaults that have listed their grants during this command
+
+	listed    map[registry.ID]bool // the vaults that have listed their grants during this command
+	movedFrom []registry.ID        // the vaults that their places have come from
 }
 
 // List returns her grants, oldest first: those that her vaults list, and those that the wallet keeps. The error
 // tells of vaults that were not reached, whose grants are Unknown, and of a registry that could not name all her vaults.
 func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
-	return gr.listOf(ctx, gr.record.providers())
-}
-
-// listOf is List for these vaults, and for those where the wallet knows of a grant in force.
-func (gr *Grants) listOf(ctx context.Context, providers []registry.ID) (all []*Grant, unreached error) {
 	if err := gr.store.open(); err != nil {
 		return nil, err
 	}
+	_, unreached = gr.mergeAll(ctx, gr.record.providers())
+	return gr.all(ctx), unreached
+}
+
+// mergeAll lists these vaults, and those where the open store has a grant in force. The error is that of List.
+func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked []registry.ID, unreached error) {
 	for _, g := range gr.store.list {
 		if g.end() == nil && !g.dropped && gr.device.Wallet.Now().Before(g.Expires) {
 			providers = append(providers, g.Provider)
@@ -49,10 +52,15 @@ func (gr *Grants) listOf(ctx context.Context, providers []registry.ID) (all []*G
 			break // all vaults would say so
 		}
 	}
+	return providers, errors.Join(unreached, gr.record.unsure)
+}
+
+// all returns the grants in the store, described and oldest first.
+func (gr *Grants) all(ctx context.Context) []*Grant {
 	for _, g := range gr.store.list {
 		g.replaced = gr.store.byName[g.Replaces]
 	}
-	return gr.describe(ctx, slices.Clone(gr.store.list)), errors.Join(unreached, gr.record.unsure)
+	return gr.describe(ctx, slices.Clone(gr.store.list))
 }
 
 // at is List for one vault.
@@ -88,6 +96,11 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 		return err
 	}
 	gr.listed[provider] = true
+	for _, place := range listed.Places {
+		if _, err := registry.ParseID(string(place.From.Provider)); err == nil {
+			gr.movedFrom = append(gr.movedFrom, place.From.Provider)
+		}
+	}
 	byText := map[string]*Grant{}
 	for _, g := range onlyAt(provider, gr.store.list) {
 		g.held, byText[g.Text] = lifecycle.Missing, g
