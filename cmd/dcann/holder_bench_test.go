@@ -190,3 +190,20 @@ func BenchmarkFolder(b *testing.B) {
 	b.ReportMetric(float64(put)/float64(putReference), "put-ratio")
 	b.ReportMetric(float64(get)/float64(getReference), "get-ratio")
 }
+
+// BenchmarkMove moves b.N small files: -benchtime 50000x. The reference is a move of none. The peak should stay under 150 MiB.
+func BenchmarkMove(b *testing.B) {
+	h := newHolderBench(b)
+	next, _ := h.gate("two")
+	h.holder("wallet", 0)
+	_, _, reference := h.run("strand", "move", "purchases", "--to", string(next))
+	h.check(os.Mkdir(h.file("in"), 0o700))
+	for i := range b.N {
+		h.check(os.WriteFile(h.file("in", fmt.Sprintf("order-%d.json", i)), fmt.Append(nil, i), 0o600))
+	}
+	h.run("vault", "put", "purchases", "in")
+	_, took, peak := h.run("strand", "move", "purchases", "--to", string(h.provider))
+	b.ReportMetric(float64(took)/float64(b.N), "ns/op")
+	b.ReportMetric(peak, "peak-MiB")
+	b.ReportMetric(reference, "reference-MiB")
+}

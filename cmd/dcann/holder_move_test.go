@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -353,4 +354,26 @@ func (p *person) session(d *twoDevices, v *testVault) *vault.Session {
 	at, err := vault.Discover(d.t.Context(), registry.ID(v.id), record, http.DefaultTransport)
 	d.check(err)
 	return at.As(grant.Signer{ID: owner.Passport, KeyID: "auth-1", Key: key}, vault.ScopeHolder)
+}
+
+func TestAMoveThatAnEarlierWalletBegan(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.old.earlier.Store(true) // so that neither gate notes the move
+	d.next.earlier.Store(true)
+	d.interrupted(d.move()...)
+	d.old.earlier.Store(false)
+	d.next.earlier.Store(false)
+	var note map[string]any
+	path := d.laptop.file("wallet/moves/purchases.json")
+	d.check(walletfile.Read(path, &note))
+	delete(note, "to")
+	delete(note, "fresh")
+	d.check(walletfile.Write(path, note))
+	d.laptop.put("purchases/2026.json", "boots")
+	d.laptop.must(d.move()...)
+	d.reads(d.grant, "boots")
+	if files := d.phone.must("vault", "ls", "purchases"); strings.Contains(files, "conflict") || d.places(d.old) != 0 {
+		t.Errorf("the old vault has %d places, and her files are\n%s", d.places(d.old), files)
+	}
 }
