@@ -178,6 +178,9 @@ func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
 			d.phone.fails(cli.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
 		}
 		d.phone.fails(cli.ExitOK, "cancelled 1 move", cancel...)
+		if _, _, said := d.laptop.types(d.t.Context(), "vault", "ls", "purchases"); said != "" && !d.old.earlier.Load() {
+			d.t.Errorf("the laptop still says: %s", said)
+		}
 		d.laptop.prints("", "strand", "move", "--list")
 		if d.places(d.next) != 0 {
 			d.t.Error("the copies are still there")

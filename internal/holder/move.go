@@ -15,9 +15,9 @@ import (
 type move struct {
 	from, to registry.Strand
 	room     vault.Room
-	fresh    bool // the new place was empty when this device began the move
-	frozen   bool // this attempt has frozen the old place
-	unnoted  bool // it fetches the files of an undone move, and has no file in the wallet directory
+	fresh    string // the new place's path, if it was empty when this device began the move
+	frozen   bool   // this attempt has frozen the old place
+	unnoted  bool   // it fetches the files of an undone move, and has no file in the wallet directory
 	*copier
 }
 
@@ -115,7 +115,7 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 	}
 	for _, u := range open {
 		switch {
-		case u.Stage != Leaving && u.Other != o.To:
+		case u.Stage != Leaving && u.Other != o.To && !u.gone:
 			ms.device.say("WARNING: %v", u.Problem())
 		case u.Stage != Leaving:
 		case u.unreached != nil && o.Abandon:
@@ -159,7 +159,10 @@ func (ms *Moves) between(ctx context.Context, from, to registry.Strand) (_ *move
 	}
 	note, err := readMoveFile(ms.device, from.ID)
 	if err == nil && endOf(note.From) == endOf(from) && (note.To.Provider == "" || note.To.Provider == to.Provider) {
-		if m.fresh = note.Fresh; note.Copied != nil {
+		if note.Fresh {
+			m.fresh = note.To.Path
+		}
+		if note.Copied != nil {
 			m.copied = note.Copied
 		}
 	}
@@ -198,7 +201,9 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 	}
 	m.to.Path, m.target.path = place.Path, place.Path
 	there, err := m.target.files(ctx)
-	m.fresh = m.fresh || err == nil && len(there) == 0
+	if err == nil && len(there) == 0 {
+		m.fresh = place.Path
+	}
 	if err := errors.Join(err, m.note(), m.announce(ctx, false)); err != nil {
 		return err
 	}
@@ -213,7 +218,7 @@ func (ms *Moves) onlyCopies(ctx context.Context, m *move) (bool, error) {
 	theirs, _ := registry.ParseDisclosure(place.Disclosure)
 	_, signed := ms.record.lastSigned(slices.DeleteFunc(append(slices.Clone(ms.record.known), theirs),
 		func(d registry.Disclosure) bool { return endOf(d.Strand) != endOf(m.to) })...)
-	return err == nil && !signed && !place.Used && (m.fresh || m.target.keepsMoves()), err
+	return err == nil && !signed && !place.Used && (m.fresh == m.to.Path || m.target.keepsMoves()), err
 }
 
 // errElsewhere says that the passport has changed during a move.

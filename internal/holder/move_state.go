@@ -116,14 +116,17 @@ func (ms *Moves) traces(ctx context.Context, s registry.Strand, thorough bool) (
 			slices.ContainsFunc(list, func(k Unfinished) bool { return k.end == end }) {
 			return
 		}
-		if slices.Contains(undone, end) {
+		if u.Stage != Leaving && slices.Contains(undone, end) {
 			u.Stage = Undone
 		}
 		u.Strand, u.Other, u.Vault, u.provider, u.end = s.ID, end.Provider, ms.parties.nameOf(ctx, end.Provider), s.Provider, end
 		list = append(list, u)
 	}
+	if !place.Arrived {
+		add(place.From, Unfinished{Stage: Leaving})
+	}
 	add(place.To, Unfinished{Stage: Copying})
-	if endOf(note.From) == endOf(s) {
+	if endOf(note.From) == endOf(s) && !here.keepsMoves() {
 		add(note.To, Unfinished{Stage: Copying})
 	}
 	for _, end := range undone {
@@ -132,9 +135,7 @@ func (ms *Moves) traces(ctx context.Context, s registry.Strand, thorough bool) (
 	switch {
 	case place.Arrived && thorough:
 		add(place.From, Unfinished{Stage: Leaving, inferred: true, ended: true})
-	case place.Arrived:
 	case place.From != vault.End{}:
-		add(place.From, Unfinished{Stage: Leaving})
 	case note.From.Provider != "" && note.From.Provider != s.Provider && (note.To == vault.End{} || note.To == endOf(s)):
 		add(endOf(note.From), Unfinished{Stage: Leaving})
 	case len(earlier) > 0:
@@ -212,7 +213,7 @@ type moveFile struct {
 	V      int                `json:"v"`
 	From   registry.Strand    `json:"from"`
 	To     vault.End          `json:"to,omitzero"`    // earlier releases wrote none
-	Fresh  bool               `json:"fresh,omitzero"` // as in move
+	Fresh  bool               `json:"fresh,omitzero"` // the new place was empty when the move began
 	Copied map[string]version `json:"copied"`         // by the file's name
 }
 
@@ -239,5 +240,6 @@ func (m *move) note() error {
 	if m.unnoted {
 		return nil
 	}
-	return walletfile.Write(moveFilePath(m.device, m.to.ID), moveFile{walletfile.Version, m.from, endOf(m.to), m.fresh, m.copied})
+	return walletfile.Write(moveFilePath(m.device, m.to.ID),
+		moveFile{walletfile.Version, m.from, endOf(m.to), m.fresh == m.to.Path, m.copied})
 }
