@@ -90,13 +90,15 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	record := &registry.Record{Endpoints: []registry.Endpoint{{URL: h.url}}}
 	gate, err := vault.Discover(h.Context(), h.provider, record, http.DefaultTransport)
 	h.check(err)
-	s, by := gate.As(h.signer(id, "auth-1", dir, "keys", "auth.pem"), vault.ScopeHolder), h.signer(id, "grant-1", dir, "keys", "grant.pem")
+	s := gate.As(h.signer(id, "auth-1", dir, "keys", "auth.pem"), vault.ScopeHolder)
+	by := h.signer(id, "grant-1", dir, "keys", "grant.pem")
 	held, err := s.Holder(h.Context())
 	h.check(err)
+	allows := grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{dpv.PersonalDataPrefix + purchases},
+		Purpose: dpv.PurposePrefix + "Marketing"}
 	for now := time.Now().Unix(); len(grants) < count; {
 		g, err := grant.Content{Aud: h.provider, Grantee: grant.Grantee{ID: h.shop, Epoch: 1}, Nonce: rand.Text(), Iat: now,
-			Exp: now + 86400, Paths: []string{held.Places[0].Path}, Permission: grant.Permission{Actions: []grant.Action{grant.Read},
-				Class: []string{dpv.PersonalDataPrefix + purchases}, Purpose: dpv.PurposePrefix + "Marketing"}}.Sign(by)
+			Exp: now + 86400, Paths: []string{held.Places[0].Path}, Permission: allows}.Sign(by)
 		h.check(err)
 		_, err = s.Deposit(h.Context(), g)
 		h.check(err)
@@ -187,4 +189,21 @@ func BenchmarkFolder(b *testing.B) {
 	b.ReportMetric(get.Seconds(), "get-s")
 	b.ReportMetric(float64(put)/float64(putReference), "put-ratio")
 	b.ReportMetric(float64(get)/float64(getReference), "get-ratio")
+}
+
+// BenchmarkMove moves b.N small files: -benchtime 50000x. The reference is a move of none. The peak should stay under 150 MiB.
+func BenchmarkMove(b *testing.B) {
+	h := newHolderBench(b)
+	next, _ := h.gate("two")
+	h.holder("wallet", 0)
+	_, _, reference := h.run("strand", "move", "purchases", "--to", string(next))
+	h.check(os.Mkdir(h.file("in"), 0o700))
+	for i := range b.N {
+		h.check(os.WriteFile(h.file("in", fmt.Sprintf("order-%d.json", i)), fmt.Append(nil, i), 0o600))
+	}
+	h.run("vault", "put", "purchases", "in")
+	_, took, peak := h.run("strand", "move", "purchases", "--to", string(h.provider))
+	b.ReportMetric(float64(took)/float64(b.N), "ns/op")
+	b.ReportMetric(peak, "peak-MiB")
+	b.ReportMetric(reference, "reference-MiB")
 }
