@@ -56,11 +56,11 @@ type Prover struct {
 	Follower *federation.Follower // nil without a root zone
 }
 
-// resolverTrust returns ErrNoTrust if there is neither a root zone nor a trust file.
+// resolverTrust returns cli.ErrNoTrust if there is neither a root zone nor a trust file.
 func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	s := p.session
 	file, err := Trust(s, "")
-	if err != nil && !errors.Is(err, ErrNoTrust) {
+	if err != nil && !errors.Is(err, cli.ErrNoTrust) {
 		return nil, err
 	}
 	if zone, err := s.Zone.Follow(ctx, s); !errors.Is(err, cli.ErrNoZone) {
@@ -82,7 +82,7 @@ func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	return trust, nil
 }
 
-// New returns a Prover. The error is ErrNoTrust if there is neither a root zone nor a trust file. The caller closes
+// New returns a Prover. The error is cli.ErrNoTrust if there is neither a root zone nor a trust file. The caller closes
 // its Resolver.
 func New(ctx context.Context, s *cli.Session) (*Prover, error) { return NewWithBackoff(ctx, s, false) }
 

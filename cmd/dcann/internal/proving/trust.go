@@ -13,18 +13,14 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// ErrNoTrust says that a command has no trust file.
-var ErrNoTrust = cli.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with " +
-	"--trust. For a trial, dcann trust > trust.txt takes the registry's own word")
-
 // Trust reads the file of --trust, or else the wallet's trust file, or else the one that the wallet keeps
-// with the proof of id. id can be empty. The error is ErrNoTrust if there is none of them.
+// with the proof of id. id can be empty. The error is cli.ErrNoTrust if there is none of them.
 func Trust(s *cli.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)
 	}
 	if s.Wallet == "" {
-		return wallet.Trusted{}, ErrNoTrust
+		return wallet.Trusted{}, cli.ErrNoTrust
 	}
 	t, err := ReadTrust(s.Wallet.TrustFile())
 	if errors.Is(err, fs.ErrNotExist) && id != "" {
@@ -32,20 +28,9 @@ func Trust(s *cli.Session, id registry.ID) (wallet.Trusted, error) {
 		t, err = ReadTrust(pinned)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = ErrNoTrust
+		err = cli.ErrNoTrust
 	}
 	return t, err
-}
-
-// TrustText returns the file of --trust, or else the wallet's trust file, without parsing it.
-func TrustText(s *cli.Session) (text []byte, path string, err error) {
-	if path = s.TrustFile; path == "" && s.Wallet != "" {
-		path = s.Wallet.TrustFile()
-	}
-	if text, err = cli.ReadTrust(path); s.TrustFile == "" && errors.Is(err, fs.ErrNotExist) {
-		err = ErrNoTrust
-	}
-	return text, path, err
 }
 
 // ReadTrust reads and parses a trust file.
@@ -70,7 +55,7 @@ func DemandedTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet
 		}
 	}
 	t, err := Trust(s, "")
-	if errors.Is(err, ErrNoTrust) {
+	if errors.Is(err, cli.ErrNoTrust) {
 		err = wallet.ErrNoTrust
 	}
 	return t, err

@@ -29,7 +29,7 @@ func (r *resolveFlags) addTrust(s *cli.Session, f *pflag.FlagSet) {
 	s.Zone.Add(f)
 }
 
-// prover returns proving.ErrNoTrust if answers are not to be verified.
+// prover returns cli.ErrNoTrust if answers are not to be verified.
 func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
@@ -39,7 +39,7 @@ func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool)
 		}
 	}
 	if r.unverified {
-		return nil, proving.ErrNoTrust
+		return nil, cli.ErrNoTrust
 	}
 	p, err := proving.NewWithBackoff(ctx, s, backoff)
 	if err == nil {
@@ -124,7 +124,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 			return p.Show(ctx, args[0], opts.document)
 		}
 		return resolveMany(ctx, s, args, opts.Flags, p.Each(opts.keepGoing), true)
-	case !errors.Is(err, proving.ErrNoTrust):
+	case !errors.Is(err, cli.ErrNoTrust):
 		return err
 	case opts.document:
 		return resolveDocument(ctx, s, args[0])

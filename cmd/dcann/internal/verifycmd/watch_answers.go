@@ -66,7 +66,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
 		}
-	case !errors.Is(err, proving.ErrNoTrust):
+	case !errors.Is(err, cli.ErrNoTrust):
 		return err
 	case !opts.unverified:
 		return fmt.Errorf("%w, and so does --unverified", err)

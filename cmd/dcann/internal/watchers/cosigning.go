@@ -5,7 +5,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/node/witness"
@@ -53,7 +52,7 @@ func (p *cosigning) loadZone(s *server.Settings) (err error) {
 
 // readTrust reads the file of --trust, or else the wallet's.
 func readTrust(a *cli.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
-	text, path, err := proving.TrustText(a)
+	text, path, err := cli.TrustText(a)
 	if err != nil {
 		return nil, err
 	}
