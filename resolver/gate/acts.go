@@ -27,7 +27,7 @@ type act struct {
 	counter int64  // of the holder's account; of two acts on one thing, the greater counter wins
 	subject string // the alias of a place or a passport
 	name    string // the alias of a file's name; empty for the place itself
-	version string // the blob of a file that was brought back
+	version string // the blob of a file that was deleted or brought back
 }
 
 type actKind string

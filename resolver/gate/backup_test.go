@@ -46,6 +46,7 @@ func newBackedUp(t *testing.T) *backedUp {
 	s.is("", torn.Close())
 	must(s.holder().Revoke(t.Context(), s.later.Name))
 	s.backup, s.revocations, s.receipts = backup.Bytes(), must(os.ReadFile(file)), s.listed()
+	s.is("", s.vault.Gate.Close())
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 	s.Stores(&s.vault.Config)
 	return s

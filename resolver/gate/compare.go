@@ -18,6 +18,8 @@ const (
 	journalInUse = time.Hour
 	// maxLost is the number of lost spans that a store keeps apart.
 	maxLost = 16
+	// showLost is how long holders are shown a lost span.
+	showLost = 90 * 24 * time.Hour
 	// unreadable stands in rollbacks.Waiting for a journal that could not be replayed whole.
 	unreadable = "unreadable"
 )
@@ -39,12 +41,28 @@ func (r *rollbacks) lose(from, to int64) {
 	}
 }
 
-// lost returns the spans of time whose writes the store may have lost.
-func (t *rows) lost() (all []vault.Span) {
-	var r rollbacks
+func (t *rows) rollbacks() (r rollbacks) {
 	t.get(keyRollbacks, &r)
+	return r
+}
+
+// waitingSince returns the last restore for which a journal is still awaited, or 0.
+func (r rollbacks) waitingSince() (last int64) {
+	for _, since := range r.Waiting {
+		last = max(last, since)
+	}
+	return last
+}
+
+// lostOf returns the recent spans in which the holder of these places may have lost writes. A holder without places
+// gets all of them, since her places may be what was lost.
+func (r rollbacks) lostOf(hers []place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
-		all = append(all, vault.Span{From: time.Unix(span[0], 0).UTC(), To: time.Unix(span[1], 0).UTC()})
+		from, to := time.Unix(span[0], 0).UTC(), time.Unix(span[1], 0).UTC()
+		concerned := len(hers) == 0 || slices.ContainsFunc(hers, func(p place) bool { return p.Created <= span[1] })
+		if concerned && now.Sub(to) <= showLost {
+			all = append(all, vault.Span{From: from, To: to})
+		}
 	}
 	return all
 }
@@ -114,16 +132,14 @@ func (gd *guard) compare(ctx context.Context) error {
 
 // follow takes over what the store says of its restores.
 func (gd *guard) follow(restored int64, past rollbacks) {
-	state := restoreState{restored: restored}
-	for _, since := range past.Waiting {
-		state.paused = max(state.paused, since)
+	if _, known := gd.stamps.snapshot(); known != restored {
+		gd.stamps.forget(nil, restored)
 	}
-	old := gd.state.Load()
+	old, state := gd.state.Load(), restoreState{restored: restored, paused: past.waitingSince()}
 	if state == *old {
 		return
 	}
 	gd.state.Store(&state)
-	gd.stamps.forget(nil, restored)
 	if state.paused > old.paused {
 		gd.log.Warn("grants are paused until these journals are replayed, or their holders confirm them",
 			"journals", slices.Sorted(maps.Keys(past.Waiting)))
@@ -175,7 +191,7 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	if err != nil {
 		return err
 	}
-	short := size < offset
+	short, noted := size < offset, offset > 0
 	if short {
 		offset, gd.trouble = 0, "the journal is older than the store: make a backup now, since older ones lack its lost acts"
 	}
@@ -191,7 +207,9 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	if changed > 0 {
 		gd.log.Warn("the store lacked acts of the journal, which were replayed", "acts", changed)
 	}
-	if gd.unstamped && changed > 0 && !waited { // with stamps, these would be known to be endings that the store never took
+	// With stamps, these would be known to be endings that the store never took. Earlier releases left such endings
+	// too, and noted no offset.
+	if gd.unstamped && noted && changed > 0 && !waited {
 		seen, known := gd.stamps.snapshot()
 		return gd.wentBack(ctx, seen, known)
 	}

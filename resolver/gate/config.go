@@ -45,7 +45,8 @@ type Config struct {
 	Upstream *upstream.Vault
 
 	// Revocations is the path of the gate's journal, which gets each revocation, deletion and block. Put it on another
-	// disk than Rows, and give each gate its own. The gate also writes a small file with ".seen" after that name.
+	// disk than Rows, and give each gate its own: New refuses a journal that another gate has open. The gate also
+	// writes two small files, with ".seen" and ".lock" after that name.
 	// Without a journal, the gate does not notice a store that has gone back, and Restore pauses all grants.
 	Revocations string
 

@@ -49,7 +49,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		return nil, err
 	}
 	g.secret = own.Secret
-	if g.guard, err = newGuard(g.store, c, own.Restored); err != nil {
+	if g.guard, err = newGuard(g.store, c, own); err != nil {
 		return nil, err
 	}
 	g.store.Rows = g.guard

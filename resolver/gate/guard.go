@@ -49,20 +49,22 @@ type restoreState struct {
 	paused   int64 // a grant is paused unless its receipts know of this restore
 }
 
-func newGuard(s store, c Config, restored int64) (*guard, error) {
-	j, err := openJournal(c.Revocations)
+func newGuard(s store, c Config, own gateRow) (*guard, error) {
+	j, err := openJournal(c.Revocations, c.Log)
 	if err != nil {
 		return nil, err
 	}
 	gd := &guard{Rows: s.Rows, journal: j, now: c.Resolver.Now, log: c.Log, turn: make(chan struct{}, 1), unreplayed: j.file != nil,
 		stamps: &stamps{store: s, journal: j.id, now: c.Resolver.Now, changed: make(chan struct{}, 1), seen: []int64{0},
-			restored: restored}}
+			storeID: alias(string(own.Secret)), restored: own.Restored}}
 	gd.reconnect, _ = c.Rows.(storage.Reconnector)
-	gd.state.Store(&restoreState{restored: restored})
+	gd.state.Store(&restoreState{restored: own.Restored})
 	gd.doubts.Store(1)
 	if j.file != nil {
 		found, err := gd.stamps.load(c.Revocations + seenSuffix)
-		if gd.unstamped = !found; err != nil {
+		if gd.unstamped = !found; err == errOtherStore {
+			c.Log.Warn("the gate last ran on another store: unless this one is restored or meant to be new, check the setting store")
+		} else if err != nil {
 			c.Log.Warn("after a restart, the gate may not notice that its store has lost files", "error", err)
 		}
 	}

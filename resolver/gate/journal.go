@@ -7,11 +7,14 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"log/slog"
 	"math"
 	"os"
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/gofrs/flock"
 
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -25,6 +28,7 @@ import (
 // answered. Each write begins with a newline, so that a torn line cannot damage the next one.
 type journal struct {
 	file    *os.File // nil if the gate has none
+	lock    *flock.Flock
 	id      string
 	writing chan struct{} // bounds the writes that can hang
 	failing atomic.Bool
@@ -32,7 +36,7 @@ type journal struct {
 
 const journalHeader = "dcann-revocations %d %s\n"
 
-func openJournal(path string) (*journal, error) {
+func openJournal(path string, log *slog.Logger) (*journal, error) {
 	if path == "" {
 		return &journal{id: "none"}, nil
 	}
@@ -49,7 +53,15 @@ func openJournal(path string) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
-	return &journal{file: f, id: id, writing: make(chan struct{}, 64)}, nil
+	// The lock has a file of its own, because on Windows it would keep others from reading the journal.
+	lock := flock.New(path+".lock", flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	if locked, err := lock.TryLock(); err != nil {
+		log.Warn("the journal cannot be locked: make sure that no other gate uses it", "error", err)
+	} else if !locked {
+		return nil, errors.Join(fmt.Errorf("the journal %s is in use by another gate: stop that gate, or set revocations to another file",
+			path), f.Close())
+	}
+	return &journal{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
 }
 
 func readJournalHeader(r *bufio.Reader) (id string, _ error) {
@@ -119,7 +131,7 @@ func (j *journal) close() error {
 	if j.file == nil {
 		return nil
 	}
-	return j.file.Close()
+	return errors.Join(j.file.Close(), j.lock.Close())
 }
 
 // lineError says that a line of a journal cannot be replayed.

@@ -202,8 +202,9 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows) error {
-		all = vault.Holder{Lost: t.lost()}
-		for _, p := range t.placesOf(holder.id) {
+		hers := t.placesOf(holder.id)
+		all = vault.Holder{Lost: t.rollbacks().lostOf(hers, ps.now())}
+		for _, p := range hers {
 			if p.Deleted != "" {
 				continue
 			}

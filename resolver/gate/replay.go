@@ -161,10 +161,11 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 
 // file replays the acts on one name, which come newest first. Only the newest of each kind matters.
 func (r *replay) file(t *rows, at target, versions []string, acts []act) {
+	undelete := func(t *rows, at target, versions []string, a act) bool { return r.undelete(t, at, versions, a, acts) }
 	for _, step := range []struct {
 		kind  actKind
 		apply func(*rows, target, []string, act) (changed bool)
-	}{{actRemove, r.remove}, {actUndelete, r.undelete}, {actDelete, r.delete}} {
+	}{{actRemove, r.remove}, {actUndelete, undelete}, {actDelete, r.delete}} {
 		i := slices.IndexFunc(acts, func(a act) bool { return a.kind == step.kind })
 		if i >= 0 && step.apply(t, at, versions, acts[i]) {
 			r.rest++
@@ -186,7 +187,7 @@ func (r *replay) remove(t *rows, at target, versions []string, a act) (changed b
 	return changed
 }
 
-func (r *replay) undelete(t *rows, at target, versions []string, a act) (changed bool) {
+func (r *replay) undelete(t *rows, at target, versions []string, a act, all []act) (changed bool) {
 	live := t.file(at)
 	if live != nil && !live.before(a) {
 		return false
@@ -203,6 +204,14 @@ func (r *replay) undelete(t *rows, at target, versions []string, a act) (changed
 			r.trash.swap(t, at, &d.File, usage{}, 0)
 			return true
 		}
+	}
+	if live == nil {
+		return false
+	}
+	// The version is lost. The older one stays in its place, unless she has deleted that one too.
+	if i := slices.IndexFunc(all, func(a act) bool { return a.version == live.Blob }); i < 0 || all[i].kind != actDelete {
+		live.Act = a.counter
+		t.put(files+at.route(), live)
 	}
 	return false
 }

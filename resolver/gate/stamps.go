@@ -24,10 +24,11 @@ import (
 // A file beside the journal keeps the stamps across restarts. It is one line, which is overwritten and not synced:
 // an old line only detects less.
 //
-//	1 <journal's id> <the last restore that the gate knows of> <stamp>... <CRC-32 of that>
+//	1 <journal's id> <store's id> <the last restore that the gate knows of> <stamp>... <CRC-32 of that>
 type stamps struct {
 	store   store  // unguarded
 	journal string // its id
+	storeID string // a hash of the store's secret, which a restore renews
 	now     func() time.Time
 	file    *os.File      // nil if there is none
 	changed chan struct{} // tells keepSaved
@@ -41,7 +42,9 @@ type stamps struct {
 // seenSuffix makes the name of the file of stamps from that of the journal.
 const seenSuffix = ".seen"
 
-// load opens the file of stamps. It reports whether that had the stamps of this journal.
+var errOtherStore = errors.New("the stamps are those of another store")
+
+// load opens the file of stamps. It reports whether that had the stamps of this journal and this store.
 func (s *stamps) load(path string) (found bool, err error) {
 	if s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return false, err
@@ -50,13 +53,16 @@ func (s *stamps) load(path string) (found bool, err error) {
 	line, _, _ := strings.Cut(string(text), "\n")
 	f := strings.Fields(line)
 	end := len(f) - 1
-	if end < 4 || f[0] != "1" || f[1] != s.journal || f[end] != checksum(strings.Join(f[:end], " ")) {
+	if end < 5 || f[0] != "1" || f[1] != s.journal || f[end] != checksum(strings.Join(f[:end], " ")) {
 		return false, err
 	}
-	s.restored, _ = strconv.ParseInt(f[2], 10, 64)
-	s.seen = make([]int64, end-3)
+	if f[2] != s.storeID {
+		return false, errOtherStore
+	}
+	s.restored, _ = strconv.ParseInt(f[3], 10, 64)
+	s.seen = make([]int64, end-4)
 	for slot := range s.seen {
-		if s.seen[slot], _ = strconv.ParseInt(f[3+slot], 10, 64); slot > 0 {
+		if s.seen[slot], _ = strconv.ParseInt(f[4+slot], 10, 64); slot > 0 {
 			s.free = append(s.free, slot)
 		}
 	}
@@ -68,7 +74,7 @@ func (s *stamps) save() error {
 		return nil
 	}
 	seen, restored := s.snapshot()
-	line := fmt.Sprintf("1 %s %d %s", s.journal, restored, strings.Trim(fmt.Sprint(seen), "[]"))
+	line := fmt.Sprintf("1 %s %s %d %s", s.journal, s.storeID, restored, strings.Trim(fmt.Sprint(seen), "[]"))
 	_, err := s.file.WriteAt([]byte(line+" "+checksum(line)+"\n"), 0)
 	return err
 }

@@ -29,6 +29,7 @@ var errNotDue = errors.New("not due")
 // sweep runs all work that is due. It schedules failed work again for ten minutes later.
 func (up *upkeep) sweep(ctx context.Context) error {
 	var failure error
+	awaited := false        // all purges then stay due for the next sweep
 	for did := true; did; { // work can schedule further work, so repeat until none is due
 		did = false
 		now := timeKey(up.now().Add(time.Microsecond))
@@ -38,7 +39,14 @@ func (up *upkeep) sweep(ctx context.Context) error {
 				return errNotDue
 			}
 			kind, subject, _ := strings.Cut(rest, "/")
+			if awaited && work(kind) == workPurge {
+				return nil
+			}
 			failed := up.do(ctx, work(kind), subject)
+			if errors.Is(failed, errAwaited) {
+				awaited = true
+				return nil
+			}
 			if did = true; failed != nil {
 				failure = fmt.Errorf("%s: %w", kind, failed)
 			}

@@ -3,6 +3,7 @@ package gate
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"strings"
 	"time"
 
@@ -32,7 +33,11 @@ func (tr *trash) keep(t *rows, p place, name string, f file) (id string) {
 func (tr *trash) replace(t *rows, at target, f *file, held usage) {
 	var counter int64
 	if p := (place{}); f == nil && t.get(places+at.path, &p) {
-		counter = t.record(at.holder, tr.now(), p.act(actDelete, at.name))
+		gone := p.act(actDelete, at.name)
+		if old := t.file(at); old != nil {
+			gone.version = old.Blob
+		}
+		counter = t.record(at.holder, tr.now(), gone)
 	} else if f != nil && f.Act == 0 { // a new version, and not one that is brought back
 		f.Counter = t.nextCounter(at.holder, tr.now())
 	}
@@ -132,7 +137,10 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 	})
 }
 
-// purge removes an item from the trash for good. key is passport + "/" + id.
+var errAwaited = errors.New("the store waits for a journal")
+
+// purge removes an item from the trash for good. key is passport + "/" + id. It returns errAwaited while a replay may
+// still bring the item back.
 func (tr *trash) purge(ctx context.Context, key string) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
@@ -143,6 +151,8 @@ func (tr *trash) purge(ctx context.Context, key string) error {
 			switch done = true; {
 			case !t.get(deletedOf+key, &d):
 				return nil
+			case tr.now().Before(time.Unix(t.rollbacks().waitingSince(), 0).Add(KeepDeleted)):
+				return errAwaited
 			case d.Name != "":
 				tr.dropFile(t, holder, d.File)
 			case t.get(places+d.Path, &p):
