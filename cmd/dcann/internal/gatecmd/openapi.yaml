@@ -175,7 +175,7 @@ paths:
       security: [{token: [holder]}]
       parameters: [{name: id, in: path, required: true, schema: {type: string}}]
       responses:
-        "200": {description: The file, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "200": {description: The file, content: {"*/*": {}}}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: undelete
