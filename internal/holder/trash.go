@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -134,24 +133,20 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 		return nil, err
 	}
 	all = slices.DeleteFunc(all, func(d Deleted) bool { return d.Path != s.Path || d.Name == "" })
-	all = slices.DeleteFunc(append(tr.leftBehind(ctx, s, nil), all...), func(d Deleted) bool {
-		return sel.File != "" && d.Name != sel.File || sel.Version != "" && d.ID != sel.Version
-	})
+	all = append(tr.leftBehind(ctx, s, nil), all...)
 	var files []vault.Item
 	if sel.File+sel.Version == "" || !sel.At.IsZero() {
 		if files, err = here.Files(ctx, s.Path); err != nil {
 			return nil, err
 		}
 	}
-	if !sel.At.IsZero() {
-		chosen, newer := versionsAt(sel.At, all, files)
-		for _, name := range newer {
-			if sel.File == "" || sel.File == name {
-				tr.device.say("WARNING: %s/%s was stored after that time and has no earlier version: it stays", s.ID, name)
-			}
-		}
-		return chosen, nil
+	other := func(d Deleted) bool {
+		return sel.File != "" && d.Name != sel.File || sel.Version != "" && d.ID != sel.Version
 	}
+	if !sel.At.IsZero() {
+		return slices.DeleteFunc(tr.chooseAt(ctx, s, sel, all, files), other), nil
+	}
+	all = slices.DeleteFunc(all, other)
 	there := map[string]bool{}
 	for _, f := range files {
 		there[f.Name] = true
@@ -162,32 +157,6 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 		}
 	}
 	return chosen, nil
-}
-
-// versionsAt returns the deleted versions that were in force at a time, and the names of the files that are newer and
-// had none. deleted is oldest first. It goes by the gate's own times, since a thief can give a file any other.
-func versionsAt(at time.Time, deleted []Deleted, files []vault.Item) (chosen []Deleted, newer []string) {
-	best := map[string]Deleted{}
-	for _, d := range deleted { // an earlier gate gives no Stored: then the first version that was deleted later counts
-		if old, ok := best[d.Name]; d.Deleted.Deleted.After(at) && !d.Stored.After(at) && (!ok || d.Stored.After(old.Stored)) {
-			best[d.Name] = d
-		}
-	}
-	for _, f := range files {
-		stored := f.Stored
-		if stored.IsZero() {
-			stored = f.Modified
-		}
-		if d, ok := best[f.Name]; stored.After(at) && !ok {
-			newer = append(newer, f.Name)
-		} else if !stored.After(at) && !d.Stored.After(stored) {
-			delete(best, f.Name)
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(best)) {
-		chosen = append(chosen, best[name])
-	}
-	return chosen, newer
 }
 
 // undeletePlace brings back a place that is gone, and puts its strand back into the passport.

@@ -13,16 +13,21 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// leftBehind returns the deleted files of the places that a strand has moved from, oldest first. It skips the vaults in
-// asked. She may have left a vault because it is dead, so one that does not answer is only reported.
-func (tr *Trash) leftBehind(ctx context.Context, s registry.Strand, asked []registry.ID) (list []Deleted) {
+// placesLeft returns the places that a strand has moved from, newest first.
+func (tr *Trash) placesLeft(ctx context.Context, s registry.Strand) []vault.End {
 	ends, _ := tr.record.placesBefore(s)
 	if here, err := tr.gates.folder(ctx, s); err == nil && here.keepsMoves() {
 		if place, _, _ := here.place(ctx); place.From != (vault.End{}) && !slices.Contains(ends, place.From) {
 			ends = slices.Insert(ends, 0, place.From)
 		}
 	}
-	for _, end := range slices.Backward(ends) {
+	return ends
+}
+
+// leftBehind returns the deleted files of the places that a strand has moved from, oldest first. It skips the vaults in
+// asked. She may have left a vault because it is dead, so one that does not answer is only reported.
+func (tr *Trash) leftBehind(ctx context.Context, s registry.Strand, asked []registry.ID) (list []Deleted) {
+	for _, end := range slices.Backward(tr.placesLeft(ctx, s)) {
 		if slices.Contains(asked, end.Provider) {
 			continue
 		}
@@ -68,10 +73,11 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 			if err != nil {
 				return err
 			}
-			_, err = here.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer), New: keepsNoDeleted(here.Session)})
+			final := !here.Gate.Has(vault.FeatureDeleted) // an earlier gate does not say whether it has an upstream
+			_, err = here.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer), New: final})
 			if errors.Is(err, vault.Precondition) {
-				return registry.Errorf(registry.Conflict, "%s keeps no deleted files, so the present file would be lost: "+
-					"delete that first", here.vault)
+				return registry.Errorf(registry.Conflict, "%s does not promise to keep the present file if it is replaced: "+
+					"delete that first, after you have saved a copy", here.vault)
 			}
 			return err
 		})

@@ -202,7 +202,8 @@ func newVaultUndeleteCommand(s *cli.Session) *cobra.Command {
 		Long: `Brings back the last version of a file; what has its name now is deleted in turn. With only a
 strand, it brings back the strand if that is gone, and each file that is missing in it.
 With --at, it gives each file the version that it had at that time, and names the files that
-are new since. It also finds what was deleted at the vault that the strand has moved from.
+are new since. If the strand has moved since, a file without such a version gets its oldest.
+It also finds what was deleted at the vault that the strand has moved from.
 dcann vault ls --deleted lists all versions.`,
 		Example: `  dcann vault undelete purchases/2026.json
   dcann vault undelete purchases

@@ -33,6 +33,7 @@ type transfer struct {
 	there vault.Item // what the vault lists under its name, if anything
 	named bool       // the command line names the file, not only its folder
 	done  bool
+	fault error // why it was left out
 }
 
 // filesAtOnce lets a gate commit several small files together, and stays well below its limit for one key.
@@ -75,6 +76,7 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 			case err == nil || alone:
 				return err
 			case ofOneFile(err):
+				t.fault = err
 				b.leaveOut(t.Strand+"/"+t.Name, err)
 			default:
 				return fmt.Errorf("%s/%s: %w", t.Strand, t.Name, err)
@@ -135,10 +137,14 @@ func (b *batch) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// finish shows the result. It fails if a file was left out.
+// finish shows the result. It fails if a file was left out. If the command line names that file, its error decides the
+// exit code, and there is no result.
 func (b *batch) finish(verb string) error {
 	views, skipped, unnamed := []fileView{}, 0, len(b.files) == 0
 	for _, t := range b.files {
+		if t.named && t.fault != nil {
+			return fmt.Errorf("%s/%s: %w", t.Strand, t.Name, t.fault)
+		}
 		if unnamed = unnamed || !t.named; t.done {
 			views = append(views, t.fileView)
 		}
@@ -146,7 +152,7 @@ func (b *batch) finish(verb string) error {
 			skipped++
 		}
 	}
-	if unnamed || skipped > 0 {
+	if unnamed {
 		b.say("%s %s; %d unchanged", verb, render.Counted(len(views)-skipped, "file", "files"), skipped)
 	}
 	err := b.session.Show(views, func(io.Writer) {})

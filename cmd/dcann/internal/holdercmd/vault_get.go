@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -38,8 +39,9 @@ company may have written the file. With --out, the file there is whole, or stays
 
 For a strand, or a folder of it that ends in a slash, --out is the directory that gets its
 files. Those that are there with the same content are skipped, others with their names are
-replaced, and none is deleted. A file that cannot be fetched is named, the others are fetched,
-and the exit code is 1. A transfer that stands still ends after a minute, or --timeout.
+replaced, and none is deleted. No link is followed out of that directory. A file that cannot be
+fetched is named, the others are fetched, and the exit code is 1. A transfer that stands still
+ends after a minute, or --timeout.
 A vault that limits requests is waited for just as long, or for --retry.`,
 		Example: `  dcann vault get purchases/2026.json
   dcann vault get purchases/scans/march.pdf --out march.pdf
@@ -104,6 +106,7 @@ type downloads struct {
 	batch
 	vault *vault.Session
 	place string
+	out   *os.Root // others choose the names, so no link may lead out of it
 }
 
 func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) error {
@@ -129,6 +132,10 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	if err := os.MkdirAll(out, 0o700); err != nil {
 		return cli.Usagef("--out: %w", err)
 	}
+	if d.out, err = os.OpenRoot(out); err != nil {
+		return cli.Usagef("--out: %w", err)
+	}
+	defer d.out.Close()
 	if err := d.dropClashes(out); err != nil {
 		return err
 	}
@@ -173,9 +180,15 @@ func (d *downloads) dropClashes(out string) error {
 }
 
 func (d *downloads) get(ctx context.Context, t *transfer) error {
-	old, absent := os.Stat(t.File)
+	name, err := filepath.Rel(d.out.Name(), t.File)
+	if err != nil {
+		return fileError{err}
+	}
+	old, absent := d.out.Lstat(name)
 	if absent == nil && !old.Mode().IsRegular() {
 		return fileError{fmt.Errorf("%s is not a regular file", t.File)}
+	} else if absent != nil && !errors.Is(absent, fs.ErrNotExist) {
+		return fileError{fmt.Errorf("the way to %s has a link that leaves --out, or cannot be followed: %w", t.File, absent)}
 	}
 	if absent == nil && old.Size() == t.size && t.there.SHA256 != "" {
 		sum, err := digestOf(t.File)
@@ -183,7 +196,7 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 			return nil
 		}
 	}
-	if err := os.MkdirAll(filepath.Dir(t.File), 0o700); err != nil {
+	if err := d.out.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return fileError{err}
 	}
 	file, err := d.vault.Get(ctx, d.place, t.Name)
@@ -191,27 +204,27 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 		return err
 	}
 	defer file.Body.Close()
-	if absent == nil {
-		return durable.WriteVia(beside(t.File), t.File, io.TeeReader(file.Body, &d.batch), 0o600)
-	}
-	return create(t.File, io.TeeReader(file.Body, &d.batch))
+	return d.write(name, io.TeeReader(file.Body, &d.batch), absent == nil)
 }
 
-// create writes a new file, whole or not at all. It does not wait for the disk: the vault still has the file, and after
-// a power failure the same command finds what differs.
-func create(file string, content io.Reader) error {
-	f, err := os.OpenFile(beside(file), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+// write writes a file, whole or not at all. It waits for the disk only if it replaces one: the vault still has a new file,
+// and after a power failure the same command finds what differs.
+func (d *downloads) write(name string, content io.Reader, replaces bool) error {
+	tmp := beside(name)
+	f, err := d.out.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return fileError{err}
 	}
-	_, err = io.Copy(f, content)
+	if _, err = io.Copy(f, content); err == nil && replaces {
+		err = f.Sync()
+	}
 	if err = errors.Join(err, f.Close()); err == nil {
-		if err = os.Rename(f.Name(), file); err != nil {
+		if err = d.out.Rename(tmp, name); err != nil {
 			err = fileError{err}
 		}
 	}
 	if err != nil {
-		_ = os.Remove(f.Name())
+		_ = d.out.Remove(tmp)
 	}
 	return err
 }

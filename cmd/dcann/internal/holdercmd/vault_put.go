@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -35,9 +36,10 @@ names; FOLDER/. is only what is in the folder. With STRAND/NAME, one file or fol
 name; - is standard input. A file that has the name already is replaced, and can be brought
 back for four days.
 
-Of several files, those that the vault has with the same content are skipped, so after an
-interruption the same command goes on. A file that cannot be stored is named, the others are
-stored, and the exit code is 1. A transfer that stands still ends after a minute, or --timeout.
+Files that you name are always stored. In a folder, those that the vault has with the same
+content are skipped, so after an interruption the same command goes on. A file that cannot be
+stored is named, the others are stored, and the exit code is 1, or 2 if you have named a file
+that cannot be read. A transfer that stands still ends after a minute, or --timeout.
 A vault that limits requests is waited for just as long, or for --retry.`,
 		Example: `  dcann vault put purchases 2026.json
   dcann vault put purchases/scans/ *.pdf
@@ -155,9 +157,10 @@ func (u *uploads) add(t *transfer) error {
 	return nil
 }
 
-// list notes what the vault has under the names of the files. For a single file, a listing could cost more than it saves.
+// list notes what the vault has under the names of the files in folders. A file that she names is never skipped: storing
+// it again mends damage that the vault has not noticed.
 func (u *uploads) list(ctx context.Context) error {
-	if len(u.files) == 0 || len(u.files) == 1 && u.files[0].named {
+	if !slices.ContainsFunc(u.files, func(t *transfer) bool { return !t.named }) {
 		return nil
 	}
 	if !u.vault.Gate.Has(vault.FeatureDigests) {
@@ -166,6 +169,9 @@ func (u *uploads) list(ctx context.Context) error {
 	}
 	listed, there := map[string]bool{}, map[string]vault.Item{}
 	for _, t := range u.files {
+		if t.named {
+			continue
+		}
 		if folder, _ := path.Split(t.Name); !listed[folder] {
 			items, err := u.vault.List(ctx, u.place, folder)
 			if err != nil && !ofOneFile(err) {
