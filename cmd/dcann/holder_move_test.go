@@ -143,8 +143,13 @@ func TestHerOtherDeviceFinishesAMove(t *testing.T) {
 		d.interrupted(d.move()...)
 		d.phone.shows("leaving", "strand", "move", "--list")
 		d.phone.fails(cli.ExitRefused, "cannot be cancelled", "strand", "move", "purchases", "--cancel")
-		d.phone.fails(cli.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.old.id)
-		d.phone.fails(cli.ExitOK, "1 grant went along", d.move()...)
+		finish := d.move()
+		if d.old.earlier.Load() { // only the laptop knows
+			finish = append(finish, "--finish")
+		} else {
+			d.phone.fails(cli.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.old.id)
+		}
+		d.phone.fails(cli.ExitOK, "1 grant went along", finish...)
 		d.reads(d.grant, "shoes")
 		d.phone.prints("phone", "vault", "get", "purchases/during")
 		d.laptop.prints("", "strand", "move", "--list")
@@ -160,15 +165,7 @@ func TestHerOtherDeviceFinishesAMove(t *testing.T) {
 
 func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
-		d.laptop.put("purchases/z", "z")
-		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			if strings.HasSuffix(r.URL.Path, "/z") {
-				silent(w, r, pass)
-				return
-			}
-			pass.ServeHTTP(w, r)
-		})
-		d.laptop.fails(cli.ExitUnavailable, "add --cancel", d.move()...)
+		d.laptop.copiesOnly(d.next)
 		d.phone.put("purchases/z", "later")
 		cancel := []string{"strand", "move", "purchases", "--cancel"}
 		if d.old.earlier.Load() { // only the laptop knows
@@ -195,12 +192,14 @@ func TestSheCancelsAFrozenMoveToADeadVault(t *testing.T) {
 	d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
 		if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
 			d.next.disturb(silent)
+			d.old.disturb(silent)
 			silent(w, r, pass)
 			return
 		}
 		pass.ServeHTTP(w, r)
 	})
-	d.laptop.fails(cli.ExitUnavailable, "again", d.move()...)
+	d.laptop.fails(cli.ExitUnavailable, "takes no writes until", d.move()...)
+	d.old.disturb(nil)
 	d.phone.fails(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
 	d.phone.fails(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
 	d.phone.put("purchases/new", "new")

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"sync/atomic"
 
 	"github.com/dcann/dcann/registry"
@@ -53,6 +54,15 @@ func (f folder) files(ctx context.Context) ([]vault.Item, error) {
 			f.vault, omitted, f.strand)
 	}
 	return files, err
+}
+
+// lossy reports whether the gate says that it may have lost files: one of these is damaged, or its store has gone back.
+func (f folder) lossy(ctx context.Context, files []vault.Item) (bool, error) {
+	if slices.ContainsFunc(files, func(file vault.Item) bool { return file.Damaged }) {
+		return true, nil
+	}
+	all, err := f.Holder(ctx)
+	return len(all.Lost) > 0, err
 }
 
 // room returns what another vault needs for the files.

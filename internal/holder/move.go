@@ -32,7 +32,8 @@ type MoveOptions struct {
 	To         registry.ID
 	Invitation string
 	Final      bool // delete the old place also at a vault that keeps no deleted files
-	Abandon    bool // give up damaged files, and a place whose vault does not answer
+	Abandon    bool // give up damaged files, a place whose vault does not answer, and the old place of an earlier move
+	Finish     bool // merge and delete an old place also if no gate and no note says that its move is unfinished
 }
 
 // Moves takes strands from one provider to another.
@@ -72,7 +73,8 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 			return done, err
 		}
 	}
-	if err := ms.prepare(ctx, slices.DeleteFunc(slices.Clone(moves), func(m *move) bool { return m.swapped }), o); err != nil {
+	unswapped := slices.DeleteFunc(slices.Clone(moves), func(m *move) bool { return m.swapped })
+	if err := ms.prepare(ctx, unswapped, o); err != nil {
 		return done, err
 	}
 	var want []registry.Strand
@@ -85,7 +87,8 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 		want = append(want, d.Strand)
 	}
 	if done.Strands, err = ms.vaults.setStrands(ctx, want...); err != nil {
-		return done, err
+		// A swap that takes effect later loses no write, since leave compares again.
+		return done, ms.suspend(ctx, slices.DeleteFunc(unswapped, func(m *move) bool { return !ms.record.has(m.from) }), err)
 	}
 	if done.Grants, err = ms.carry(ctx, grants, moves, o.To); err != nil {
 		return done, err
@@ -121,15 +124,21 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 		case u.unreached != nil && o.Abandon:
 			ms.device.say("WARNING: the old place of %s stays as it is at %s: %v", name, u.Vault, u.unreached)
 			err = ms.finished(ctx, d.Strand)
-		case u.unreached != nil && u.inferred && !arrived:
+		case u.unreached != nil && u.inferred && !(arrived && o.Finish):
 			ms.device.say("WARNING: %s does not say whether it still has files of %s: %v", u.Vault, name, u.unreached)
 		case u.unreached != nil:
 			err = fact.OtherEndSilent.Of(fmt.Errorf("%s may still have files of %s: %w", u.Vault, name, u.unreached))
+		case u.inferred && !(arrived && o.Finish): // she may have left that place on purpose
+			ms.device.say("WARNING: %v", u.Problem())
 		case arrived:
 			from = placed(from, u.end)
 		case u.gone:
+		case o.Abandon:
+			ms.device.say("WARNING: the old place of %s stays as it is at %s", name, u.Vault)
+			err = ms.finished(ctx, d.Strand)
 		default:
-			err = u.Problem()
+			err = fact.MoveBlocked.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished",
+				name, u.Vault), name, u.provider)
 		}
 		if err != nil {
 			return nil, err
@@ -150,7 +159,8 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 
 // between returns a move between two places, with what this device has noted of it.
 func (ms *Moves) between(ctx context.Context, from, to registry.Strand) (_ *move, err error) {
-	m := &move{from: from, to: to, copier: &copier{device: ms.device, copied: map[string]version{}}}
+	m := &move{from: from, to: to, copier: &copier{device: ms.device, copied: map[string]version{},
+		spared: map[string]bool{}}}
 	if m.source, err = ms.gates.folder(ctx, from); err != nil {
 		return nil, err
 	}
@@ -212,13 +222,13 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 	return err
 }
 
-// onlyCopies reports whether nothing but a move has written to the new place.
+// onlyCopies reports whether nothing but this move has written to the new place.
 func (ms *Moves) onlyCopies(ctx context.Context, m *move) (bool, error) {
 	place, _, err := m.target.place(ctx)
 	theirs, _ := registry.ParseDisclosure(place.Disclosure)
 	_, signed := ms.record.lastSigned(slices.DeleteFunc(append(slices.Clone(ms.record.known), theirs),
 		func(d registry.Disclosure) bool { return endOf(d.Strand) != endOf(m.to) })...)
-	return err == nil && !signed && !place.Used && (m.fresh == m.to.Path || m.target.keepsMoves()), err
+	return err == nil && !signed && !place.Used && (m.fresh == m.to.Path || place.From == endOf(m.from)), err
 }
 
 // errElsewhere says that the passport has changed during a move.
@@ -229,10 +239,16 @@ func (ms *Moves) stillAt(ctx context.Context, s registry.Strand) error {
 	if err := ms.record.load(ctx); err != nil {
 		return err
 	}
-	if d, err := ms.record.strand(s.ID); err != nil || endOf(d.Strand) != endOf(s) {
+	if !ms.record.has(s) {
 		return errElsewhere
 	}
 	return nil
+}
+
+// has reports whether the record has the strand at this place.
+func (rec *record) has(s registry.Strand) bool {
+	d, err := rec.strand(s.ID)
+	return err == nil && endOf(d.Strand) == endOf(s)
 }
 
 // suspend lets the old places take writes again, and adds to cause where the copies are.

@@ -159,7 +159,12 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 	if err != nil {
 		return err
 	}
-	if _, err := m.source.files(ctx); err != nil { // the copies may be all that is left
+	files, err := m.source.files(ctx) // the copies may be all that is left
+	if err != nil {
+		return err
+	}
+	lossy, err := m.source.lossy(ctx, files)
+	if err != nil {
 		return err
 	}
 	if err := ms.stillAt(ctx, s); err != nil {
@@ -167,7 +172,7 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 	}
 	if copies, err := ms.onlyCopies(ctx, m); err != nil {
 		return err
-	} else if copies {
+	} else if copies && !lossy {
 		return m.target.DeletePlace(ctx, other.ID, other.Path)
 	}
 	back := &move{from: other, to: s, unnoted: true, copier: &copier{device: ms.device, source: m.target, target: m.source,

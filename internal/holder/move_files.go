@@ -31,12 +31,14 @@ type copier struct {
 
 	copied map[string]version // by the source's name, also in earlier attempts
 	sent   map[string]string  // digests by the target's name, in this attempt
+	spared map[string]bool    // the stale copies that she was told of
 
 	// What the last pass has found.
 	have    map[string]*vault.Item     // the target's files
 	trash   map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
 	damaged []string                   // the source's files that could not be copied
 	bytes   int64                      // of the source
+	lossy   bool                       // the source may have lost files, so a copy may be all that is left of one
 }
 
 // untilEqual repeats passes until one has compared all names, sizes and digests, and found nothing to do.
@@ -58,6 +60,9 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	c.have, c.trash, c.damaged, c.bytes = nil, nil, nil, 0
 	files, err := c.source.files(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if c.lossy, err = c.source.lossy(ctx, files); err != nil {
 		return nil, err
 	}
 	there, err := c.target.Files(ctx, c.target.path)
@@ -112,7 +117,12 @@ func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed boo
 			continue
 		}
 		there, err := c.there(ctx, name)
-		if err == nil && (c.onlyCopies || there == c.copied[name].SHA256) {
+		switch {
+		case err != nil, !c.onlyCopies && there != c.copied[name].SHA256, c.spared[name]:
+		case c.lossy:
+			c.spared[name] = true
+			c.device.say("WARNING: %s may have lost %s/%s, so its copy stays", c.source.vault, c.source.strand, name)
+		default:
 			changed, err = true, c.target.Delete(ctx, c.target.path, name)
 			delete(c.copied, name)
 			delete(c.sent, name)
@@ -136,7 +146,7 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 	case there == want:
 		c.copied[f.Name] = version{want}
 		return false, nil
-	case c.onlyCopies || there == c.copied[f.Name].SHA256 || there == unreadable || c.sent[f.Name] != "":
+	case there == unreadable, !c.lossy && (c.onlyCopies || there == c.copied[f.Name].SHA256 || c.sent[f.Name] != ""):
 	case c.have[conflictName(f.Name, there)] == nil:
 		other := conflictName(f.Name, there)
 		c.device.say("WARNING: %s has another %s/%s: it becomes %s", c.target.vault, c.target.strand, f.Name, other)
@@ -156,7 +166,12 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	if hers, err := c.replacedByHer(ctx, f, want); hers || err != nil {
 		return false, err
 	}
-	if was := c.copied[f.Name].SHA256; there == "" || there == was || c.have[f.Name].SHA256 == want { // the last: a damaged copy
+	was := c.copied[f.Name].SHA256
+	if there == "" && (was == want || c.unchanged) {
+		c.device.say("WARNING: %s no longer has %s/%s, so it is copied again. If you had deleted it, delete it once more",
+			c.target.vault, c.target.strand, f.Name)
+	}
+	if there == "" || there == was && !c.lossy || c.have[f.Name].SHA256 == want { // the last: a damaged copy
 		return true, c.copy(ctx, f, f.Name)
 	}
 	other := conflictName(f.Name, want)

@@ -42,6 +42,10 @@ type Unfinished struct {
 func (u Unfinished) Problem() error {
 	switch u.Stage {
 	case Leaving:
+		if u.inferred {
+			return fact.MoveLeft.Of(registry.Errorf(registry.Conflict, "%s still has an old place of %s", u.Vault, u.Strand),
+				u.Strand, u.provider)
+		}
 		return fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished",
 			u.Strand, u.Vault), u.Strand, u.provider)
 	case Undone:

@@ -128,7 +128,7 @@ type Place struct {
 	Arrived bool `json:"arrived,omitzero"` // the move from there is finished
 	To      End  `json:"to,omitzero"`
 	Frozen  bool `json:"frozen,omitzero"` // it takes no writes
-	Used    bool `json:"used,omitzero"`   // it was ready once, or the provider has mapped it: it may have more than copies
+	Used    bool `json:"used,omitzero"`   // it may have more than copies of From: it was ready, mapped, or filled otherwise
 }
 
 // Live is the status of a grant that has not ended and is not paused.

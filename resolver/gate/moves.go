@@ -56,6 +56,9 @@ func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 		if err := ms.checkRoom(t.account(p.Holder), *p, r.Room); err != nil {
 			return err
 		}
+		if p.From != nil && *p.From != r.From || p.From == nil && p.Usage.Files > 0 {
+			p.Used = true // its files may be the last copies of another place's
+		}
 		p.From, p.To, p.Arrived = &r.From, nil, false
 	}
 	p.Frozen = false

@@ -101,7 +101,7 @@ type place struct {
 	Strands  []disclosed `cbor:",omitempty"` // oldest first
 	Usage    usage       // itself and its files
 	Created  int64
-	Used     bool   `cbor:",omitempty"` // it was ready once, or the provider has mapped it
+	Used     bool   `cbor:",omitempty"` // it was ready once, the provider has mapped it, or another move has filled it
 	Deleted  string `cbor:",omitempty"` // the id under which it can be brought back
 	Act      int64  `cbor:",omitempty"` // the counter of its last delete or undelete
 

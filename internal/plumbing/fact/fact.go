@@ -48,6 +48,8 @@ const (
 	MoveBegun       Fact = "move-begun"      // strand, provider
 	MoveUndone      Fact = "move-undone"     // strand
 	MoveFinal       Fact = "move-final"      // strand, provider
+	MoveBlocked     Fact = "move-blocked"    // strand, provider
+	MoveLeft        Fact = "move-left"       // strand, provider
 	MoveDamaged     Fact = "move-damaged"
 	OtherEndSilent  Fact = "other-end-silent"
 

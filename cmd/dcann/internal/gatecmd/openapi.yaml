@@ -376,7 +376,7 @@ components:
         arrived: {type: boolean, description: The move from there is finished.}
         to: {$ref: "#/components/schemas/End"}
         frozen: {type: boolean, description: The place takes no writes.}
-        used: {type: boolean, description: "It was ready once, or the provider has mapped it."}
+        used: {type: boolean, description: "It was ready once, the provider has mapped it, or another move has filled it."}
     End:
       type: object
       description: The place at the other end of a move.

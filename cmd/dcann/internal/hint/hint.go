@@ -47,6 +47,8 @@ var hints = map[fact.Fact]string{
 	fact.MoveBegun:       ". To finish it: dcann strand move --to %[2]s %[1]s. To delete them, add --cancel",
 	fact.MoveUndone:      ". To be offered them, and to delete the place there: dcann strand move --cancel %s",
 	fact.MoveFinal:       ". To delete it: dcann strand move --yes --to %[2]s %[1]s",
+	fact.MoveBlocked:     ". To finish it: dcann strand move --to %[2]s %[1]s. To leave its old place as it is, add --abandon",
+	fact.MoveLeft:        ". To fetch its files and grants, and delete it: dcann strand move --finish --to %[2]s %[1]s",
 	fact.MoveDamaged:     ". To give them up, add --abandon",
 	fact.OtherEndSilent:  ". If that vault is gone for good, add --abandon",
 

@@ -57,7 +57,9 @@ minute, or --timeout.`,
 	f.StringVar(&opts.move.Invitation, "invitation", "", invitationHelp)
 	f.BoolVar(&opts.list, "list", false, "list the moves that are unfinished or were undone")
 	f.BoolVar(&opts.cancel, "cancel", false, "keep the strand where your passport has it, and delete its place at the other vault")
-	f.BoolVar(&opts.move.Abandon, "abandon", false, "give up damaged files, and a place whose vault does not answer")
+	f.BoolVar(&opts.move.Abandon, "abandon", false,
+		"give up damaged files, a place whose vault does not answer, and the old place of an earlier move")
+	f.BoolVar(&opts.move.Finish, "finish", false, "also merge and delete an old place whose move no vault lists as unfinished")
 	return c
 }
 
@@ -72,6 +74,8 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	switch {
 	case opts.list && (named || opts.cancel || opts.move.Abandon):
 		return nil, cli.Usagef("--list changes nothing: expected no --to, --cancel or --abandon with it")
+	case opts.move.Finish && (opts.list || opts.cancel):
+		return nil, cli.Usagef("--finish ends a move at its new vault: expected no --list or --cancel with it")
 	case opts.list:
 		return runListMoves, err
 	case opts.cancel:

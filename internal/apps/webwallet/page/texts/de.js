@@ -1103,6 +1103,9 @@ export default {
     'Das Register eines Landes antwortet nicht; das lässt sich gerade nicht prüfen. Versuchen Sie es später noch einmal.',
   'error.gate.country-suspended':
     'Das Register eines Landes ist gesperrt; das lässt sich gerade nicht prüfen. Versuchen Sie es später noch einmal.',
+  'error.gate.moving':
+    'Dieser Ordner zieht in einen anderen Tresor um und lässt sich nicht ändern. Schließen Sie den Umzug dort ab, ' +
+    'wo Sie ihn begonnen haben, oder brechen Sie ihn dort ab.',
   'error.gate.passport-moving': 'Ihr Pass ist zwischen zwei Ländern. Versuchen Sie es nach seiner Ankunft noch einmal.',
 
   // Everyday words for the classes of the Data Privacy Vocabulary

@@ -1008,6 +1008,8 @@ export default {
     'The folder has a kind of data that this permission does not cover. Edit the folder, or let the company ask again.',
   'error.gate.country-unreachable': 'A country’s registry does not answer, so this cannot be checked now. Try again later.',
   'error.gate.country-suspended': 'A country’s registry is suspended, so this cannot be checked now. Try again later.',
+  'error.gate.moving':
+    'This folder is moving to another vault, and cannot be changed. Finish or cancel the move where you began it.',
   'error.gate.passport-moving': 'Your passport is between two countries. Try again when it has arrived.',
 
   // Everyday words for the classes of the Data Privacy Vocabulary

@@ -1,0 +1,165 @@
+package main
+
+import (
+	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage/dir"
+)
+
+// copiesOnly runs a move that copies all files but one named z, and fails at that.
+func (p *person) copiesOnly(to *testVault) {
+	p.put("purchases/z", "z")
+	to.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if strings.HasSuffix(r.URL.Path, "/z") {
+			silent(w, r, pass)
+			return
+		}
+		pass.ServeHTTP(w, r)
+	})
+	p.fails(cli.ExitUnavailable, "add --cancel", "strand", "move", "purchases", "--to", to.id, "--yes")
+	to.disturb(nil)
+}
+
+// reportsLoss has a gate say that its store has gone back.
+func reportsLoss(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	if !strings.HasSuffix(r.URL.Path, vault.PathHolder) {
+		pass.ServeHTTP(w, r)
+		return
+	}
+	answer := httptest.NewRecorder()
+	pass.ServeHTTP(answer, r)
+	w.Header().Set("Content-Type", answer.Header().Get("Content-Type"))
+	w.WriteHeader(answer.Code)
+	_, _ = w.Write(bytes.Replace(answer.Body.Bytes(), []byte(`"places":`),
+		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-01-02T00:00:00Z"}],"places":`), 1))
+}
+
+func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
+	t.Parallel()
+	for name, flag := range map[string]string{"repeated": "--cancel=false", "cancelled": "--cancel"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := newTwoDevices(t)
+			d.laptop.put("purchases/2026.json", "boots")
+			d.laptop.put("purchases/lost", "precious")
+			d.laptop.copiesOnly(d.next)
+			d.phone.put("purchases/2026.json", "shoes")
+			d.phone.must("vault", "rm", "purchases/lost")
+			d.old.disturb(reportsLoss)
+			d.laptop.must(append(d.move(), flag)...)
+			d.phone.prints("precious", "vault", "get", "purchases/lost")
+			d.phone.prints("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
+		})
+	}
+}
+
+func TestACancelledMoveMendsADamagedFile(t *testing.T) {
+	t.Parallel()
+	m := newMarket(t)
+	first, second, root := m.vault("First Vault"), m.vault("Second Vault"), t.TempDir()
+	blobs, err := dir.Open(root)
+	m.check(err)
+	t.Cleanup(func() { blobs.Close() })
+	m.restart(first, func(c *gate.Config) { c.Blobs = blobs })
+	p, _ := m.alice(first)
+	p.copiesOnly(second)
+	m.change(root, "shoes", "sh0es")
+	p.fails(cli.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
+	p.must("strand", "move", "purchases", "--cancel", "--yes")
+	p.prints("shoes", "vault", "get", "purchases/2026.json")
+}
+
+func TestAMoveKeepsTheCopiesOfAnotherMove(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	third := d.vault("Third Vault")
+	d.laptop.copiesOnly(d.next)
+	d.laptop.must("vault", "rm", "purchases", "--yes")
+	d.laptop.must("vault", "add", "purchases", "--class", "PurchasesAndSpendingHabit", "--provider", third.id)
+	d.laptop.copiesOnly(d.next)
+	d.phone.must(d.move()...)
+	d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
+}
+
+func TestAMoveWhoseSwapFailsLeavesTheStrandWritable(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
+			silent(w, r, pass)
+			return
+		}
+		pass.ServeHTTP(w, r)
+	})
+	d.laptop.fails(cli.ExitUnavailable, "add --cancel", d.move()...)
+	d.phone.put("purchases/new", "new")
+}
+
+func TestSheMovesOnFromAnUnfinishedMove(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.interrupted(d.move()...)
+	on := []string{"strand", "move", "purchases", "--to", d.vault("Third Vault").id, "--yes"}
+	d.laptop.fails(cli.ExitRefused, "add --abandon", on...)
+	d.laptop.fails(cli.ExitOK, "stays as it is at Old Vault", append(on, "--abandon")...)
+	d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
+	if d.places(d.old) != 1 {
+		t.Error("the abandoned place is deleted")
+	}
+}
+
+func TestAMoveLeavesAPlaceThatSheHasLeft(t *testing.T) {
+	bothKindsOfGate(t, func(d *twoDevices) {
+		d.interrupted(d.move()...)
+		if d.old.earlier.Load() { // as earlier releases advise
+			d.check(os.Remove(d.laptop.file("wallet/moves/purchases.json")))
+		} else {
+			d.old.disturb(silent)
+			d.laptop.must(append(d.move(), "--abandon")...)
+		}
+		d.old.disturb(silent)
+		d.laptop.fails(cli.ExitOK, "", d.move()...)
+		d.old.disturb(nil)
+		d.laptop.fails(cli.ExitOK, "--finish", d.move()...)
+		d.laptop.must("strand", "move", "purchases", "--to", d.vault("Third Vault").id, "--yes")
+		if d.places(d.old) != 1 {
+			d.t.Error("the old place is deleted")
+		}
+	})
+}
+
+func TestAMoveNamesTheFilesThatItCopiesAgain(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.beforeUpstream(d.next)
+	d.interrupted(d.move()...)
+	d.laptop.must("vault", "rm", "purchases/2026.json")
+	d.phone.fails(cli.ExitOK, "no longer has purchases/2026.json", d.move()...)
+	d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
+}
+
+func TestAMoveStopsAtAFileThatAnEarlierGateCannotRead(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.old.earlier.Store(true)
+	d.laptop.put("purchases/missing", "missing")
+	d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/missing") {
+			w.WriteHeader(http.StatusInternalServerError)
+			return
+		}
+		pass.ServeHTTP(w, r)
+	})
+	d.laptop.fails(cli.ExitUnavailable, "copy purchases/missing", append(d.move(), "--abandon")...)
+	d.laptop.must("vault", "rm", "purchases/missing")
+	d.laptop.must(d.move()...)
+	d.reads(d.grant, "shoes")
+}
