@@ -224,5 +224,13 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await visit(p, page, 'Corner Shop');
   await press(p, 'Take this permission back');
   await says(p, 'has ended for good');
+  // The wallet repeats the revocation by itself. It warns only if the vault does not sign the end again.
+  const repeated = [];
+  await p.page.route(/dcann\/grants\//, async (r) => {
+    repeated.push(r.request().method());
+    const response = await r.fetch();
+    await r.fulfill({ response, body: forge(await response.text()) });
+  });
   await lie(holder, (text) => text.replace(/"revoked".*?}/, '"live"}'), page, 'Corner Shop', 'but lists it again');
+  assert.ok(repeated.includes('DELETE'));
 });
