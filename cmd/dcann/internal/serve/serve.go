@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"runtime"
 	"sync"
 	"syscall"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
-	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 )
@@ -110,7 +108,6 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		if err != nil {
 			return err
 		}
-		warnOfCountry(a, config)
 		if err := readCheckpointKey(a, &config); err != nil {
 			return err
 		}
@@ -123,16 +120,6 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c
-}
-
-// warnOfCountry warns before --dev founds a registry under a doubtful code, which cannot be changed afterwards.
-func warnOfCountry(a *cli.Session, c node.Config) {
-	if _, err := os.Stat(filepath.Join(c.Data, node.AccreditationFile)); err == nil || !c.Dev || c.Country == "" {
-		return
-	}
-	if doubt := input.Doubt(c.Country); doubt != "" {
-		a.Say("WARNING: --country: %s", doubt)
-	}
 }
 
 // readCheckpointKey reads the key in place of the node, which takes only PKCS#8 without a seal.
