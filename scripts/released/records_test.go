@@ -174,7 +174,9 @@ func (s *site) keeps(path string, before, after any) {
 func (s *site) goesOn(r records) {
 	s.t.Helper()
 	s.run("cluster check --full --admin unix:xa/n1/data/admin.sock")
-	s.prints(`"accreditedUses"`, "resolve -o json %s", r.shop)
+	if s.dcann == s.today { // the first releases do not know that member
+		s.prints(`"accreditedUses"`, "resolve -o json %s", r.shop)
+	}
 	s.prints("(undone)", "passport history %s", r.alice)
 	s.run("strand remove --key phone.pem --id purchases %s", r.alice)
 	s.run("org status --accreditation-key xa/accreditation.pem --status suspended %s", r.vault)
