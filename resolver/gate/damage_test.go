@@ -83,7 +83,9 @@ func TestAFileHasItsDigestAndItsTime(t *testing.T) {
 	u = text("other")
 	u.SHA256, u.Modified = hexSum("other"), time.Unix(0, 0).UTC()
 	s.is("", s.holder().Put(ctx, s.path, "a.txt", u))
-	s.equal(s.item("a.txt"), vault.Item{Name: "a.txt", Size: 5, Modified: u.Modified, SHA256: u.SHA256})
+	item := s.item("a.txt")
+	s.equal(item, vault.Item{Name: "a.txt", Size: 5, Modified: u.Modified, SHA256: u.SHA256, Stored: item.Stored})
+	s.equal(item.Stored.After(u.Modified), true)
 	_, got := s.send(s.holder(), "GET", s.path+"/a.txt", "", "If-Modified-Since", s.Now().Add(-time.Hour).UTC().Format(http.TimeFormat))
 	s.equal(got, "other") // an old time hides no change from a cache
 	for _, c := range []struct {
