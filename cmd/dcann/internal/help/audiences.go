@@ -31,6 +31,7 @@ var audiences = []audience{{
   dcann wallet init --sheet sheet.txt
 
 2. Choose a provider, and store a file in its vault. $provider is an identifier from the list.
+   If the provider has given you an invitation, add --invitation CODE to dcann vault add.
   dcann org list --role provider --status active
   dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$provider"
   dcann vault put purchases 2026.json
@@ -43,10 +44,13 @@ var audiences = []audience{{
   dcann receipts
   dcann grant revoke "Corner Shop"
 
+To change your vault, move the strand. $other is the new provider's identifier.
+  dcann strand move --to "$other" purchases
+
 If you lose your device, get the passport back with the sheet.
   dcann wallet recover sheet.txt
 
-dcann passport, strand, key, sign and submit are for holders who manage their keys by hand.`,
+dcann passport, key, sign, submit and the rest of strand are for holders who manage their keys by hand.`,
 }, {
 	name: "companies", singular: "company", title: "companies",
 	commands: "key org vocabulary request fetch token offer resolve watch attest attestor coalition",
