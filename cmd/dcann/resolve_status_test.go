@@ -11,7 +11,6 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 	t.Parallel()
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "org.pem")
-	trust := p.saves("trust.txt", p.must("trust")+"\n")
 	active := regexp.MustCompile(`\bactive\b`)
 	for want, role := range map[string]string{"suspended": "provider", "revoked": "attestor", "pending": "recipient",
 		"deactivated": "recipient"} {
@@ -29,6 +28,7 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 			p.must(append(sign, want)...)
 		}
 		p.must("prove", id) // waits until the log has the status
+		trust := p.saves("trust.txt", p.must("trust")+"\n")
 		list := p.saves(want+".txt", id+"\n")
 		for _, args := range [][]string{
 			{"resolve", id}, {"resolve", list}, {"resolve", list, "-o", "csv"}, {"org", "show", id},

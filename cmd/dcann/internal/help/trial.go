@@ -13,8 +13,7 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
 1. The operator starts a registry.
   dcann serve --dev --country xz --data ./d &
   export DCANN_REGISTRY=http://127.0.0.1:7400 DCANN_WALLET=$PWD/wallet
-  dcann --retry 30s trust > trust.txt
-  export DCANN_TRUST=$PWD/trust.txt
+  dcann health --retry 30s "$DCANN_REGISTRY"
 
 2. A provider and a company register.
   for key in vault vault-sign shop shop-sign; do dcann key new --out $key.pem; done
@@ -30,7 +29,9 @@ In a test country such as xz, a domain can be localhost:PORT. Its URLs then begi
 4. A holder gets a passport. The command waits until the registry has published it, and with it both accreditations.
   dcann wallet init --sheet sheet.txt
 
-5. The provider starts its gate, and she stores a file there.
+5. The provider gets the trust file and starts its gate. She stores a file there.
+  dcann trust > trust.txt
+  export DCANN_TRUST=$PWD/trust.txt
   dcann gate --provider "$vault" --sign-key vault-sign.pem --data ./vault --trust trust.txt --http 127.0.0.1:7430 &
   dcann health --retry 60s http://localhost:7430
   dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$vault"
