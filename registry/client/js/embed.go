@@ -3,7 +3,7 @@ package js
 
 import "embed"
 
-// Modules has the files *.js of this directory.
+// Modules has the files *.js of this directory and of import.
 //
-//go:embed *.js
+//go:embed *.js import/*.js
 var Modules embed.FS

@@ -1,0 +1,180 @@
+// Reads ZIP files (PKWARE's APPNOTE 6.3): stored and deflated entries, also in ZIP64. It keeps only the directory in memory.
+import { Refusal } from './form.js'
+
+/**
+ * @typedef {object} Entry A file in a ZIP.
+ * @property {string} name As the ZIP has it. It is not safe to use as a path.
+ * @property {number} size
+ * @property {number} packedSize
+ * @property {() => ReadableStream<Uint8Array<ArrayBuffer>>} stream The content. It fails with the Refusal zip_damaged as soon as
+ *   it is longer than size, and at its end if it is shorter or its CRC differs.
+ *
+ * @typedef {object} ZipLimits
+ * @property {number} [entries] files and folders
+ * @property {number} [size] bytes of all files, unpacked
+ * @property {number} [ratio] of that size to the size of the ZIP; the first MiB is free
+ */
+
+const endMark = 0x06054b50, end64Mark = 0x06064b50, locatorMark = 0x07064b50, entryMark = 0x02014b50, headerMark = 0x04034b50
+const stored = 0, deflated = 8
+const inZip64 = 0xffffffff
+const maxBytesPerEntry = 4096 // of the directory, on average
+
+const damaged = () => new Refusal('zip_damaged', 'the ZIP is incomplete or damaged: download it again')
+
+/** Whether a file that begins with these bytes is a ZIP. @param {Uint8Array} head */
+export const isZip = (head) => head[0] === 0x50 && head[1] === 0x4b && [0x0304, 0x0506, 0x0708].includes((head[2] << 8) | head[3])
+
+/**
+ * Lists the files of a ZIP, without its folders. It throws a Refusal whose reason is zip_damaged (also for another kind of
+ * file), zip_encrypted, zip_method, zip_entries, zip_size or zip_ratio.
+ * @param {Blob} blob
+ * @param {ZipLimits} [limits]
+ * @returns {Promise<Entry[]>}
+ */
+export async function readZip(blob, { entries = 100_000, size = Infinity, ratio = 200 } = {}) {
+  let all
+  try {
+    const { count, start, length } = await findDirectory(blob)
+    if (count > entries) throw new Refusal('zip_entries', `the ZIP has more than ${entries} entries: unpack it first`)
+    if (length > count * maxBytesPerEntry) throw damaged()
+    all = readDirectory(blob, await view(blob, start, length), count)
+  } catch (err) {
+    throw err instanceof RangeError ? damaged() : err
+  }
+  // The ratio is that of the whole, so that entries gain nothing by sharing their data.
+  const total = all.reduce((sum, entry) => sum + entry.size, 0)
+  if (total > size) throw new Refusal('zip_size', `the ZIP unpacks to more than ${size / 2 ** 20} MiB: unpack it first`)
+  if (total > 2 ** 20 + ratio * blob.size)
+    throw new Refusal('zip_ratio', `the ZIP unpacks to more than ${ratio} times its size: unpack it first, if you trust it`)
+  return all
+}
+
+/** @param {Blob} blob @param {number} start @param {number} length */
+async function view(blob, start, length) {
+  if (start < 0 || start + length > blob.size) throw damaged()
+  return new DataView(await blob.slice(start, start + length).arrayBuffer())
+}
+
+/** @param {DataView} v @param {number} at */
+const u16 = (v, at) => v.getUint16(at, true)
+/** @param {DataView} v @param {number} at */
+const u32 = (v, at) => v.getUint32(at, true)
+/** @param {DataView} v @param {number} at */
+const u64 = (v, at) => Number(v.getBigUint64(at, true))
+
+/** @param {Blob} blob */
+async function findDirectory(blob) {
+  const length = Math.min(blob.size, 20 + 22 + 0xffff) // ZIP64's locator, the end record, its longest comment
+  const tail = await view(blob, blob.size - length, length)
+  let at = length - 22
+  while (at >= 0 && (u32(tail, at) !== endMark || at + 22 + u16(tail, at + 20) > length)) at--
+  if (at < 0) throw damaged()
+  if (at < 20 || u32(tail, at - 20) !== locatorMark)
+    return { count: u16(tail, at + 10), length: u32(tail, at + 12), start: u32(tail, at + 16) }
+  const end = await view(blob, u64(tail, at - 12), 56)
+  if (u32(end, 0) !== end64Mark) throw damaged()
+  return { count: u64(end, 32), length: u64(end, 40), start: u64(end, 48) }
+}
+
+/** @param {Blob} blob @param {DataView} directory @param {number} count */
+function readDirectory(blob, directory, count) {
+  /** @type {Entry[]} */
+  const all = []
+  const decoder = new TextDecoder()
+  let at = 0
+  for (let i = 0; i < count; i++) {
+    if (u32(directory, at) !== entryMark) throw damaged()
+    const flags = u16(directory, at + 8), method = u16(directory, at + 10), crc = u32(directory, at + 16)
+    const name = decoder.decode(new Uint8Array(directory.buffer, at + 46, u16(directory, at + 28)))
+    const extra = new DataView(directory.buffer, at + 46 + u16(directory, at + 28), u16(directory, at + 30))
+    const [size, packedSize, offset] = widen([24, 20, 42].map((field) => u32(directory, at + field)), extra)
+    at = extra.byteOffset + extra.byteLength + u16(directory, at + 32)
+    if (name.endsWith('/')) continue
+    if (flags & 1) throw new Refusal('zip_encrypted', 'the ZIP is encrypted: unpack it with its password first')
+    if (method !== stored && method !== deflated)
+      throw new Refusal('zip_method', 'the ZIP is compressed with another method than deflate: unpack it first')
+    all.push({ name, size, packedSize, stream: () => content(blob, { offset, method, size, packedSize, crc }) })
+  }
+  if (at < directory.byteLength) throw damaged() // a count that is too low would hide files
+  return all
+}
+
+/** Replaces the numbers that did not fit 32 bits with those of ZIP64's extra field. @param {number[]} numbers @param {DataView} extra */
+function widen(numbers, extra) {
+  if (!numbers.includes(inZip64)) return numbers
+  let at = 0
+  while (u16(extra, at) !== 1) at += 4 + u16(extra, at + 2)
+  let next = 0
+  return numbers.map((n) => (n === inZip64 ? u64(extra, at + 4 + 8 * next++) : n))
+}
+
+/**
+ * @param {Blob} blob
+ * @param {{offset: number, method: number, size: number, packedSize: number, crc: number}} entry
+ * @returns {ReadableStream<Uint8Array<ArrayBuffer>>}
+ */
+function content(blob, { offset, method, size, packedSize, crc }) {
+  /** @type {ReadableStreamDefaultReader<Uint8Array<ArrayBuffer>> | undefined} */
+  let reader
+  let seen = 0, sum = 0
+  return new ReadableStream({
+    async start() {
+      const header = await view(blob, offset, 30)
+      const start = offset + 30 + u16(header, 26) + u16(header, 28)
+      if (u32(header, 0) !== headerMark || start + packedSize > blob.size) throw damaged()
+      const packed = blob.slice(start, start + packedSize)
+      const plain = method === stored ? packed.stream() : inPieces(packed).pipeThrough(new DecompressionStream('deflate-raw'))
+      reader = plain.getReader()
+    },
+    async pull(controller) {
+      const value = (await reader?.read().catch(() => Promise.reject(damaged())))?.value
+      if (!value) {
+        if (seen !== size || sum !== crc) throw damaged()
+        return controller.close()
+      }
+      seen += value.length
+      if (seen > size) {
+        await reader?.cancel().catch(() => {})
+        throw damaged()
+      }
+      sum = crc32(value, sum)
+      controller.enqueue(value)
+    },
+    cancel: () => reader?.cancel().catch(() => {}),
+  })
+}
+
+/** A browser inflates each chunk at once, up to a thousandfold, so the chunks are kept small. @param {Blob} blob */
+function inPieces(blob) {
+  const piece = 1 << 15, batch = 1 << 19
+  let at = 0
+  return new ReadableStream({
+    async pull(controller) {
+      const bytes = new Uint8Array(await blob.slice(at, at + batch).arrayBuffer())
+      at += batch
+      for (let i = 0; i < bytes.length; i += piece) controller.enqueue(bytes.subarray(i, i + piece))
+      if (at >= blob.size) controller.close()
+    },
+  })
+}
+
+/** Four tables of 256 entries, to take four bytes in a step. */
+const table = new Int32Array(1024)
+for (let i = 0; i < 256; i++) {
+  table[i] = i
+  for (let bit = 0; bit < 8; bit++) table[i] = (table[i] >>> 1) ^ (table[i] & 1 ? 0xedb88320 : 0)
+}
+for (let i = 256; i < 1024; i++) table[i] = (table[i - 256] >>> 8) ^ table[table[i - 256] & 255]
+
+/** The CRC-32 of bytes, or of what gave the CRC before and then bytes. @param {Uint8Array} bytes */
+export function crc32(bytes, before = 0) {
+  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  let c = ~before, i = 0
+  for (const last = bytes.length - 4; i <= last; i += 4) {
+    c ^= words.getInt32(i, true)
+    c = table[768 + (c & 255)] ^ table[512 + ((c >>> 8) & 255)] ^ table[256 + ((c >>> 16) & 255)] ^ table[c >>> 24]
+  }
+  for (; i < bytes.length; i++) c = (c >>> 8) ^ table[(c ^ bytes[i]) & 255]
+  return ~c >>> 0
+}
