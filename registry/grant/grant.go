@@ -110,6 +110,8 @@ func (c *Content) Succeeds(name Name, old *Content) error {
 		return invalid("the successor is a grant of %s: expected one of %s", c.Iss, old.Iss)
 	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
 		return invalid("the successor has another grantee, epoch or nonce than %s", name)
+	case old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes)) || c.Since < old.Since:
+		return invalid("the successor shows more shapes or earlier months than %s", name)
 	}
 	return nil
 }

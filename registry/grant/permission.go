@@ -26,8 +26,8 @@ const (
 	OnwardProcessors = "processors"
 )
 
-// Permission is what a request asks for and a grant gives. The gate enforces Actions, Class and Frequency.
-// The rest is the company's signed promise. For links alone, those three are empty.
+// Permission is what a request asks for and a grant gives. The gate enforces Actions, Class, Shapes, Since and
+// Frequency. The rest is the company's signed promise. For links alone, those five are empty.
 type Permission struct {
 	Actions       []Action           `json:"actions,omitempty"`
 	Class         []string           `json:"class,omitempty"`  // DPV personal data
@@ -37,6 +37,11 @@ type Permission struct {
 	Onward        string             `json:"onward,omitzero"`
 	Terms         *Terms             `json:"terms,omitzero"`
 	Consideration *Consideration     `json:"consideration,omitzero"`
+
+	// Shapes limits the permission to the files with records of these shapes: see Shows. Since is then the first
+	// month, such as "2026-01", or empty for all months.
+	Shapes []string `json:"shapes,omitempty"`
+	Since  string   `json:"since,omitzero"`
 }
 
 // Terms names a document: the company's terms, or the licence of an open grant.
@@ -62,10 +67,11 @@ var (
 // Allows reports whether the permission has the action.
 func (p Permission) Allows(a Action) bool { return slices.Contains(p.Actions, a) }
 
-// Equal reports whether two permissions say the same. The order of actions and classes does not count.
+// Equal reports whether two permissions say the same. The order of actions, classes and shapes does not count.
 func (p Permission) Equal(o Permission) bool {
 	for _, x := range []*Permission{&p, &o} {
 		x.Actions, x.Class = slices.Sorted(slices.Values(x.Actions)), slices.Sorted(slices.Values(x.Class))
+		x.Shapes = slices.Sorted(slices.Values(x.Shapes))
 	}
 	return reflect.DeepEqual(p, o)
 }
@@ -140,13 +146,16 @@ func (p Permission) check(open bool) error {
 			return invalid("class[%d] %.80q: expected a class that FORMAT.md lists under Terms, and none twice", i, c)
 		}
 	}
+	if err := p.checkShapes(); err != nil {
+		return err
+	}
 	return p.checkPromises(open)
 }
 
 // checkAlone is check for links alone.
 func (p Permission) checkAlone() error {
-	if p.Actions != nil || p.Class != nil || !p.Frequency.IsZero() {
-		return invalid("links alone go with no actions, class or frequency")
+	if p.Actions != nil || p.Class != nil || !p.Frequency.IsZero() || p.Shapes != nil || p.Since != "" {
+		return invalid("links alone go with no actions, class or frequency, and no shapes")
 	}
 	return p.checkPromises(false)
 }
@@ -158,7 +167,8 @@ func (p Permission) checkPromises(open bool) error {
 		}
 	}
 	if open {
-		if p.Terms == nil || !p.Equal(Permission{Actions: []Action{Read}, Class: p.Class, Terms: p.Terms}) {
+		if p.Terms == nil || !p.Equal(Permission{Actions: []Action{Read}, Class: p.Class, Terms: p.Terms,
+			Shapes: p.Shapes, Since: p.Since}) {
 			return invalid("an open grant has the action read, classes, and a licence in terms, and promises nothing else")
 		}
 		return nil

@@ -243,7 +243,7 @@ func onDomain(address, domain string) bool {
 
 // Approve returns the content of the grant that says yes, for strands at one provider. epoch is the
 // company's. A life of 0, or one above what was asked, means what was asked. If links were asked for, set Links in
-// the result: see Attestation.Show.
+// the result: see Attestation.Show. If shapes were asked for, she may set a later Since in it.
 func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, life registry.Days, now time.Time) Content {
 	if life <= 0 || life > r.Life {
 		life = r.Life
@@ -274,13 +274,14 @@ func (r *Request) back(answer string) string {
 // AnsweredBy checks that a grant is the answer to what this company asked. It does not verify the grant's links. The
 // error's kind is Invalid.
 func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
+	a.Since = max(a.Since, g.Since) // she may choose a later month
 	switch {
 	case g.Grantee.ID != company:
 		return invalid("the grant is for %s: expected one for %s", g.Grantee.ID, company)
 	case g.Nonce != a.Nonce:
 		return invalid("the grant has the nonce of another request")
 	case !g.Permission.Equal(a.Permission):
-		return invalid("the grant has other actions, classes, purpose or terms than the request")
+		return invalid("the grant has other actions, classes, purpose or terms than the request, or other shapes or an earlier month")
 	case g.Exp-g.Iat > seconds(a.Life):
 		return invalid("the grant lives longer than the %d days of the request", a.Life)
 	}

@@ -63,6 +63,7 @@ const (
 	FeatureDeleted Feature = "deleted" // it can bring back deleted and overwritten files
 	FeatureMoves   Feature = "moves"   // it keeps the state of a move
 	FeatureJournal Feature = "journal" // it notices a store that has gone back, and reports Holder.Lost
+	FeatureShapes  Feature = "shapes"  // it takes and enforces grants with shapes and since
 )
 
 // Token is the answer of the token endpoint. Grant and Details belong to the scope of a grant.

@@ -29,6 +29,9 @@ type Upload struct {
 	// Exact keeps the name byte for byte. Otherwise Put replaces a file whose name differs only in Unicode
 	// normalisation. Set it to copy a place, which may have files under both spellings.
 	Exact bool
+
+	// Shape and Month say what records Append adds, such as "purchase" and "2026-03". A grant with shapes needs both.
+	Shape, Month string
 }
 
 func (u Upload) request() (http.Header, error) {
@@ -111,6 +114,9 @@ func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Rec
 	if err != nil {
 		return nil, err
 	}
+	if u.Shape != "" || u.Month != "" {
+		to += "?" + url.Values{"shape": {u.Shape}, "month": {u.Month}}.Encode()
+	}
 	answer, err := s.upload(ctx, http.MethodPost, to, u)
 	if err != nil {
 		return nil, err
@@ -140,27 +146,33 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 // List returns what is directly in a folder of the place at path. folder is "" for the place itself. Each
 // name passes CheckName.
 func (s *Session) List(ctx context.Context, path, folder string) ([]Item, error) {
-	all, err := s.list(ctx, path, folder)
+	all, err := s.list(ctx, path, folder, "")
 	return all.Items, err
 }
 
-func (s *Session) list(ctx context.Context, path, folder string) (all Listing, _ error) {
+// list returns the items of a folder whose names have the prefix.
+func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Listing, _ error) {
 	to, err := route(path, folder, true)
 	if err != nil {
 		return all, err
 	}
 	err = s.pages(func(query string) (string, error) {
+		if prefix != "" {
+			query += "&prefix=" + url.QueryEscape(StoredName(prefix))
+		}
 		var page Listing
 		if err := s.call(ctx, http.MethodGet, to+query, "", nil, &page); err != nil {
 			return "", err
 		}
-		for i, item := range page.Items {
+		for _, item := range page.Items {
 			if name := strings.TrimSuffix(item.Name, "/"); CheckStoredName(name) != nil || strings.Contains(name, "/") {
 				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is no name of a file", s.Gate.Issuer, item.Name)
 			}
-			page.Items[i].Name = ShownName(item.Name)
+			if item.Name = ShownName(item.Name); strings.HasPrefix(item.Name, prefix) { // an earlier gate lists the whole folder
+				all.Items = append(all.Items, item)
+			}
 		}
-		all.Items, all.Omitted = append(all.Items, page.Items...), all.Omitted+page.Omitted
+		all.Omitted += page.Omitted
 		return page.Next, nil
 	})
 	return all, err
@@ -174,8 +186,19 @@ func (s *Session) Files(ctx context.Context, path string) ([]Item, error) {
 
 // Walk is Files, and also counts what the listings omit. Unless that is 0, a copy of the files is not whole.
 func (s *Session) Walk(ctx context.Context, path string) (files []Item, omitted int, _ error) {
-	for folders := []string{""}; len(folders) > 0; folders = folders[1:] {
-		l, err := s.list(ctx, path, folders[0])
+	return s.walk(ctx, path, "")
+}
+
+// FilesWithPrefix is Files for the names that begin with a prefix, such as "purchase/" or "purchase/2026-03.".
+func (s *Session) FilesWithPrefix(ctx context.Context, path, prefix string) ([]Item, error) {
+	files, _, err := s.walk(ctx, path, prefix)
+	return files, err
+}
+
+func (s *Session) walk(ctx context.Context, path, prefix string) (files []Item, omitted int, _ error) {
+	slash := strings.LastIndex(prefix, "/") + 1
+	for folders, begin := []string{prefix[:slash]}, prefix[slash:]; len(folders) > 0; folders, begin = folders[1:], "" {
+		l, err := s.list(ctx, path, folders[0], begin)
 		if err != nil {
 			return nil, 0, err
 		}

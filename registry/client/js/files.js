@@ -51,18 +51,24 @@ export class Files {
   }
 
   /** All files, also those in folders. omitted counts what a vault behind the gate has under names that the gate cannot pass
-   * on. Unless that is 0, a copy of the files is not whole. @param {string} [within] a folder, such as 2026/ */
-  async list(within = '') {
+   * on. Unless that is 0, a copy of the files is not whole.
+   * @param {string} [prefix] of the names: a folder such as 2026/, or more, such as purchase/2026-03. */
+  async list(prefix = '') {
+    const within = prefix.slice(0, prefix.lastIndexOf('/') + 1)
+    const begin = storedName(prefix.slice(within.length))
     /** @type {Item[]} */
     const files = []
     const folders = [within]
     let omitted = 0
     for (const folder of folders) {
-      for (const page of await this.#session.pages(`${folder ? this.#route(folder.slice(0, -1)) : this.#path}/`, 'items')) {
+      const route = `${folder ? this.#route(folder.slice(0, -1)) : this.#path}/`
+      const query = begin && folder === within ? `?${new URLSearchParams({ prefix: begin })}` : ''
+      for (const page of await this.#session.pages(route + query, 'items')) {
         omitted += Number(page.omitted) || 0
         for (const { name, size, modified, sha256, damaged } of page.items) {
           if (typeof name !== 'string' || !isStoredName(name.replace(/\/$/, '')) || /\/./su.test(name))
             throw this.#session.gate.wrong(`lists ${quote(name)}, which is no name of a file`)
+          if (query && !name.startsWith(begin)) continue // an earlier gate lists the whole folder
           const whole = folder + shownName(name)
           const time = Date.parse(modified) ? modified : undefined
           const known = { ...(/^[0-9a-f]{64}$/.test(sha256) && { sha256 }), ...(damaged === true && { damaged }) }
@@ -108,11 +114,12 @@ export class Files {
     await this.#session.send(this.#route(name), { method: 'PUT', headers, body: content })
   }
 
-  /** Adds a file under a grant. The gate chooses its name.
-   * @param {Blob} content @returns {Promise<{name: string, receipt: string}>} */
-  append(content) {
+  /** Adds a file under a grant. The gate chooses its name. A grant with shapes needs the shape and month of the records.
+   * @param {Blob} content @param {{shape: string, month: string}} [records] @returns {Promise<{name: string, receipt: string}>} */
+  append(content, records) {
+    const query = records ? `?${new URLSearchParams({ shape: records.shape, month: records.month })}` : ''
     const headers = { 'content-type': content.type || 'application/octet-stream' }
-    return this.#session.json(`${this.#path}/`, { method: 'POST', headers, body: content })
+    return this.#session.json(`${this.#path}/${query}`, { method: 'POST', headers, body: content })
   }
 
   /** @param {string} name */

@@ -1,12 +1,15 @@
 // What a request asks for and a grant gives (FORMAT.md, "The permission").
-import { day, demand, demandOnly, isDigest, isSet, matches, quote, Refusal } from './form.js'
+import { day, demand, demandOnly, isDigest, isLabel, isSet, matches, quote, Refusal } from './form.js'
 
 /**
  * @typedef {{kind: 'money', amount: string, currency: string, per: string} | {kind: 'discount', percent: number}} Consideration
  *
- * @typedef {object} Permission The gate enforces actions, class and frequency. The rest is the company's signed promise.
+ * @typedef {object} Permission The gate enforces actions, class, shapes, since and frequency. The rest is the company's
+ *   signed promise.
  * @property {('read' | 'append')[]} actions empty for links alone
  * @property {string[]} class likewise
+ * @property {string[]} [shapes] if set, only the files with records of these shapes
+ * @property {string} [since] with shapes: the first month, such as 2026-01
  * @property {string} [purpose] none in an open grant
  * @property {string} [frequency] such as 4/P30D
  * @property {string} [retention] such as P90D
@@ -20,7 +23,25 @@ import { day, demand, demandOnly, isDigest, isSet, matches, quote, Refusal } fro
 
 export const maxLifeDays = 397
 export const promises = ['purpose', 'frequency', 'retention', 'onward', 'consideration']
-export const permissionMembers = ['actions', 'class', 'terms', ...promises]
+export const permissionMembers = ['actions', 'class', 'shapes', 'since', 'terms', ...promises]
+
+export const isMonth = matches(/^\d{4}-(0[1-9]|1[0-2])$/)
+
+/** The parts of a name such as purchase/2026-03.amazon.ndjson or name/current.ndjson, for any shape.
+ * @param {string} name @returns {{shape: string, month?: string, source?: string} | undefined} */
+export function readFileName(name) {
+  const [, shape, month, source] = /^([^/]+)\/(?:current|([^.]+)\.([a-z0-9-]+))\.ndjson$/.exec(name) ?? []
+  if (!isLabel(shape)) return undefined
+  return month === undefined ? { shape } : isMonth(month) ? { shape, month, source } : undefined
+}
+
+/** Whether a permission shows the file with this name. Without shapes it shows all.
+ * @param {Pick<Permission, 'shapes' | 'since'>} permission @param {string} name */
+export function shows({ shapes, since = '' }, name) {
+  if (!shapes) return true
+  const file = readFileName(name)
+  return file !== undefined && shapes.includes(file.shape) && (file.month ?? since) >= since
+}
 
 /** The number in a text such as P90D, or 0 if it is no such text. @param {unknown} text */
 export function daysOf(text) {
@@ -58,6 +79,8 @@ export function checkPermission(p, open, linksAlone = false) {
     demand(isSet(p.actions, 2, matches(/^(read|append)$/)), `actions ${quote(p.actions)}: expected read, append or both`)
     demand(isSet(p.class, 16, matches(/^https:\/\/w3id\.org\/dpv\/pd#\w+$/)), 'class: expected 1 to 16 classes, none twice')
   }
+  demand(p.shapes === undefined || (!linksAlone && isSet(p.shapes, 16, isLabel)), 'shapes: expected 1 to 16 names, none twice')
+  demand(p.since === undefined || (p.shapes && isMonth(p.since)), `since ${quote(p.since)}: expected shapes, and a month`)
   if (p.terms !== undefined) {
     demandOnly(p.terms, 'terms', ['uri', 's256'])
     webURL(p.terms.uri, 'terms.uri')

@@ -82,12 +82,15 @@ export class GrantRequest {
 
   /** What signGrant needs for a yes. epoch is the company's. More days than were asked for mean those that were. Of the links,
    * only the claims go out that are demanded, or optional and agreed to. The reason link-missing says that none fits an ask.
-   * @param {{provider: string, paths: string[], epoch: number, days?: number, now: number, links?: LinkChoice[]}} choice
+   * With shapes, since is her first month. An earlier one than was asked for means the one that was.
+   * @param {{provider: string, paths: string[], epoch: number, days?: number, since?: string, now: number,
+   *   links?: LinkChoice[]}} choice
    * @returns {Draft} */
-  approve({ provider, paths, epoch, days = this.days, now, links = [] }) {
+  approve({ provider, paths, epoch, days = this.days, since, now, links = [] }) {
     const iat = Math.floor(now)
     const exp = iat + Math.min(days, this.days) * day
     const draft = { aud: provider, grantee: { id: this.company, epoch }, nonce: this.nonce, iat, exp, paths, ...this.permission }
+    if (since && since > (draft.since ?? '')) draft.since = since
     return this.links.length > 0 ? { ...draft, links: this.links.map((ask) => answerAsk(ask, links)) } : draft
   }
 

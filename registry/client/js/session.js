@@ -65,7 +65,7 @@ export class GateSession {
   async pages(route, member) {
     const pages = []
     for (let after = ''; ;) {
-      const page = await this.json(`${route}?${new URLSearchParams({ after })}`)
+      const page = await this.json(`${route}${route.includes('?') ? '&' : '?'}${new URLSearchParams({ after })}`)
       if (!Array.isArray(page[member]) || page[member].includes(null)) throw this.gate.wrong(`sends a page without ${member}`)
       pages.push(page)
       if (!page.next) return pages

@@ -1,0 +1,60 @@
+package grant
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// MaxShapes is the most shapes that a permission names.
+const MaxShapes = 16
+
+const monthForm = `[0-9]{4}-(?:0[1-9]|1[0-2])`
+
+var (
+	monthPattern = regexp.MustCompile(`^` + monthForm + `$`)
+	filePattern  = regexp.MustCompile(`^([^/]+)/(?:current|(` + monthForm + `)\.([a-z0-9-]+))\.ndjson$`)
+)
+
+// ValidMonth reports whether s is a month such as "2026-03". Months compare as strings.
+func ValidMonth(s string) bool { return monthPattern.MatchString(s) }
+
+// SplitFileName returns the parts of a name of the form SHAPE/MONTH.SOURCE.ndjson, or SHAPE/current.ndjson, which has
+// no month and no source. It knows no shape: any label can name one.
+func SplitFileName(name string) (shape, month, source string, ok bool) {
+	m := filePattern.FindStringSubmatch(name)
+	if m == nil || !registry.ValidLabel(m[1]) {
+		return "", "", "", false
+	}
+	return m[1], m[2], m[3], true
+}
+
+// Shows reports whether the permission shows the file with this name in a strand. Without Shapes it shows all files.
+// With Shapes it shows their current files and their files from the month Since on, spelt exactly so.
+func (p Permission) Shows(name string) bool {
+	if len(p.Shapes) == 0 {
+		return true
+	}
+	shape, month, _, ok := SplitFileName(name)
+	return ok && slices.Contains(p.Shapes, shape) && (month == "" || month >= p.Since)
+}
+
+func (p Permission) checkShapes() error {
+	if n := len(p.Shapes); p.Shapes != nil && n == 0 || n > MaxShapes {
+		return invalid("shapes has %d entries: expected 1 to %d", n, MaxShapes)
+	}
+	for i, s := range p.Shapes {
+		if !registry.ValidLabel(s) || slices.Contains(p.Shapes[:i], s) {
+			return invalid("shapes[%d] %.40q: expected the name of a shape, such as purchase, and none twice", i, s)
+		}
+	}
+	switch {
+	case p.Since == "":
+	case !ValidMonth(p.Since):
+		return invalid("since %.16q: expected a month such as 2026-01", p.Since)
+	case p.Shapes == nil:
+		return invalid("since needs shapes: only files of records have a month")
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+package shape
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"unicode/utf8"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/santhosh-tekuri/jsonschema/v6/kind"
+)
+
+// MaxLine is the most bytes in a line, without its end.
+const MaxLine = 64 << 10
+
+var errTooLong = fmt.Errorf("the line is longer than %d bytes: expected one record on each line", MaxLine)
+
+// schema is a compiled JSON Schema, with the parts of it that messages use.
+type schema struct {
+	Title       string             `json:"title"`
+	Description string             `json:"description"` // of a member: what is expected
+	Properties  map[string]*schema `json:"properties"`
+	Examples    []json.RawMessage  `json:"examples"`
+	validator   *jsonschema.Schema
+}
+
+// compiled returns the schemas by the names of their shapes. They are embedded, so an error is a fault of the build.
+var compiled = sync.OnceValue(func() map[string]schema {
+	byName, compiler := map[string]schema{}, jsonschema.NewCompiler()
+	for _, s := range all {
+		var c schema
+		id := "urn:dcann:shape:" + s.Name
+		document, err := jsonschema.UnmarshalJSON(bytes.NewReader(s.Schema()))
+		if err := errors.Join(err, json.Unmarshal(s.Schema(), &c), compiler.AddResource(id, document)); err != nil {
+			panic(err)
+		}
+		c.validator = compiler.MustCompile(id)
+		byName[s.Name] = c
+	}
+	return byName
+})
+
+// Check returns nil if line is a valid record. Otherwise the error names a member and what is expected of it. It
+// quotes nothing of the record.
+func (s Shape) Check(line []byte) error {
+	_, err := s.Month(line)
+	return err
+}
+
+// Month checks a record as Check does, and returns its month, such as "2026-03". That is empty unless s is Dated.
+func (s Shape) Month(line []byte) (string, error) {
+	record, err := decode(line)
+	if err != nil {
+		return "", err
+	}
+	return s.validate(record)
+}
+
+func (s Shape) validate(record map[string]any) (month string, _ error) {
+	c, ok := compiled()[s.Name]
+	if !ok {
+		return "", fmt.Errorf("the shape %.40q is unknown", s.Name)
+	}
+	err := c.validator.Validate(record)
+	if invalid, ok := errors.AsType[*jsonschema.ValidationError](err); ok {
+		err = errors.New(slices.Min(c.reasons(invalid))) // the library's order is random
+	}
+	if date, ok := record[s.date].(string); ok && s.Dated && err == nil {
+		month = date[:len("2026-03")]
+	}
+	return month, err
+}
+
+// reasons returns a sentence for each fault below e.
+func (c *schema) reasons(e *jsonschema.ValidationError) (all []string) {
+	switch k := e.ErrorKind.(type) {
+	case *kind.Schema, *kind.Group:
+		for _, cause := range e.Causes {
+			all = append(all, c.reasons(cause)...)
+		}
+		return all
+	case *kind.Required:
+		return []string{strings.Join(append(slices.Clip(e.InstanceLocation), k.Missing[0]), ".") + " is missing"}
+	}
+	for _, member := range e.InstanceLocation {
+		c = c.Properties[member]
+	}
+	return []string{strings.Join(e.InstanceLocation, ".") + ": expected " + c.Description}
+}
+
+// decode reads a line as JavaScript does, so that both agree on each record.
+func decode(line []byte) (map[string]any, error) {
+	switch line = bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r")); {
+	case len(line) > MaxLine:
+		return nil, errTooLong
+	case !utf8.Valid(line):
+		return nil, errors.New("the line is not UTF-8: save the file as UTF-8")
+	}
+	var record map[string]any
+	d := json.NewDecoder(bytes.NewReader(line))
+	d.UseNumber()
+	err := d.Decode(&record)
+	if _, end := d.Token(); err != nil || record == nil || end != io.EOF {
+		return nil, errors.New("expected a JSON object, whole and alone on its line")
+	}
+	for member, value := range record {
+		if n, ok := value.(json.Number); ok { // the validator would compute 1e999999 exactly
+			f, _ := n.Float64()
+			record[member] = max(-math.MaxFloat64, min(f, math.MaxFloat64))
+		}
+	}
+	return record, nil
+}

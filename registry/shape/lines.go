@@ -1,0 +1,71 @@
+package shape
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+)
+
+// Line is a line of a file of records.
+type Line struct {
+	Number int    // from 1
+	Record []byte // without the line's end; nil if the line is bad
+	Bad    error  // why the line is no valid record
+}
+
+// Lines reads a file of records in UTF-8, with bounded memory. It skips a byte order mark, blank lines and a
+// signature. Unless month is empty, a record of another month is bad. So is a second record of a shape that is not
+// Dated. A bad line stops nothing: the only error is one of r, and it ends the sequence.
+func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
+	return func(yield func(Line, error) bool) {
+		in, records := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n")), 0
+		for number, end := 1, false; !end; number++ {
+			text, err := in.ReadSlice('\n')
+			if number == 1 {
+				text = bytes.TrimPrefix(text, []byte("\ufeff"))
+			}
+			line := s.judge(text, month)
+			for err == bufio.ErrBufferFull {
+				line = Line{Bad: errTooLong}
+				_, err = in.ReadSlice('\n')
+			}
+			if end = err == io.EOF; err != nil && !end {
+				yield(Line{}, err)
+				return
+			}
+			if line.Record != nil {
+				if records++; records > 1 && !s.Dated {
+					line = Line{Bad: errors.New("a file of this shape has one record, and this is a further one")}
+				}
+			}
+			if line.Number = number; (line.Record != nil || line.Bad != nil) && !yield(line, nil) {
+				return
+			}
+		}
+	}
+}
+
+// judge returns the zero Line for a blank line and for a signature.
+func (s Shape) judge(text []byte, month string) Line {
+	trimmed := bytes.Trim(text, " \t\r\n")
+	if len(trimmed) == 0 {
+		return Line{}
+	}
+	record, err := decode(text)
+	if err != nil {
+		return Line{Bad: err}
+	}
+	if _, signature := record["dcann_signature"].(string); signature && len(record) == 1 {
+		return Line{}
+	}
+	switch its, err := s.validate(record); {
+	case err != nil:
+		return Line{Bad: err}
+	case month != "" && its != month:
+		return Line{Bad: fmt.Errorf("%s is in %s, and the file is that of %s", s.date, its, month)}
+	}
+	return Line{Record: bytes.Clone(trimmed)}
+}
