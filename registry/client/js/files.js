@@ -81,14 +81,15 @@ export class Files {
   }
 
   /** A file's content, with the media type that it was stored with. With most, only its first bytes. A damaged file is
-   * refused with the reason damaged, and the refusal's member file has its name.
+   * refused with the reason damaged, and the refusal's member file has its name. version is for ifMatch of put and delete.
    * @param {string} name @param {{most?: number}} [options] */
   async get(name, { most } = {}) {
     const call = most ? { headers: { range: `bytes=0-${most - 1}` }, most: 8 * most } : { most: Infinity }
     try {
       const { headers, body } = await this.#session.send(this.#route(name), call)
       await checkDigest(name, headers, body)
-      return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers) }
+      const version = headers.get('etag')?.replace(/^W\//, '') // Apache calls an ETag weak for a second after a write
+      return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers), version }
     } catch (error) {
       throw error instanceof Refusal && error.reason === 'damaged' ? Object.assign(error, { file: name }) : error
     }
@@ -100,14 +101,17 @@ export class Files {
   }
 
   /** Stores a file, whole or not at all. With isNew, a file that exists is refused with the reason precondition.
+   * So is, with ifMatch, a file that no longer has that version.
    * It replaces a file whose name differs only in Unicode normalisation, unless exact is set, as a copy of a place needs.
    * modified becomes the file's time in listings, at a gate with the feature times.
-   * @param {string} name @param {Blob} content @param {{isNew?: boolean, exact?: boolean, modified?: Date}} [options] */
-  async put(name, content, { isNew = false, exact = false, modified } = {}) {
+   * @param {string} name @param {Blob} content
+   * @param {{isNew?: boolean, ifMatch?: string, exact?: boolean, modified?: Date}} [options] */
+  async put(name, content, { isNew = false, ifMatch, exact = false, modified } = {}) {
     const headers = {
       'content-type': content.type || 'application/octet-stream',
       ...(content.size <= hashedAtOnce && { 'repr-digest': `sha-256=:${await digestText(content)}:` }),
       ...(isNew && { 'if-none-match': '*' }),
+      ...(ifMatch && { 'if-match': ifMatch }),
       ...(!exact && anySpelling),
       ...(modified && { 'dcann-modified': modified.toISOString() }),
     }
@@ -122,9 +126,10 @@ export class Files {
     return this.#session.json(`${this.#path}/${query}`, { method: 'POST', headers, body: content })
   }
 
-  /** @param {string} name */
-  async delete(name) {
-    await this.#session.send(this.#route(name), { method: 'DELETE', headers: anySpelling })
+  /** @param {string} name @param {{ifMatch?: string}} [options] as for put */
+  async delete(name, { ifMatch } = {}) {
+    const headers = { ...anySpelling, ...(ifMatch && { 'if-match': ifMatch }) }
+    await this.#session.send(this.#route(name), { method: 'DELETE', headers })
   }
 }
 

@@ -26,6 +26,16 @@ export const routes = [
   { hash: /^#\/permissions\/(\w+)$/, tab: 'permissions', load: () => import('./screens/permission.js') },
   { hash: /^#\/looked$/, tab: 'looked', load: () => import('./screens/looked.js') },
 
+  // Her records.
+  { hash: /^#\/records\/(purchase|transaction|listening|viewing)$/, tab: 'data', load: () => import('./screens/records.js') },
+  {
+    hash: /^#\/records\/(purchase|transaction|listening|viewing)\/chart$/,
+    tab: 'data',
+    load: () => import('./screens/records-chart.js'),
+  },
+  { hash: /^#\/details(?:\/(.+))?$/, tab: 'data', load: () => import('./screens/details.js') },
+  { hash: /^#\/tags$/, tab: 'data', load: () => import('./screens/tags.js') },
+
   // What her passport brings her.
   { hash: /^#\/benefits$/, tab: 'benefits', load: () => import('./screens/benefits.js') },
   { hash: /^#\/offers(?:\/([\w:]+)\/([\w-]+))?$/, tab: 'benefits', load: () => import('./screens/offers.js') },

@@ -10,7 +10,7 @@ import { h, replace } from '../ui/dom.js'
 import { badge, download, empty, list, notice, page, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
-import { dotted, folderName, kindName, listOf } from '../ui/words.js'
+import { dotted, folderName, kindName, listOf, shapeOf } from '../ui/words.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Permit } from '../model/permissions.js' */
@@ -19,9 +19,12 @@ import { dotted, folderName, kindName, listOf } from '../ui/words.js'
 /** @param {import('../ui/router.js').Context} context */
 export default async function data({ session, signal }) {
   const strands = session.strands.map((d) => d.strand)
-  const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
+  const details = strands.filter(isDetail)
+  // The three strands of name and addresses share one row.
+  const groups = [details, ...strands.filter((strand) => !isDetail(strand)).map((strand) => [strand])].filter(([some]) => some)
+  const vaults = await Promise.all(groups.map((group) => Promise.all(group.map((strand) => nameOf(session, strand.provider)))))
   // Her vaults may be slow or silent, so who may read follows later.
-  const marks = strands.map((strand) => h('span', { class: 'marks' }, audience(strand, [])))
+  const marks = groups.map((group) => h('span', { class: 'marks' }, audience(group, [])))
   const losses = h('div', { class: 'stack', role: 'status', hidden: true })
   whenShown(signal, async () => {
     const listing = await Listing.open(session)
@@ -29,7 +32,7 @@ export default async function data({ session, signal }) {
       { vault: await nameOf(session, provider), from: dateTime(Date.parse(from)), to: dateTime(Date.parse(to)) })))))
     losses.hidden = !losses.firstChild
     const grants = await listing.all(signal)
-    if (!signal.aborted) strands.forEach((strand, i) => replace(marks[i], audience(strand, grants)))
+    if (!signal.aborted) groups.forEach((group, i) => replace(marks[i], audience(group, grants)))
   })
   const warnings = h('div', { class: 'stack', role: 'status', hidden: true })
   if (strands.some(isLinkStrand)) whenShown(signal, async () => {
@@ -42,32 +45,50 @@ export default async function data({ session, signal }) {
     losses,
     warnings,
     strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [
-      list(strands.map((strand, i) => row({
-        icon: isLinkStrand(strand) ? 'passport' : 'folder',
-        href: isLinkStrand(strand) ? '#/identities' : `#/data/${strand.id}`,
-        title: folderName(strand.id),
-        detail: [h('div', null, dotted(listOf((strand.class ?? []).map(kindName)), vaults[i])), marks[i]],
+      list(groups.map((group, i) => row({
+        ...entrance(group[0]),
+        detail: [
+          h('div', null, dotted(listOf(group.flatMap((s) => s.class ?? []).map(kindName)), listOf([...new Set(vaults[i])]))),
+          marks[i],
+        ],
       }))),
       actions(add, downloadButton(session, strands, 'data.download', t('data.archive'))),
     ],
+    section(t('data.records'), list(
+      row({ icon: 'upload', href: '#/import', title: t('data.import'), detail: t('data.import.hint') }),
+      details.length === 0 && row({ icon: 'sheet', href: '#/details', title: t('details.title'), detail: t('details.hint') }),
+      strands.length > 0 && row({ icon: 'tag', href: '#/tags', title: t('tags.title'), detail: t('tags.hint') }))),
     session.known.length > 0 && section(t('data.more'), list(
       row({ icon: 'trash', href: '#/deleted', title: t('deleted.title'), detail: t('deleted.hint') }),
       strands.length > 0 &&
         row({ icon: 'vault', href: '#/move-vault', title: t('moveVault.title'), detail: t('moveVault.hint') }))))
 }
 
+/** @param {Strand} strand */
+const isDetail = ({ id }) => ['name', 'email', 'address'].includes(shapeOf(id) ?? '')
+
+/** How the row of a strand looks, and where it leads.
+ * @param {Strand} strand @returns {{ icon: import('../ui/icons.js').IconName, href: string, title: string }} */
+function entrance(strand) {
+  const [title, shape] = [folderName(strand.id), shapeOf(strand.id)]
+  if (isLinkStrand(strand)) return { icon: 'passport', href: '#/identities', title }
+  if (isDetail(strand)) return { icon: 'sheet', href: '#/details', title: t('details.title') }
+  return shape ? { icon: 'chart', href: `#/records/${shape}`, title } : { icon: 'folder', href: `#/data/${strand.id}`, title }
+}
+
 /** The grants that have not ended and name a strand. @param {Strand} strand @param {Permit[]} grants */
 export const grantsOf = ({ provider, path }, grants) =>
   grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
 
-/** Badges that say who may read a strand, and its tags. @param {Strand} strand @param {Permit[]} all */
-export function audience(strand, all) {
-  const grants = grantsOf(strand, all).filter((grant) => grant.status === 'live')
+/** Badges that say who may read any of some strands, and their tags. @param {Strand[]} strands @param {Permit[]} all */
+export function audience(strands, all) {
+  const grants = strands.flatMap((strand) => grantsOf(strand, all)).filter((grant) => grant.status === 'live')
+  const visibility = strands.some((strand) => strand.visibility === 'public') ? 'public' : 'granted'
   const companies = new Set(grants.filter((g) => !isOpen(g.content)).map((g) => g.content.grantee.id)).size
   return [
-    grants.some((g) => isOpen(g.content)) ? badge(t('folder.open'), 'warning') : badge(t(`folder.${strand.visibility}`)),
+    grants.some((g) => isOpen(g.content)) ? badge(t('folder.open'), 'warning') : badge(t(`folder.${visibility}`)),
     companies > 0 && badge(t('folder.shared', { count: companies }), 'info'),
-    strand.tags?.map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
+    [...new Set(strands.flatMap((strand) => strand.tags ?? []))].map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
   ]
 }
 

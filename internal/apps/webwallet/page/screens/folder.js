@@ -1,8 +1,10 @@
 // One folder: its files, who may read it, and its end.
 import { isFileName, Refusal } from '../../../../../registry/client/js/index.js'
+import { parseName } from '../../../../../registry/client/js/shapes.js'
 import { nameOf } from '../model/parties.js'
 import { grantsAt, isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
+import { strandsOf } from '../model/records.js'
 import { deleteStrand, filesOf, strandOf, takeOut } from '../model/vaults.js'
 import { actions, button, run } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -29,7 +31,7 @@ export function named(session, id) {
 /** @param {import('../ui/router.js').Context} context */
 export default async function folder({ session, params: [id], signal }) {
   const strand = named(session, id)
-  const [marks, readers] = [h('div', { class: 'marks' }, audience(strand, [])), h('div', { hidden: true })]
+  const [marks, readers] = [h('div', { class: 'marks' }, audience([strand], [])), h('div', { hidden: true })]
   const [vault, content] = await Promise.all([
     nameOf(session, strand.provider),
     contents(session, strand).catch((error) => trouble(session, strand, error)),
@@ -37,7 +39,7 @@ export default async function folder({ session, params: [id], signal }) {
   grantsAt(session, strand.provider).then(async (all) => {
     const grants = grantsOf(strand, all)
     if (signal.aborted || grants.length === 0) return
-    replace(marks, audience(strand, grants))
+    replace(marks, audience([strand], grants))
     replace(readers, section(t('folder.readers'), await grantList(session, grants)))
     readers.hidden = false
   }, () => {}) // the list of files has told of that
@@ -66,7 +68,11 @@ async function contents(session, strand) {
     title: fileName(file.name),
     detail: dotted(size(file.size), file.modified && date(Date.parse(file.modified))),
   }))
+  const shapes = ['purchase', 'transaction', 'listening', 'viewing'].filter((shape) =>
+    strandsOf(session, shape).some(({ id }) => id === strand.id) && files.some((file) => parseName(file.name)?.shape === shape))
   return [
+    shapes.length > 0 && list(shapes.map((shape) =>
+      row({ icon: 'chart', href: `#/records/${shape}`, title: t(`shapes.${shape}`), detail: t('records.open.hint') }))),
     actions(uploader(place), files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id)),
     omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),
     files.length > 0 ? await paged(files, rows) : empty('file', h('p', null, t('folder.empty'))),

@@ -1,4 +1,4 @@
-// The distribution of a group, and her place in it. The chart is a table, so screen readers get its numbers.
+// Charts: the distribution of a group with her place in it, and sums. Each is a table, so screen readers get its numbers.
 import { h, svg } from './dom.js'
 import { badge, note } from './parts.js'
 import { language, locale, t } from './text.js'
@@ -49,4 +49,21 @@ export function distributionChart(questions, { counts, countError }, own) {
           h('div', null, rangeName(questions.edges.value, i), i === own && [' ', badge(t('compare.you'), 'good')]), bar(count)),
         h('td', null, Math.max(count, 0).toLocaleString(locale()),
           h('span', { class: 'note' }, ` ±${countError}`))))))
+}
+
+/**
+ * A bar for each value. The lengths are approximate, and the numbers exact. A negative value has no bar.
+ * @param {[string, string]} headings of the names and the values
+ * @param {{ name: string, by?: string, value: string }[]} bars by is a smaller text after the name
+ * @param {(value: string) => string} format
+ */
+export function barChart(headings, bars, format) {
+  const end = Math.max(...bars.map(({ value }) => Number(value)), Number.MIN_VALUE)
+  return h('table', { class: 'distribution totals' },
+    h('thead', null, h('tr', null, headings.map((heading) => h('th', { scope: 'col' }, heading)))),
+    h('tbody', null, bars.map(({ name, by, value }) => h('tr', null,
+      h('th', { scope: 'row' },
+        h('div', { class: 'clamp' }, h('bdi', null, name), by && h('span', { class: 'note' }, ' · ', h('bdi', null, by))),
+        svg('svg', { height: 12, 'aria-hidden': 'true' }, svg('rect', { width: percent(Number(value) / end), height: 12, rx: 4 }))),
+      h('td', null, format(value))))))
 }

@@ -28,9 +28,16 @@ export const listOf = (names) => new Intl.ListFormat(locale()).format(names)
 /** Parts of one line. @param {unknown[]} parts */
 export const dotted = (...parts) => parts.filter(Boolean).join(' · ')
 
+/** The shape for which the wallet has made a strand, if it has. @param {string} id of the strand */
+export const shapeOf = (id) => /^records-(name|email|address|purchase|transaction|listening|viewing)(-\d+)?$/.exec(id)?.[1]
+
 /** @param {string} id of a strand */
-export const folderName = (id) =>
-  id === linkStrandId ? t('links.title') : String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
+export function folderName(id) {
+  if (id === linkStrandId) return t('links.title')
+  const shape = shapeOf(id)
+  if (shape) return t(`shapes.${shape}`) + id.replace(/^\D+$|\D+-/, ' ').trimEnd()
+  return String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
+}
 
 /** The name of a file. A gate names what a company adds by the time and some random letters. @param {string} name */
 export function fileName(name) {

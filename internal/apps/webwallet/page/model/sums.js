@@ -1,0 +1,83 @@
+// What her records add up to. Amounts are decimal texts, and no sum passes through a floating-point number.
+
+/** @import { Entry } from './records.js' */
+
+/** @typedef {{ name: string, by?: string, value: string }} Total by is the artist of a track */
+/** @typedef {Map<string, Total>} Totals */
+/** @typedef {Map<string, { months: Totals, sellers: Totals }>} Spending by currency */
+/** @typedef {{ months: Totals, titles: Totals, artists: Totals }} Plays */
+
+/** @param {string} amount */
+const scaleOf = (amount) => amount.split('.')[1]?.length ?? 0
+
+/** @param {string} amount @param {number} scale */
+const unitsOf = (amount, scale) => BigInt(amount.replace('.', '') + '0'.repeat(scale - scaleOf(amount)))
+
+/** The exact sum, with the decimals of the longer term. @param {string} a @param {string} b */
+export function add(a, b) {
+  const scale = Math.max(scaleOf(a), scaleOf(b))
+  const sum = unitsOf(a, scale) + unitsOf(b, scale)
+  const digits = String(sum < 0n ? -sum : sum).padStart(scale + 1, '0')
+  return (sum < 0n ? '-' : '') + (scale > 0 ? `${digits.slice(0, -scale)}.${digits.slice(-scale)}` : digits)
+}
+
+/** @param {Iterable<Total>} totals */
+export const sumOf = (totals) => [...totals].reduce((sum, { value }) => add(sum, value), '0')
+
+/** Largest first. @param {Totals} totals */
+export const ranked = (totals) =>
+  [...totals.values()].sort((a, b) => Number(b.value) - Number(a.value) || (a.name < b.name ? -1 : 1))
+
+/** Names that differ only in case or spacing are one. @param {Totals} totals @param {Total} total */
+function tally(totals, total) {
+  const key = `${total.name.trim()}\0${total.by?.trim() ?? ''}`.toLowerCase().replace(/\s+/g, ' ')
+  const old = totals.get(key)
+  if (old) old.value = add(old.value, total.value)
+  else totals.set(key, total)
+}
+
+/**
+ * What she has paid, or undefined for money that has come in. A purchase with a negative price is a refund, and counts.
+ * @param {string} shape purchase or transaction @param {Entry} record
+ * @returns {{ date: string, seller: string, amount: string, currency: string } | undefined}
+ */
+export function paymentOf(shape, record) {
+  if (shape === 'purchase') return { date: record.orderDate, seller: record.seller, amount: record.price, currency: record.priceCurrency }
+  const { amount, currency } = record.transactionAmount
+  return Number(amount) < 0 ? { date: record.bookingDate, seller: record.creditorName ?? '', amount: amount.slice(1), currency } : undefined
+}
+
+/**
+ * Adds records of one shape to her spending. A purchase is usually a transaction too, so the two shapes never share a sum.
+ * @param {Spending} spending @param {string} shape @param {Entry[]} records
+ */
+export function addSpending(spending, shape, records) {
+  for (const record of records) {
+    const paid = paymentOf(shape, record)
+    if (!paid) continue
+    const sums = spending.get(paid.currency) ?? { months: new Map(), sellers: new Map() }
+    spending.set(paid.currency, sums)
+    tally(sums.months, { name: paid.date.slice(0, 7), value: paid.amount })
+    tally(sums.sellers, { name: paid.seller, value: paid.amount })
+  }
+}
+
+/** The series of a title such as "Series: Season 1: Episode". A film's title has at most one colon. @param {string} title */
+const seriesOf = (title) => /^(.+?): (?:Season|Staffel|Series|Part|Teil) \d/.exec(title)?.[1] ?? /^(.+?): .+: ./.exec(title)?.[1] ?? title
+
+/** Counts plays. The episodes of a series count together. @param {Plays} plays @param {string} shape @param {Entry[]} records */
+export function addPlays(plays, shape, records) {
+  for (const { endTime, name, byArtist } of records) {
+    const by = shape === 'listening' ? byArtist : undefined
+    tally(plays.months, { name: endTime.slice(0, 7), value: '1' })
+    tally(plays.titles, { name: shape === 'viewing' ? seriesOf(name) : name, by, value: '1' })
+    if (by) tally(plays.artists, { name: by, value: '1' })
+  }
+}
+
+/** The first of the twelve months that end with this one. @param {string} month such as 2026-03 */
+export function yearUpTo(month) {
+  const first = new Date(`${month}-01`)
+  first.setUTCMonth(first.getUTCMonth() - 11)
+  return first.toISOString().slice(0, 7)
+}

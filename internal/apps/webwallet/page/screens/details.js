@@ -1,0 +1,51 @@
+// Her name, email address and postal address, in one form.
+import { fields, readDetails, saveDetails } from '../model/details.js'
+import { keepsDeleted, strandsOf } from '../model/records.js'
+import { form } from '../ui/actions.js'
+import { toast } from '../ui/dialog.js'
+import { h } from '../ui/dom.js'
+import { card, field, note, notice, page } from '../ui/parts.js'
+import { folderRows, skipped } from '../ui/records.js'
+import { go } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+
+/** What a browser may fill in. @type {Record<string, string>} */
+const autocomplete = {
+  name: 'name', given_name: 'given-name', family_name: 'family-name', email: 'email', street_address: 'street-address',
+  postal_code: 'postal-code', locality: 'address-level2', region: 'address-level1', country: 'country-name', formatted: 'off',
+}
+
+/** A text as typed or pasted, without control codes and surplus space. @param {unknown} text */
+const tidy = (text) => String(text).normalize().replace(/\p{Bidi_Control}/gu, '').split(/[\r\n]+/)
+  .map((line) => line.replace(/[\s\p{Cc}]+/gu, ' ').trim()).filter(Boolean).join('\n')
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function details({ session, params: [from] }) {
+  const back = from.startsWith('#') ? from : '#/data'
+  const strands = Object.keys(fields).flatMap((shape) => strandsOf(session, shape))
+  const [{ details: seen, bad }, kept] =
+    await Promise.all([readDetails(session), keepsDeleted(session, strands.map((strand) => ({ strand })))])
+  const asksVault = session.strands.length === 0
+  // Another program may have written the address as one text. She must be able to keep that true.
+  const names = Object.values(fields).flat().filter((name) => name !== 'formatted' || seen.formatted)
+  const input = (/** @type {string} */ name) => {
+    const attributes = { name, autocomplete: autocomplete[name] }
+    return field({ label: t(`details.${name}`) }, ['street_address', 'formatted'].includes(name)
+      ? h('textarea', { ...attributes, rows: 2 }, seen[name])
+      : h('input', { ...attributes, type: name === 'email' ? 'email' : 'text', value: seen[name] }))
+  }
+  const save = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
+    const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
+    say(t('details.saving'))
+    await saveDetails(session, seen, typed, { provider: asksVault ? chosenVault(data) : undefined, invitation: invitationIn(data) })
+    toast(t('form.saved'))
+    await go(back, { replace: true })
+  }
+  return page({ title: t('details.title'), lead: t('details.lead'), back },
+    skipped(bad),
+    !kept && notice('warning', t('details.final')),
+    form(t('form.save'), save, card(names.map(input)), asksVault && (await vaultChoice(session, t('form.vault')))),
+    note(t('details.note')),
+    folderRows(strands))
+}

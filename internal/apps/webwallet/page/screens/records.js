@@ -1,0 +1,112 @@
+// Her records of one shape: by month, with search. She deletes one, or all of a source.
+import { changeFile, deleteFile, eachFile, keepsDeleted, listFiles, readFile, strandsOf } from '../model/records.js'
+import { Search } from '../model/search.js'
+import { button, form, link } from '../ui/actions.js'
+import { confirm, toast } from '../ui/dialog.js'
+import { h, replace } from '../ui/dom.js'
+import { growing } from '../ui/lists.js'
+import { empty, field, list, note, notice, page, row, section, select } from '../ui/parts.js'
+import { describe, folderRows, monthName, recordRow, skipped, slowPart, sourceGroup, sourceName } from '../ui/records.js'
+import { redraw } from '../ui/router.js'
+import { t } from '../ui/text.js'
+
+/** @import { RecordFile } from '../model/records.js' */
+/** @import { Found } from '../model/search.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function records({ session, params: [shape], signal }) {
+  const files = await listFiles(session, shape)
+  const head = { title: t(`shapes.${shape}`), back: '#/data' }
+  const folders = folderRows(strandsOf(session, shape))
+  if (files.length === 0) {
+    const start = link(t('data.import'), '#/import', { kind: 'primary', icon: 'upload' })
+    return page(head, empty('file', h('p', null, t('records.none')), start), folders)
+  }
+
+  const months = [...new Set(files.map((file) => file.month))].map((value) => ({ value, label: monthName(value) }))
+  const month = select([{ value: '', label: t('records.allMonths') }, ...months])
+  const query = h('input', { type: 'search', autocomplete: 'off' })
+  const results = slowPart(signal)
+  const search = () => void results.load((signal, say) =>
+    found(session, files.filter((file) => !month.value || file.month === month.value), query.value, signal, say))
+  month.addEventListener('change', search)
+  query.addEventListener('input', () => query.value || search())
+  search()
+  const finder = form({ text: t('records.search'), kind: 'secondary' }, search,
+    field({ label: t('records.month') }, month), field({ label: t('records.query') }, query))
+  finder.className = 'finder'
+  const chart = ['purchase', 'transaction'].includes(shape) ? 'spending' : 'plays'
+  return page(head,
+    list(row({ icon: 'chart', href: `#/records/${shape}/chart`, title: t(`${chart}.${shape}`), detail: t(`${chart}.hint`) })),
+    finder,
+    results.element,
+    section(t('records.sources'), list(
+      [...new Set(files.map((file) => sourceGroup(file.source)))].sort().map((source) => sourceRow(session, shape, source, files)),
+      row({ icon: 'upload', href: '#/import', title: t('data.import'), detail: t('data.import.hint') }))),
+    folders)
+}
+
+/** @param {Session} session @param {RecordFile[]} files @param {string} query @param {AbortSignal} signal
+ * @param {(text: string) => void} say */
+async function found(session, files, query, signal, say) {
+  const search = new Search(files, query, (file) => readFile(session, file))
+  const summary = h('div', { class: 'stack', role: 'status' })
+  const rows = await growing(async (from, to) => {
+    const onMonth = (/** @type {string} */ month) => say(t('records.reading', { month: monthName(month) }))
+    await search.reach(to + 1, { signal, onMonth }).finally(() => say(''))
+    const count = search.found.length
+    const counted = t(`count.${files[0].shape}`, { count })
+    replace(summary, count > 0 && note(search.complete ? counted : t('records.soFar', { counted })), skipped(search.bad))
+    return search.found.slice(from, to).map((item) => foundRow(session, item))
+  }, (shown) => shown < search.found.length)
+  return [summary, search.found.length > 0 ? rows : empty('file', h('p', null, t('records.noMatch')))]
+}
+
+/** @param {Session} session @param {Found} item */
+function foundRow(session, { record, file }) {
+  const { title, detail } = describe(file.shape, record)
+  const remove = async () => {
+    const isSigned = (await readFile(session, file)).text.includes('"dcann_signature"')
+    if (!(await agrees(session, [file], t('records.delete.title', { name: title }), isSigned && t('records.delete.signed')))) return
+    await changeFile(session, file, (all) => all.filter(({ id }) => id !== record.id))
+    // The row stays, so that she keeps her place in the list.
+    const gone = h('div', { class: 'row note', tabindex: -1 }, t('records.deleted', { name: title }))
+    replace(element, gone)
+    gone.focus()
+  }
+  const end = button('', remove, { kind: 'quiet', icon: 'trash', label: `${t('records.delete')}: ${title}, ${detail}` })
+  const element = recordRow(file.shape, record, { end, marks: h('div', null, sourceName(file.source)) })
+  return element
+}
+
+/** @param {Session} session @param {string} shape @param {string} source @param {RecordFile[]} all */
+function sourceRow(session, shape, source, all) {
+  const own = (/** @type {RecordFile[]} */ files) => files.filter((file) => sourceGroup(file.source) === source)
+  const months = [...new Set(own(all).map((file) => file.month))].map(monthName)
+  const name = sourceName(source)
+  const remove = async (/** @type {(text: string) => void} */ say) => {
+    const files = own(await listFiles(session, shape))
+    const title = t('records.deleteAll.title', { source: name, kind: t(`shapes.${shape}`) })
+    if (!(await agrees(session, files, title, source === 'added-' && t('records.deleteAll.signed')))) return
+    await eachFile(files, (file) => deleteFile(session, file), { onProgress: (at, of) => say(t('file.progress', { at, of })) })
+    toast(t('records.deleted', { name }))
+    await redraw()
+  }
+  return row({
+    title: name,
+    detail: months.length > 1 ? `${months.at(-1)} – ${months[0]}` : months[0],
+    end: button(t('records.deleteAll'), remove, { label: `${t('records.deleteAll')}: ${name}` }),
+  })
+}
+
+/** Asks before a deletion, and says what it does. @param {Session} session @param {RecordFile[]} files
+ * @param {string} title @param {string | false} signature what becomes of a company's signature */
+async function agrees(session, files, title, signature) {
+  const kept = await keepsDeleted(session, files)
+  return confirm({ title, yes: t('records.delete'), danger: true, body: [
+    kept ? h('p', null, t('records.delete.kept')) : notice('warning', t('records.delete.final')),
+    signature && h('p', null, signature),
+    note(t('records.delete.copies')),
+  ] })
+}

@@ -1,0 +1,90 @@
+// Records in everyday words, and the parts that their screens share.
+import { timeOf } from '../model/search.js'
+import { actions, button } from './actions.js'
+import { h, replace } from './dom.js'
+import { explain } from './errors.js'
+import { list, notice, row, section } from './parts.js'
+import { redraw } from './router.js'
+import { date, dateTime, hasText, locale, t } from './text.js'
+import { dotted, folderName } from './words.js'
+
+/** @import { Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Entry } from '../model/records.js' */
+/** @import { Child } from './dom.js' */
+
+/** "January 2026". @param {string} month such as 2026-01 */
+export const monthName = (month) =>
+  new Date(`${month}-15T12:00`).toLocaleDateString(locale(), { month: 'long', year: 'numeric' })
+
+/** All that companies have appended counts as one source. @param {string} source */
+export const sourceGroup = (source) => (source.startsWith('added-') ? 'added-' : source)
+
+/** @param {string} source of a file */
+export function sourceName(source) {
+  if (source.startsWith('added-')) return t('source.added')
+  if (source.startsWith('bank-')) return t('source.bank.named', { name: source.slice(5).replaceAll('-', ' ') })
+  return hasText(`source.${source}`) ? t(`source.${source}`) : source
+}
+
+/** An amount with all its digits. @param {string} amount a decimal number @param {string} currency */
+export const money = (amount, currency) =>
+  new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 20 }).format(/** @type {any} */ (amount))
+
+/** What a row shows of a record. @param {string} shape @param {Entry} r @returns {{ title: string, detail?: string, amount?: string }} */
+export function describe(shape, r) {
+  if (shape === 'name' || shape === 'email') return { title: r[shape] }
+  if (shape === 'address') {
+    const { formatted, street_address: street, postal_code: code, locality, region, country } = r.address
+    return { title: formatted ?? [street, [code, locality].join(' ').trim(), region, country].filter(Boolean).join(', ') }
+  }
+  const time = timeOf(shape, r)
+  const when = time.includes('T') ? dateTime(new Date(time)) : date(new Date(`${time}T12:00`))
+  if (shape === 'purchase') {
+    const title = r.orderQuantity > 1 ? `${r.orderQuantity} × ${r.name}` : r.name
+    return { title, detail: dotted(when, r.seller), amount: money(r.price, r.priceCurrency) }
+  }
+  if (shape !== 'transaction') return { title: r.name, detail: dotted(when, shape === 'listening' && r.byArtist) }
+  const { amount, currency } = r.transactionAmount
+  const party = amount.startsWith('-') ? r.creditorName : r.debtorName
+  const text = r.remittanceInformationUnstructured
+  return { title: party || text || t('records.unnamed'), detail: dotted(when, party && text), amount: money(amount, currency) }
+}
+
+/** A row for a record of any shape. @param {string} shape @param {Entry} record @param {{ marks?: Child, end?: Child }} [more] */
+export function recordRow(shape, record, { marks, end } = {}) {
+  const { title, detail, amount } = describe(shape, record)
+  return row({
+    title: h('div', { class: 'with-amount' }, h('bdi', { class: 'clamp' }, title), amount && h('span', null, amount)),
+    detail: detail && [h('div', { class: 'clamp' }, detail), marks],
+    end,
+  })
+}
+
+/** @param {number} count of bad lines */
+export const skipped = (count) => count > 0 && notice('warning', t('records.bad', { count }))
+
+/** Links to the strands behind a screen. @param {Strand[]} strands */
+export const folderRows = (strands) => strands.length > 0 && section(t('records.folders'), list(strands.map(({ id }) =>
+  row({ icon: 'folder', href: `#/data/${id}`, title: folderName(id), detail: t('records.folder.hint') }))))
+
+/**
+ * A part of a screen that takes a while. It shows progress, and then the content or an error. A new load ends the last.
+ * @param {AbortSignal} shown of the screen
+ */
+export function slowPart(shown) {
+  const [status, content] = [h('p', { class: 'progress', role: 'status' }), h('div', { class: 'stack' })]
+  let running = new AbortController()
+  /** @param {(signal: AbortSignal, say: (text: string) => void) => Promise<Child>} task */
+  async function load(task) {
+    running.abort()
+    const signal = AbortSignal.any([shown, (running = new AbortController()).signal])
+    const say = (/** @type {string} */ text) => void (signal.aborted || (status.textContent = text))
+    replace(content)
+    say(t('loading'))
+    const built = await task(signal, say).catch((error) =>
+      !signal.aborted && [h('div', { role: 'alert' }, notice('danger', explain(error))), actions(button(t('again'), redraw))])
+    say('')
+    if (!signal.aborted) replace(content, built)
+  }
+  return { element: h('div', { class: 'stack' }, status, content), load }
+}
