@@ -22,6 +22,7 @@ func TestJavaScriptClientReadsGrants(t *testing.T) {
 	needNode(t)
 	script(t, "../registry/client/js/test", nil, "node", "grants.mjs")
 	script(t, "../registry/client/js/test", nil, "node", "links.mjs")
+	script(t, "../registry/client/js/test", nil, "node", "signed-records.mjs")
 }
 
 // TestJavaScriptClientAtAGate lets the package be a holder and a company at a real gate.

@@ -1,0 +1,59 @@
+// The signature under a file of records (FORMAT.md, "Signed records").
+import { sha256, toBase64 } from './bytes.js'
+import { demand, demandOnly, isDigest, isID, isTime, readStrictly, Refusal } from './form.js'
+import { isActive } from './permission.js'
+import { isSignedInTime } from './receipts.js'
+
+/**
+ * @typedef {{v: 1, iss: string, epoch: number, sub: string, shape: string, s256: string, iat: number}} Signed
+ * @typedef {import('./form.js').SignedText & {content: Signed}} Signature It fits its file, and may still be forged.
+ */
+
+const signatureLine = /^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[ \t]*"([^"]*)"[ \t]*\}$/
+const [tab, lineFeed, carriageReturn, space] = [9, 10, 13, 32]
+
+/**
+ * Returns the signature in the last line of a file, or undefined if there is none. Throws a Refusal with the reason
+ * false-signature if it is malformed, or was made for other lines, another passport or another shape.
+ * @param {Uint8Array} file its bytes as they are stored
+ * @param {{passport: string, shape: string}} found whose vault has the file, and the shape in its name
+ * @returns {Promise<Signature | undefined>}
+ */
+export async function readSignature(file, { passport, shape }) {
+  const end = file.findLastIndex((byte) => ![tab, lineFeed, carriageReturn, space].includes(byte)) + 1
+  const start = file.subarray(0, end).lastIndexOf(lineFeed) + 1
+  const text = signatureLine.exec(new TextDecoder('utf-8', { ignoreBOM: true }).decode(file.subarray(start, end)))?.[1]
+  if (text === undefined) return undefined
+  try {
+    const signature = await readStrictly(text, 'dcann-records+jwt')
+    const c = signature.content
+    demandOnly(c, 'the signature', ['v', 'iss', 'epoch', 'sub', 'shape', 's256', 'iat'])
+    demand(Number.isSafeInteger(c.epoch) && c.epoch > 0 && isTime(c.iat) && isID(c.sub) && isDigest(c.s256),
+      'expected an epoch, a time, a passport and a digest')
+    demand(c.sub === passport, 'it was made for another passport')
+    demand(c.shape === shape, 'it was made for another shape')
+    demand(c.s256 === toBase64(await sha256(file.subarray(0, start))), 'the lines were changed after it was made')
+    return signature
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    throw new Refusal('false-signature', `the signature does not count: ${error.message}`)
+  }
+}
+
+/**
+ * Throws a Refusal unless the company content.iss vouches for the records now. Its reason is false-signature,
+ * signer-inactive or epoch-changed. If the company cannot be resolved, say so: the file is not unsigned.
+ * @param {Signature} signature
+ * @param {{company: import('./permission.js').Party, keyring: import('./receipts.js').KeySpan[]}} facts of its iss, from a
+ *   verifying resolver
+ */
+export async function verifySignature(signature, { company, keyring }) {
+  const { iss, epoch } = signature.content
+  const safe = keyring.filter((key) => !key.stolen) // a thief can choose iat
+  if (company.id !== iss || !(await isSignedInTime(signature, safe)))
+    throw new Refusal('false-signature', `the records are not signed with a key of ${iss} that counts`)
+  if (!isActive(company, 'recipient'))
+    throw new Refusal('signer-inactive', `${iss} has signed, and is not an active, accredited recipient now`)
+  if (company.organisation?.epoch !== epoch)
+    throw new Refusal('epoch-changed', `${iss} has signed in epoch ${epoch}, and is in another now, as after a sale`)
+}

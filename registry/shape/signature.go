@@ -1,0 +1,138 @@
+package shape
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// TypSignature is the type in the header of a signature under records (FORMAT.md, "Signed records").
+const TypSignature = "dcann-records+jwt"
+
+// The reasons why a signature does not count, beside grant.EpochChanged and those of a missing proof.
+const (
+	FalseSignature grant.Reason = "false-signature" // it is for something else, or no key that counts has made it
+	SignerInactive grant.Reason = "signer-inactive" // it is genuine, and its company is not accredited now
+)
+
+// Signed is the payload of a signature.
+type Signed struct {
+	V     int             `json:"v"`
+	Iss   registry.ID     `json:"iss"`   // the company
+	Epoch uint64          `json:"epoch"` // of the company
+	Sub   registry.ID     `json:"sub"`   // the passport
+	Shape string          `json:"shape"`
+	S256  registry.Digest `json:"s256"` // of all bytes before the line of the signature
+	Iat   int64           `json:"iat"`
+}
+
+// Sign returns a file with these lines and their signature. It sets V, Iss and S256. lines must end in a line feed.
+func (s Signed) Sign(by grant.Signer, lines []byte) ([]byte, error) {
+	if !bytes.HasSuffix(lines, []byte("\n")) {
+		return nil, registry.Errorf(registry.Invalid, "the lines to sign do not end in a line feed")
+	}
+	s.V, s.Iss, s.S256 = 1, by.ID, registry.DigestOf(sha256.Sum256(lines))
+	payload, err := json.Marshal(s)
+	if err != nil {
+		return nil, err
+	}
+	m, err := jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, TypSignature, payload)
+	if err != nil {
+		return nil, err
+	}
+	return fmt.Appendf(slices.Clip(lines), "{\"dcann_signature\":%q}\n", m.Compact()), nil
+}
+
+// Signature is a signature that fits its file. It may still be forged: see Verify.
+type Signature struct {
+	Signed
+	keyID   string
+	message jws.Message
+}
+
+var signatureLine = regexp.MustCompile(`^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[ \t]*"([^"]*)"[ \t]*\}$`)
+
+// CutSignature returns the lines of a file without the signature, and the signature, which is nil if there is none.
+// passport is whose vault has the file. If the signature is malformed, or was made for other lines, another passport
+// or another shape, CutSignature returns the lines and an error with the reason FalseSignature.
+func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ *Signature, _ error) {
+	trimmed := bytes.TrimRight(file, " \t\r\n")
+	start := bytes.LastIndexByte(trimmed, '\n') + 1
+	found := signatureLine.FindSubmatch(trimmed[start:])
+	if found == nil {
+		return file, nil, nil
+	}
+	lines = file[:start]
+	sig, err := parseSignature(found[1])
+	switch {
+	case err != nil:
+		err = grant.Errorf(FalseSignature, "the signature is malformed: %.200q", err.Error())
+	case sig.Sub != passport:
+		err = grant.Errorf(FalseSignature, "the signature was made for another passport")
+	case sig.Shape != s.Name:
+		err = grant.Errorf(FalseSignature, "the signature was made for another shape")
+	case sig.S256 != registry.DigestOf(sha256.Sum256(lines)):
+		err = grant.Errorf(FalseSignature, "the lines were changed after they were signed")
+	default:
+		return lines, sig, nil
+	}
+	return lines, nil, err
+}
+
+func parseSignature(text []byte) (_ *Signature, err error) {
+	s := new(Signature)
+	if s.message, err = jws.Parse(text, grant.MaxText); err != nil {
+		return nil, err
+	}
+	if err := jws.DecodeJSON(s.message.Payload(), &s.Signed); err != nil {
+		return nil, err
+	}
+	if _, err := registry.ParseID(string(s.Iss)); err != nil {
+		return nil, err
+	}
+	header := s.message.Header()
+	keyID, ok := strings.CutPrefix(header.Kid, string(s.Iss)+"#")
+	if !ok || !registry.ValidLabel(keyID) || header.Typ != TypSignature || s.V != 1 || s.Epoch == 0 || s.Iat <= 0 {
+		return nil, fmt.Errorf("expected typ %s, a key of iss in kid, v 1, an epoch and a time", TypSignature)
+	}
+	s.keyID = keyID
+	return s, nil
+}
+
+// Verify checks that the company Iss vouches for the records now. signer is its proved record. The error is
+// signer.Unproved, FalseSignature, SignerInactive or grant.EpochChanged. After the last two, the signature is genuine.
+func (s *Signature) Verify(signer grant.Party) error {
+	switch {
+	case signer.Unproved != nil:
+		return signer.Unproved
+	case !s.signedBy(signer.Keyring):
+		return grant.Errorf(FalseSignature, "the records are not signed with a key of %s that counts", s.Iss)
+	case signer.Record == nil || signer.Standing != registry.OrgActive || !signer.Record.HasRole(registry.RoleRecipient):
+		return grant.Errorf(SignerInactive, "%s has signed, and is not an active, accredited recipient now", s.Iss)
+	case signer.Epoch != s.Epoch:
+		return grant.Errorf(grant.EpochChanged, "%s has signed in epoch %d, and is in epoch %d now, as after a sale",
+			s.Iss, s.Epoch, signer.Epoch)
+	}
+	return nil
+}
+
+// signedBy takes no stolen key, because its thief can choose iat.
+func (s *Signature) signedBy(ring registry.Keyring) bool {
+	return slices.ContainsFunc(ring.At(time.Unix(s.Iat, 0)), func(k registry.KeySpan) bool {
+		if k.ID != s.keyID || k.Stolen {
+			return false
+		}
+		public, err := jws.ParseMultikey(string(k.Key))
+		return err == nil && s.message.Verify(public) == nil
+	})
+}

@@ -1,0 +1,85 @@
+package shape_test
+
+import (
+	"bytes"
+	"cmp"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+const signedLines = `{"id":"1","orderDate":"2026-11-18","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
+	`"priceCurrency":"EUR"}` + "\n"
+
+// signedExample returns the example of FORMAT.md, with its company and its passport.
+func signedExample(t testing.TB) (file []byte, shop grant.Signer, alice registry.ID) {
+	id := func(name string) registry.ID { return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name)))) }
+	shop = grant.Signer{ID: id("shop"), KeyID: "sign-1", Key: testkit.SeededKey(bytes.Repeat([]byte{9}, 32))}
+	file, err := shape.Signed{Epoch: 1, Sub: id("alice"), Shape: "purchase", Iat: 1795000000}.Sign(shop, []byte(signedLines))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file, shop, id("alice")
+}
+
+func TestFormatHasTheSignedExample(t *testing.T) {
+	file, _, _ := signedExample(t)
+	indented := regexp.MustCompile(`(?m)^\{`).ReplaceAll(file, []byte("    {"))
+	if format, err := os.ReadFile("../FORMAT.md"); err != nil || !bytes.Contains(format, indented) {
+		t.Errorf("FORMAT.md lacks this file (%v):\n%s", err, indented)
+	}
+}
+
+// The JavaScript client runs the same cases.
+func TestWhichSignaturesCount(t *testing.T) {
+	var cases []struct {
+		Name, Want              string
+		Replace                 []string
+		Passport, Shape, Status string
+		Epoch                   uint64
+		Key                     registry.KeySpan
+	}
+	text, err := os.ReadFile("testdata/signatures.json")
+	if err := cmp.Or(err, json.Unmarshal(text, &cases, json.MatchCaseInsensitiveNames(true))); err != nil {
+		t.Fatal(err)
+	}
+	example, shop, alice := signedExample(t)
+	for _, c := range cases {
+		t.Run(c.Name, func(t *testing.T) {
+			sh, _ := shape.Find(cmp.Or(c.Shape, "purchase"))
+			file := strings.NewReplacer(c.Replace...).Replace(string(example))
+			c.Key.ID, c.Key.Key = cmp.Or(c.Key.ID, shop.KeyID), cmp.Or(c.Key.Key, shop.Key.Public().Multikey())
+			signer := grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleRecipient}}, Epoch: cmp.Or(c.Epoch, 1),
+				Standing: cmp.Or(registry.OrgStatus(c.Status), registry.OrgActive), Keyring: registry.Keyring{c.Key}}
+			got := "none"
+			_, signature, err := sh.CutSignature([]byte(file), cmp.Or(registry.ID(c.Passport), alice))
+			if signature != nil {
+				got, err = "valid", signature.Verify(signer)
+			}
+			if got = cmp.Or(string(grant.ReasonOf(err)), got); got != c.Want {
+				t.Errorf("got %s (%v): expected %s", got, err, c.Want)
+			}
+		})
+	}
+}
+
+func FuzzCutSignature(f *testing.F) {
+	example, _, alice := signedExample(f)
+	f.Add(example)
+	sh, _ := shape.Find("purchase")
+	f.Fuzz(func(t *testing.T, file []byte) {
+		lines, signature, err := sh.CutSignature(file, alice)
+		if !bytes.HasPrefix(file, lines) || signature != nil && err != nil {
+			t.Errorf("got %q, %v, %v", lines, signature, err)
+		}
+	})
+}
