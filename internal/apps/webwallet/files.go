@@ -80,7 +80,7 @@ func readAll(texts map[string][]byte, from fs.FS, prefix string) error {
 		switch {
 		case err != nil:
 			return err
-		case entry.Name() == "test":
+		case entry.Name() == "test", entry.Name() == "bin":
 			return fs.SkipDir
 		case mediaTypes[path.Ext(name)] != "" && entry.Name() != "package.json":
 			texts[prefix+name], err = fs.ReadFile(from, name)

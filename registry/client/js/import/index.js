@@ -1,5 +1,21 @@
 // Turns the exports of banks, Amazon, Spotify and Netflix into records. It makes no request.
 import { Refusal } from '../form.js'
+import { monthOf } from '../shapes.js'
+import { isZip, readZip } from '../zip.js'
+import { amazon } from './amazon.js'
+import { readCurrency } from './amounts.js'
+import { bankCSV, unnamedBankCSV } from './bank-csv.js'
+import { bankSource } from './bank.js'
+import { camt } from './camt.js'
+import { previews } from './csv.js'
+import { netflix } from './netflix.js'
+import { ofx } from './ofx.js'
+import { limits, refusal } from './refusals.js'
+import { spotify } from './spotify.js'
+import { Run, Tally } from './tally.js'
+import { chunksOf, decode, headOf } from './text.js'
+
+export { limits }
 
 /**
  * @typedef {{id: string, [member: string]: any}} DataRecord
@@ -14,6 +30,7 @@ import { Refusal } from '../form.js'
  * @property {number} [direction] says debit or credit, as D and C, S and H, or Af and Bij
  * @property {number} [currency]
  * @property {number} [name] the other party
+ * @property {number} [payer] the other party where money arrives, if that has a column of its own
  * @property {number} [text]
  * @property {number} [status] says which rows are pending
  *
@@ -29,7 +46,9 @@ import { Refusal } from '../form.js'
  * @typedef {object} Questions What one screen shows and asks. After each change, call readExport again.
  * @property {string} key names the layout of the file: the answers go under it, and may be remembered under it
  * @property {(keyof Answers)[]} open what she must answer; until then the part has no records
- * @property {Answers} answers all that applies and is not open: as she has answered, or else as the file suggests
+ * @property {Answers} answers all that applies and is not open: as she has answered, or else as the file suggests.
+ *   columns is there also while it is open, which it is if it lacks the date or the amount
+ * @property {boolean} [unsure] a bank's CSV: the columns are guessed from values alone, so she must confirm them
  * @property {string[]} [header] a bank's CSV: the name of each column, or '' where it has none
  * @property {string[][]} [rows] a bank's CSV: its first rows
  * @property {string} [date] a date as the file has it, for the question dateOrder
@@ -51,13 +70,19 @@ import { Refusal } from '../form.js'
  * @property {Map<string, DataRecord[]>} months in order
  * @property {{reason: LeftOutReason, count: number}[]} leftOut
  * @property {Unread[]} unread
- * @property {Questions} [questions] for bank files and Netflix
+ * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form ambiguous
  *
  * @typedef {object} Options
  * @property {Record<string, Answers>} [answers] by Questions.key
  * @property {AbortSignal} [signal]
  * @property {(done: number, total: number) => void} [onProgress] in unpacked bytes
+ *
+ * @typedef {{kind: Kind, key: string, read: (texts: AsyncIterable<string>, tally: Tally) => Promise<void>}} Reader of one file
+ * @typedef {{name: string, size: number, stream: () => ReadableStream<Uint8Array>}} Input
  */
+
+/** The shapes of the services. All other kinds are a bank's. @type {Partial<Record<Kind, string>>} */
+const services = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
 
 /**
  * Reads exports, loose or in ZIPs, and knows each by its content. ignored names the other files in the ZIPs.
@@ -68,9 +93,130 @@ import { Refusal } from '../form.js'
  * @param {Options} [options]
  * @returns {Promise<{parts: Part[], ignored: string[]}>}
  */
-export async function readExport(files, options = {}) {
-  options.signal?.throwIfAborted()
-  throw Object.assign(new Refusal('unknown_kind', 'this is no export that can be imported'), { file: [...files][0]?.name })
+export async function readExport(files, { answers = {}, signal, onProgress } = {}) {
+  const run = new Run(signal)
+  /** @type {(Input & Reader)[]} */
+  const inputs = []
+  /** @type {string[]} */
+  const ignored = []
+  let total = 0, done = 0
+  for (const file of files) {
+    await naming(file.name ?? '', async () => {
+      for (const input of await inputsOf(file, ignored, run)) {
+        const isTable = ['bank-csv', 'amazon', 'netflix'].includes(input.kind)
+        if ((total += input.size) > limits.size || (isTable && input.size > limits.table)) throw refusal('too_large')
+        inputs.push(input)
+      }
+    })
+  }
+  /** @param {Input} input */
+  async function* textsOf(input) {
+    async function* counted() {
+      for await (const chunk of chunksOf(input.stream())) {
+        yield chunk
+        onProgress?.(done += chunk.length, total)
+      }
+    }
+    for await (const text of decode(counted())) {
+      await run.rest()
+      yield text
+    }
+  }
+  /** @type {Map<string, {kind: Kind, tally: Tally}>} */
+  const groups = new Map()
+  for (const input of inputs) {
+    const group = groups.get(input.key) ?? { kind: input.kind, tally: new Tally(run, input.key, valid(answers[input.key])) }
+    groups.set(input.key, group)
+    group.tally.begin(input.name)
+    await naming(input.name, () => input.read(textsOf(input), group.tally))
+  }
+  const parts = []
+  for (const { kind, tally } of groups.values()) parts.push(await partOf(kind, tally))
+  return { parts, ignored }
+}
+
+/** Adds the file's name to a refusal. @param {string} file @param {() => Promise<void>} work */
+async function naming(file, work) {
+  try {
+    await work()
+  } catch (err) {
+    throw err instanceof Refusal ? Object.assign(err, { file }) : err
+  }
+}
+
+/** Drops answers that are none, so that their questions are open again. @param {Answers} [answers] @returns {Answers} */
+function valid({ dateOrder, decimal, sign, currency, ...rest } = {}) {
+  /** @template T @param {T} answer @param {string[]} allowed */
+  const among = (answer, ...allowed) => (allowed.includes(String(answer)) ? answer : undefined)
+  return { ...rest, dateOrder: among(dateOrder, 'dmy', 'mdy', 'ymd'), decimal: among(decimal, '.', ','),
+    sign: among(sign, 'received', 'spent'), currency: readCurrency(currency?.trim() ?? '') }
+}
+
+/** @param {string} head @param {boolean} loose whether she has chosen this very file @returns {Reader | undefined} */
+function recognise(head, loose) {
+  if (head.slice(0, 1024).includes('\0') || head.startsWith('%PDF')) return
+  const reader = ofx(head) ?? camt(head) ?? spotify(head)
+  if (reader || /^\s*[<{]|^\s*\[\s*[[{]/.test(head)) return reader
+  const tables = previews(head)
+  for (const layout of loose ? [amazon, netflix, bankCSV, unnamedBankCSV] : [amazon, netflix, bankCSV]) {
+    for (const { rows, delimiter } of tables) {
+      const found = layout(rows, delimiter)
+      if (found) return found
+    }
+  }
+}
+
+/** The file itself, or the exports in it if it is a ZIP. @param {Blob & {name?: string}} file @param {string[]} ignored @param {Run} run */
+async function inputsOf(file, ignored, run) {
+  if (file.size > limits.size) throw refusal('too_large')
+  const { bytes, text } = await headOf(file.stream())
+  if (!isZip(bytes)) {
+    const reader = recognise(text, true)
+    if (reader) return [{ name: file.name ?? '', size: file.size, stream: () => file.stream(), ...reader }]
+    if (bytes[0] === 0xd0 && bytes[1] === 0xcf) throw refusal('spreadsheet') // Excel's old format
+    throw refusal(/^\s*(\[\s*\]\s*)?$/.test(text) ? 'empty' : 'unknown_kind')
+  }
+  const entries = await readZip(file, limits.zip)
+  if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) throw refusal('spreadsheet')
+  /** @type {(Input & Reader)[]} */
+  let inputs = []
+  let nested = false
+  for (const entry of entries) {
+    await run.rest()
+    const head = await headOf(entry.stream()), reader = recognise(head.text, false)
+    nested ||= isZip(head.bytes)
+    if (reader) inputs.push({ ...entry, ...reader })
+    else ignored.push(entry.name)
+  }
+  // The services also send tables of refunds and bills, which would pass for a bank's.
+  if (inputs.some(({ kind }) => services[kind])) {
+    ignored.push(...inputs.filter(({ kind }) => !services[kind]).map(({ name }) => name))
+    inputs = inputs.filter(({ kind }) => services[kind])
+  }
+  if (inputs.length === 0) throw refusal(nested ? 'zip_nested' : 'unknown_kind')
+  return inputs
+}
+
+/** @param {Kind} kind @param {Tally} tally @returns {Promise<Part>} */
+async function partOf(kind, { run, records, leftOut, unread, files, questions, given, waiting }) {
+  const shape = services[kind] ?? 'transaction'
+  /** @type {Map<string, DataRecord[]>} */
+  const months = new Map()
+  let count = 0
+  await run.each(waiting ? [] : records.values(), (record) => {
+    if (!record) return
+    const month = String(monthOf(shape, record))
+    if (!months.get(month)?.push(record)) months.set(month, [record])
+    count++
+  })
+  const asks = waiting || Object.keys(questions.answers).length > 0 || (kind !== 'amazon' && kind !== 'spotify')
+  return {
+    kind, shape, source: services[kind] ? kind : bankSource(given.account), files, count,
+    months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
+    leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
+    unread: unread.sort((a, b) => (a.file === b.file ? a.row - b.row : a.file < b.file ? -1 : 1)),
+    ...asks && { questions },
+  }
 }
 
 /**

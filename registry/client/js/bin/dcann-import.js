@@ -1,0 +1,155 @@
+#!/usr/bin/env node
+// The wallet's import as a command. It writes a folder for each shape, which "dcann vault put" takes.
+import { openAsBlob } from 'node:fs'
+import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { readCurrency } from '../import/amounts.js'
+import { merge, readExport } from '../import/index.js'
+import { oneLine } from '../import/words.js'
+import { fileName, formatRecords, parseRecords, shapes } from '../shapes.js'
+
+/** @import { Answers, Columns, LeftOutReason, Part, Questions, UnreadReason } from '../import/index.js' */
+
+const roles = ['date', 'valueDate', 'amount', 'debit', 'credit', 'direction', 'currency', 'name', 'payer', 'text', 'status']
+
+const usage = `dcann-import FILE… [--out FOLDER] [flags]
+
+Turns bank files (CSV, OFX, CAMT.053) and the exports of Amazon, Spotify and Netflix, loose or
+in their ZIP, into records. Without --out it only shows what it finds. Records that FOLDER has
+already are kept, and not added twice.
+
+Flags:
+  --out FOLDER            write FOLDER/SHAPE/MONTH.SOURCE.ndjson
+  --account NAME          your name for a bank account; give each account its own
+  --columns ROLE=N,…      all columns of a bank's CSV, counted from 1, such as date=1,amount=3,text=2
+                          roles: ${roles.join(' ')}
+  --date-order ORDER      dmy, mdy or ymd
+  --decimal MARK          . or ,
+  --sign MEANING          received or spent: what an amount without a sign is
+  --currency CODE         such as EUR, for rows that name none
+  --profile NAME          yours, in a Netflix household
+
+Exit code: 0 done; 1 some rows were not read, or writing failed; 2 a file is refused or a question is open.`
+
+/** @type {Record<LeftOutReason, string>} */
+const leftOutWords = {
+  pending: 'pending', cancelled: 'cancelled', no_transaction: 'titles, balances or totals', private_session: 'in private sessions',
+  podcast: 'podcasts or audiobooks', trailer: 'trailers', other_profile: 'of other profiles', duplicate: 'also in another file',
+}
+
+/** @type {Record<UnreadReason, string>} */
+const unreadWords = {
+  date: 'cannot read the date', amount: 'cannot read the amount', currency: 'unknown currency', name: 'it has no name',
+  direction: 'cannot tell whether money leaves or arrives', quantity: 'cannot read the quantity', duration: 'cannot read the duration',
+  columns: 'it has more columns than the header', syntax: 'it is no JSON object',
+}
+
+/** A mistake in the command line or in a file. */
+class InputError extends Error {}
+
+/** @param {Columns} [columns] */
+const columnsFlag = (columns = {}) => Object.entries(columns).map(([role, i]) => `${role}=${i + 1}`).join(',')
+
+/** @param {Questions} q @returns {Partial<Record<keyof Answers, string>>} */
+const questionWords = (q) => ({
+  columns: `Which columns have the date and the amount? Correct or confirm: --columns ${columnsFlag(q.answers.columns)}`,
+  dateOrder: `In which order is the date ${q.date}? Add --date-order dmy, mdy or ymd`,
+  decimal: `Which is the decimal mark, as in ${q.amount}? Add --decimal . or --decimal ,`,
+  sign: `Is an amount without a sign money that you received or spent? Add --sign received or --sign spent`,
+  currency: 'In which currency are the amounts? Add --currency CODE',
+  profile: `Which profile is yours: ${q.profiles?.join(', ')}? Add --profile NAME`,
+})
+
+/** @param {Record<string, string | undefined>} flags @returns {Answers} */
+function answersOf({ columns, 'date-order': dateOrder, decimal, sign, currency, profile, account }) {
+  /** @param {string} flag @param {string | undefined} value @param {string[]} allowed @returns {any} */
+  const oneOf = (flag, value, allowed) => {
+    if (value === undefined || allowed.includes(value)) return value
+    throw new InputError(`--${flag} has "${value}": expected ${allowed.join(' or ')}`)
+  }
+  if (currency !== undefined && !readCurrency(currency)) throw new InputError(`--currency is "${currency}": expected a code such as EUR`)
+  if (account !== undefined && !/[a-z0-9]/i.test(account)) throw new InputError('--account needs a Latin letter or a digit')
+  return {
+    currency, profile, account, dateOrder: oneOf('date-order', dateOrder, ['dmy', 'mdy', 'ymd']),
+    decimal: oneOf('decimal', decimal, ['.', ',']), sign: oneOf('sign', sign, ['received', 'spent']),
+    columns: columns === undefined ? undefined : Object.fromEntries(columns.split(',').map((pair) => {
+      const [role, n] = pair.trim().split('=')
+      if (!/^[1-9]\d*$/.test(n)) throw new InputError(`--columns has "${pair}": expected ROLE=N, such as date=1`)
+      return [oneOf('columns', role, roles), Number(n) - 1]
+    })),
+  }
+}
+
+/** The open questions. No screen shows a doubtful guess of the columns, so that is one too. @param {Part} part */
+const openOf = ({ questions }) => [...new Set([.../** @type {const} */ (['columns']).filter(() => questions?.unsure), ...questions?.open ?? []])]
+
+/** Prints a line that may have text from a file. @param {string} line */
+const say = (line, indent = '  ') => console.log(indent + oneLine(line, 2000))
+
+/** @param {Part} part */
+function report(part) {
+  const { kind, shape, files, count, months, leftOut, unread, questions } = part
+  const names = [...months.keys()], open = openOf(part)
+  const found = `${count} ${shape} ${count === 1 ? 'record' : 'records'}${count ? `, ${names[0]} to ${names.at(-1)}` : ''}`
+  say(`${files.join(', ')} (${kind}): ${open.length ? 'needs answers' : found}`, '')
+  const { columns = {}, ...answers } = questions?.answers ?? {}
+  questions?.header?.forEach((name, i) => {
+    const role = Object.entries(columns).filter(([, column]) => column === i).map(([role]) => role).join(' and ')
+    // Unused columns may have account numbers, which do not belong in a log.
+    if (role || open.includes('columns')) say(`column ${i + 1}${name && ` "${name}"`}: ${role || 'not used'}`)
+  })
+  for (const [name, answer] of Object.entries(answers)) say(`${name.replace('dateOrder', 'date-order')}: ${answer}`)
+  for (const { reason, count } of leftOut) say(`left out: ${count} ${leftOutWords[reason]}`)
+  for (const { file, row, reason, value } of unread) say(`${file}:${row}: ${unreadWords[reason]}${value && ` "${value}"`}`)
+  if (questions) for (const question of open) say(`${questionWords(questions)[question]}`)
+}
+
+/** Appends the new records. Every line that a file has stays, and an interruption leaves it whole. @param {Part} part @param {string} out */
+async function store({ shape, source, months }, out) {
+  let total = 0
+  for (const [month, records] of months) {
+    const path = join(out, fileName(shape, month, source))
+    const text = await readFile(path, 'utf8').catch((err) => (err.code === 'ENOENT' ? '' : Promise.reject(err)))
+    const existing = parseRecords(shape, text, month).records, { records: all, added } = merge(existing, records)
+    if (added === 0) continue
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+    const draft = join(out, `.import-${process.pid}`), lineEnd = text && !text.endsWith('\n') ? '\n' : ''
+    await writeFile(draft, text + lineEnd + formatRecords(all.slice(existing.length)), { mode: 0o600, flush: true })
+    await rename(draft, path)
+    total += added
+  }
+  say(`added ${total} to ${join(out, shape)}`)
+  if (total > 0) say(`store them in a strand of the class ${shapes[shape].class.split('#').at(-1)}: dcann vault put STRAND ${join(out, shape)}`)
+}
+
+/** @param {string} path */
+async function open(path) {
+  const info = await stat(path).catch((err) => Promise.reject(new InputError(err.message)))
+  if (!info.isFile()) throw new InputError(`${path} is no file: name the files in it, or the ZIP`)
+  return Object.assign(await openAsBlob(path), { name: path })
+}
+
+/** @param {string[]} args @returns {Promise<number>} the exit code */
+async function run(args) {
+  const names = ['out', 'account', 'columns', 'date-order', 'decimal', 'sign', 'currency', 'profile']
+  if (args.includes('--help') || args.includes('-h')) return console.log(usage) ?? 0
+  const { values, positionals } = parseArgs({ args, allowPositionals: true,
+    options: Object.fromEntries(names.map((name) => [name, /** @type {const} */ ({ type: 'string' })])) })
+  if (positionals.length === 0) throw new InputError('name at least one file; --help says more')
+  const answers = answersOf(values)
+  const { parts, ignored } = await readExport(await Promise.all(positionals.map(open)), { answers: new Proxy({}, { get: () => answers }) })
+  const waiting = parts.some((part) => openOf(part).length > 0)
+  for (const part of parts) {
+    report(part)
+    if (values.out !== undefined && !waiting) await store(part, values.out)
+  }
+  if (ignored.length > 0) say(`Other files, which were not imported: ${ignored.length}`, '')
+  if (waiting || values.out === undefined) say(`Nothing was written: ${waiting ? 'answer the questions' : 'add --out FOLDER'}.`, '')
+  return waiting ? 2 : Number(parts.some(({ unread }) => unread.length > 0))
+}
+
+process.exitCode = await run(process.argv.slice(2)).catch((err) => {
+  console.error(oneLine(`dcann-import: ${err.file ? `${err.file}: ` : ''}${err.message}`, 2000))
+  return err instanceof InputError || err.name === 'Refusal' || String(err.code).startsWith('ERR_PARSE_ARGS') ? 2 : 1
+})

@@ -1,0 +1,80 @@
+// Reads amounts of money as exports and spreadsheets write them. They stay text, so that no digit is rounded.
+
+/**
+ * @typedef {object} Amount
+ * @property {string} digits with its separators, as written
+ * @property {'' | '-' | '+'} sign
+ * @property {'debit' | 'credit'} [direction] if a word such as CR stands with it
+ * @property {string} [currency]
+ */
+
+const codes = new Set(Intl.supportedValuesOf('currency'))
+const symbols = new Map(Object.entries({ '€': 'EUR', EURO: 'EUR', '£': 'GBP', US$: 'USD', R$: 'BRL', ZŁ: 'PLN', KČ: 'CZK', '₹': 'INR' }))
+const sharedSymbol = /^([A-Z]{0,2}\$|¥|KR\.?|FR\.?|FT|\p{Sc})$/u
+
+/** The ISO 4217 code of a code or of a symbol that only one currency has. @param {string} text */
+export function readCurrency(text) {
+  const upper = text.toUpperCase()
+  return codes.has(upper) ? upper : symbols.get(upper)
+}
+
+/** @param {string} text @returns {Amount['direction']} */
+export function readDirection(text) {
+  if (/^(-|d|dr|db|dbit|d[eé]bit|debet|s|soll|af|out|withdrawal)\.?$/i.test(text)) return 'debit'
+  if (/^(\+|c|cr|crdt|cr[eé]dit|kredit|h|haben|bij|in|deposit)\.?$/i.test(text)) return 'credit'
+}
+
+/** Splits an amount from its sign and currency: -£1,183.23, (12.50), 1 025,53 EUR, 12.50 CR. @param {string} text */
+export function splitAmount(text) {
+  const found = text.length <= 60 && /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
+  if (!found) return
+  const [, before, digits, after] = found
+  /** @type {Amount} */
+  const amount = { digits, sign: '' }
+  const around = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
+  for (const word of around.match(/[+-]|[^\s'+-]+/g) ?? []) {
+    if (word === '-' || word === '+') {
+      if (amount.sign) return
+      amount.sign = word
+    } else if (readDirection(word)) amount.direction = readDirection(word)
+    else if (readCurrency(word)) amount.currency = readCurrency(word)
+    else if (!sharedSymbol.test(word.toUpperCase())) return
+  }
+  return readNumber(digits, '.') ?? readNumber(digits, ',') ? amount : undefined
+}
+
+const grouped = (/** @type {string} */ group, /** @type {string} */ mark) =>
+  new RegExp(`^(\\d*|[1-9]\\d{0,2}(?:[${group}'’\\s]\\d{2,3})*[${group}'’\\s]\\d{3})(?:[${mark}](\\d+))?$`)
+const numbers = { '.': grouped(',', '.'), ',': grouped('.', ',') }
+
+/** The number as 1183.23, with no needless zero. @param {string} digits @param {'.' | ','} mark */
+function readNumber(digits, mark) {
+  const found = numbers[mark].exec(digits)
+  if (!found) return
+  const whole = found[1].replace(/\D/g, '').replace(/^0+/, '') || '0', fraction = (found[2] ?? '').replace(/0+$/, '')
+  if (whole.length <= 12 && fraction.length <= 4) return fraction ? `${whole}.${fraction}` : whole
+}
+
+/** The value without its sign. Only a number such as 1,234 needs the mark. @param {Amount} amount @param {'.' | ','} [mark] */
+export function valueOf({ digits }, mark) {
+  const point = readNumber(digits, '.'), comma = readNumber(digits, ',')
+  return point && comma && point !== comma ? mark && readNumber(digits, mark) : point ?? comma
+}
+
+/**
+ * What the amounts of a file say about their decimal mark. Returns nothing if none needs it, and no mark if they leave it open.
+ * @param {(Amount | undefined)[]} amounts
+ * @returns {{example: string, mark?: '.' | ','} | undefined}
+ */
+export function markOf(amounts) {
+  const example = amounts.find((amount) => amount && /^[1-9]\d{0,2}[.,]\d{3}$/.test(amount.digits))?.digits
+  if (!example) return
+  const marks = /** @type {const} */ (['.', ',']).filter((mark) => amounts.every((amount) => !amount || numbers[mark].test(amount.digits)))
+  return { example, mark: marks.length === 1 ? marks[0] : undefined }
+}
+
+/** A value as records have it: with two decimals at least, unless the currency has none. @param {string} value @param {string} currency */
+export function moneyText(value, currency) {
+  const [whole, fraction = ''] = value.split('.')
+  return /^(JPY|KRW|CLP|ISK|VND)$/.test(currency) ? value : `${whole}.${fraction.padEnd(2, '0')}`
+}

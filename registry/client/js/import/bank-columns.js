@@ -1,0 +1,106 @@
+// Guesses the header and the columns of a bank's CSV, from names in a dozen languages or else from the values.
+import { readDirection, splitAmount } from './amounts.js'
+import { plainName } from './csv.js'
+import { isDate } from './dates.js'
+
+/** @import { Row } from './csv.js' */
+/** @import { Columns } from './index.js' */
+
+/** Patterns of plain names, the best first. A column takes the first role that wants it. */
+const names = {
+  valueDate: [/^(value date|valuta(datum)?$|wertstellung|wert$|date (de )?valeur|fecha valor|data valuta|rentedatum)/],
+  date: [/^(book(ing|ed) date|post(ing|ed)? date|date (posted|processed)|completed date|buchung(stag|sdatum)?$|boekdatum|datum zauct)/,
+    /^(transaction )?(date|datum|data|fecha|dato)$/, /\b(date|data|fecha|dato)\b|datum|bokforingsdag|paiva|^дата/],
+  debit: [/^(debit|debet|withdrawal|(paid|money) out|outflow|soll|belastung|ausgang|addebit|uscite|cargo)(s|o|i|en)?( amount| \w{3})?$/],
+  credit: [/^(credit|deposit|(paid|money) in|inflow|haben|gutschrift|eingang|accredit|entrate|abono)(s|o|i|en)?( amount| \w{3})?$/],
+  amount: [/^(amount|betrag|umsatz|montant|importe?|importo|bedrag|belopp|bel.b|bel.p|kwota|castka|valor|maara|сумма)( in)?( \w{3})?$/,
+    /^(billing|transaction|net) amount|zauctovana castka|^value$/, /amount|betrag|montant|import[eo]|bedrag|kwota|castka|osszeg|сумма/],
+  currency: [/^(currency|ccy|wa(e)?hrung|devise|divisa|moneda|moeda|munt|valuta|waluta|mena|валюта)( code| uctu)?$/],
+  status: [/^(status|state|info|statut|estado|stato)$/],
+  payer: [/^(payer( name)?|zahlungspflichtige( r|r)?|auftraggeber|debtor( name)?)$/],
+  name: [/payee|merchant( name)?$|begu(e)?nstigt|empfa(e)?nger|beneficia|nazev protiuctu|naam|counter ?party name|partner ?name|creditor name/,
+    /^(name|name zahlungsbeteiligter|kontrahent|mottagare)$/, /^counter ?party$/],
+  text: [/verwendungszweck|remittance|mededeling|^zprava|^tytu|payment reference/,
+    /descri|beschreibung|omschrijving|libelle|concepto|causale|narrative|^opis|описание/, /details|memo|te[xk]s?t$|reference|particulars/],
+}
+
+/** Columns that would fit a pattern, and are something else or must not be copied. */
+const unwanted = /balance|saldo|solde|original|ursprung|foreign|puvodni|iban|\bbic\b|account|konto|card|add?ress|street|city|zip|\bid\b/
+
+/** @param {string[]} header @param {(role: string, column: number) => boolean} [fits] @returns {Columns} */
+function byName(header, fits = () => true) {
+  /** @type {Record<string, number>} */
+  const columns = {}
+  const plain = header.map(plainName).map((name) => (unwanted.test(name) && !/^amount|^details/.test(name) ? '' : name))
+  for (const [role, patterns] of Object.entries(names)) {
+    for (const pattern of patterns) {
+      const column = plain.findIndex((name, i) => pattern.test(name) && fits(role, i))
+      if (column < 0) continue
+      columns[role] = column
+      plain[column] = ''
+      break
+    }
+  }
+  return columns
+}
+
+/** Whether the columns are enough for a transaction. @param {Columns} c */
+export const complete = (c) => c.date !== undefined && (c.amount ?? c.debit ?? c.credit) !== undefined
+
+/** @param {string} cell */
+const isAmount = (cell) => !isDate(cell) && splitAmount(cell) !== undefined
+
+/** @param {Row} row */
+const hasValues = ({ cells }) => cells.some(isDate) && cells.some(isAmount)
+
+/** The row that names a date and an amount. @param {Row[]} rows the first of the file */
+export function namedHeader(rows) {
+  return rows.slice(0, 50).find((row) => {
+    const columns = byName(row.cells)
+    return complete({ date: columns.valueDate, ...columns }) && !row.cells.some(isDate)
+  })
+}
+
+/** The first row with a date and an amount, and the header above it if there is one. @param {Row[]} rows */
+export function firstValues(rows) {
+  const at = rows.slice(0, 50).findIndex(hasValues)
+  if (at < 0 || rows.slice(at).filter(hasValues).length * 2 < rows.length - at) return
+  const first = rows[at], above = rows[at - 1]?.cells.filter(Boolean) ?? []
+  const isHeader = above.length >= first.cells.filter(Boolean).length && !above.some((cell) => isDate(cell) || isAmount(cell))
+  return { first, header: isHeader ? rows[at - 1] : undefined }
+}
+
+/**
+ * @param {string[]} header
+ * @param {Row[]} rows
+ * @returns {{columns: Columns, sure: boolean}} sure says that the header has named the date and the amount
+ */
+export function guessColumns(header, rows) {
+  const sample = header.map((_, i) => rows.slice(0, 200).map(({ cells }) => cells[i]).filter(Boolean))
+  /** @param {number} i @param {(cell: string) => unknown} test */
+  const mostly = (i, test) => sample[i].filter(test).length * 2 > sample[i].length
+  // "Valuta" is a date in German, and a currency in Italian.
+  const columns = byName(header, (role, i) => role !== 'valueDate' || sample[i].length === 0 || mostly(i, isDate))
+  if (columns.date === undefined && columns.valueDate !== undefined) columns.date = columns.valueDate
+  if (columns.debit !== undefined && columns.credit !== undefined) delete columns.amount
+  else if (columns.amount !== undefined) for (const role of /** @type {const} */ (['debit', 'credit'])) delete columns[role]
+  const sure = complete(columns) && (columns.debit === undefined) === (columns.credit === undefined)
+
+  const free = () => [...header.keys()].filter((i) => !Object.values(columns).includes(i) && !unwanted.test(plainName(header[i])))
+  columns.date ??= free().find((i) => mostly(i, isDate))
+  if (!complete(columns)) {
+    const amounts = free().filter((i) => mostly(i, isAmount))
+    columns.amount = amounts.find((i) => sample[i].some((cell) => /^-|[.,]\d\d?(\D|$)/.test(cell))) ?? amounts[0]
+  }
+  const { amount = -1 } = columns
+  if (amount >= 0 && !rows.some(({ cells }) => /[-−–(]/.test(cells[amount] ?? '') && isAmount(cells[amount])))
+    columns.direction = free().find((i) => isDirection(rows.map(({ cells }) => cells[i]).filter(Boolean)))
+  if ((columns.name ?? columns.payer ?? columns.text) === undefined) {
+    const letters = sample.map((cells) => cells.join('').replace(/\P{L}/gu, '').length)
+    columns.text = free().filter((i) => letters[i] > 0).sort((a, b) => letters[b] - letters[a])[0]
+  }
+  return { columns: Object.fromEntries(Object.entries(columns).filter(([, i]) => i !== undefined)), sure }
+}
+
+/** @param {string[]} cells */
+const isDirection = (cells) => cells.filter(readDirection).length * 2 > cells.length

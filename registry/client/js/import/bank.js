@@ -1,0 +1,84 @@
+// Makes transactions of the entries of a bank's file, whatever its format.
+import { markOf, moneyText, readCurrency, valueOf } from './amounts.js'
+import { orderOf, readDate } from './dates.js'
+import { withoutNumbers } from './words.js'
+
+/** @import { Amount } from './amounts.js' */
+/** @import { Answers } from './index.js' */
+/** @import { Tally } from './tally.js' */
+
+/**
+ * @typedef {object} Entry A booked transaction, as the file has it.
+ * @property {number} row
+ * @property {string} date
+ * @property {string} [valueDate]
+ * @property {string} written the amount
+ * @property {Amount} [amount] if it can be read
+ * @property {string} [currency]
+ * @property {string} [payee] the other party, if money leaves
+ * @property {string} [payer] the other party, if money arrives
+ * @property {string} [text]
+ * @property {string} [account] hers
+ * @property {string} [reference] the bank's own id of the transaction
+ */
+
+/** The source of a bank's records. @param {string} [account] her name for the account */
+export function bankSource(account = '') {
+  const words = account.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().match(/[a-z0-9]+/g) ?? []
+  return ['bank', ...words].join('-').slice(0, 32)
+}
+
+/**
+ * Asks what the entries leave open, and adds their records once all is answered.
+ * @param {Entry[]} entries
+ * @param {Tally} tally
+ * @param {Pick<Answers, 'sign' | 'decimal' | 'currency'>} known what the format or the header says
+ */
+export async function addTransactions(entries, tally, known) {
+  const dateOrder = tally.askOrder(orderOf(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate])))
+  const decimal = known.decimal ?? tally.askMark(markOf(entries.map(({ amount }) => amount)))
+  const currency = entries.some((entry) => entry.amount && !entry.amount.currency && !entry.currency)
+    ? tally.ask('currency', known.currency) : undefined
+
+  const signs = { '': 0, '-': 0, '+': 0 }
+  for (const { amount } of entries) if (amount && !amount.direction) signs[amount.sign]++
+  let { sign } = known
+  if (!sign && signs[''] + signs['-'] + signs['+'] > 0) {
+    // Most rows of an account are payments. If those have no minus, this may be a card's statement, where it marks a refund.
+    sign = tally.ask('sign', signs['-'] > signs[''] ? 'received' : undefined)
+    tally.questions.amount ??= (entries.find(({ amount }) => amount?.sign === '' && !amount.direction) ?? entries[0]).written
+  }
+  if (tally.waiting) return
+
+  const leaves = { '': sign === 'spent', '-': sign !== 'spent', '+': sign === 'spent' && signs[''] === 0 }
+  const source = bankSource(tally.given.account)
+  await tally.run.each(entries, (entry) => {
+    const { row, amount } = entry, bookingDate = readDate(entry.date, dateOrder), value = amount && valueOf(amount, decimal)
+    const code = entry.currency ? readCurrency(entry.currency) : amount?.currency ?? currency
+    if (!bookingDate) return tally.fail(row, 'date', entry.date)
+    if (!amount || !value) return tally.fail(row, 'amount', entry.written)
+    if (amount.direction === 'credit' && amount.sign === '-') return tally.fail(row, 'direction', entry.written)
+    if (!code) return tally.fail(row, 'currency', entry.currency)
+    const out = amount.direction ? amount.direction === 'debit' : leaves[amount.sign]
+    const signed = out && value !== '0' ? `-${value}` : value
+    const name = withoutNumbers(out ? entry.payee : entry.payer), text = withoutNumbers(entry.text)
+    tally.add({
+      id: tally.id([source, bookingDate, signed, code, identity(entry, name + text)].join('|')),
+      bookingDate,
+      valueDate: readDate(entry.valueDate ?? '', dateOrder),
+      transactionAmount: { amount: moneyText(signed, code), currency: code },
+      [out ? 'creditorName' : 'debtorName']: name,
+      remittanceInformationUnstructured: text,
+    })
+  })
+}
+
+/**
+ * What tells an entry from others of its day and amount. Only ASCII letters and digits count, so the encoding changes no id.
+ * An id could be reversed by trying, so it depends on no more than the last four characters of her account.
+ * @param {Entry} entry @param {string} words
+ */
+function identity({ account = '', reference }, words) {
+  const own = reference && account.length > 6 ? reference.replaceAll(account.slice(-8), '') : reference
+  return `${account.slice(-4)}|${own || words.toLowerCase().replace(/[^a-z0-9]/g, '')}`
+}

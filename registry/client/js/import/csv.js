@@ -1,0 +1,135 @@
+// Reads CSV (RFC 4180) piece by piece, with any delimiter and any line ends.
+import { limits, refusal } from './refusals.js'
+
+/** @typedef {{line: number, cells: string[]}} Row line is where the row begins, from 1 */
+
+/** A quote within a cell is text, and so is what follows a closing quote. So a stray quote never swallows the next rows. */
+export class CsvReader {
+  #delimiter
+  /** @type {'plain' | 'quoted' | 'closed'} closed is right after a quote that may end the cell */
+  #state = 'plain'
+  /** @type {string[]} */
+  #cells = []
+  #cell = ''
+  #blank = true // the cell has only spaces so far
+  #length = 0
+  #line = 1
+  #rowLine = 1
+  #afterCR = false
+
+  /** @param {string} delimiter */
+  constructor(delimiter) {
+    this.#delimiter = delimiter
+  }
+
+  /** Returns the rows that text completes. @param {string} text */
+  push(text) {
+    /** @type {Row[]} */
+    const rows = []
+    let from = 0
+    for (let i = 0; i < text.length; i++) {
+      const c = text[i], secondHalf = c === '\n' && this.#afterCR, lineEnd = c === '\n' || c === '\r'
+      this.#afterCR = c === '\r'
+      if (lineEnd && !secondHalf) this.#line++
+      if (++this.#length > limits.length) throw refusal('too_long')
+      if (this.#state === 'quoted') {
+        if (c !== '"') continue
+        this.#cell += text.slice(from, i)
+        this.#state = 'closed'
+      } else if (c === '"' && (this.#state === 'closed' || this.#blank)) {
+        this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
+        this.#state = 'quoted'
+        this.#blank = false
+      } else if (c === this.#delimiter || lineEnd) {
+        this.#cell += text.slice(from, i)
+        if (!secondHalf) this.#endCell()
+        if (lineEnd && !secondHalf) rows.push(this.#endRow())
+      } else {
+        this.#state = 'plain'
+        if (c !== ' ') this.#blank = false
+        continue
+      }
+      from = i + 1
+    }
+    this.#cell += text.slice(from)
+    return rows
+  }
+
+  /** Returns the last row, if no line end follows it. */
+  end() {
+    if (this.#state === 'quoted') throw refusal('damaged')
+    if (this.#cells.length === 0 && this.#cell === '' && this.#blank) return []
+    this.#endCell()
+    return [this.#endRow()]
+  }
+
+  #endCell() {
+    if (this.#cells.push(this.#cell) > limits.columns) throw refusal('too_long')
+    this.#cell = ''
+    this.#blank = true
+    this.#state = 'plain'
+  }
+
+  #endRow() {
+    const row = { line: this.#rowLine, cells: this.#cells }
+    this.#cells = []
+    this.#length = 0
+    this.#rowLine = this.#line
+    return row
+  }
+}
+
+/** Trims the cells, unwraps ="0012" of spreadsheets, and drops empty rows. @param {Row[]} rows */
+function tidy(rows) {
+  for (const row of rows) row.cells = row.cells.map((cell) => cell.trim().replace(/^="([^"]*)"$/, '$1'))
+  return rows.filter(({ cells }) => cells.some(Boolean))
+}
+
+/** All rows of a file that are not empty. @param {AsyncIterable<string>} texts @param {string} delimiter */
+export async function readTable(texts, delimiter) {
+  const reader = new CsvReader(delimiter)
+  /** @type {Row[]} */
+  const rows = []
+  for await (const text of texts) {
+    for (const row of tidy(reader.push(text))) rows.push(row)
+    if (rows.length > limits.rows) throw refusal('too_many_rows')
+  }
+  return rows.concat(tidy(reader.end()))
+}
+
+/** The first rows of a file as each delimiter splits them, the likeliest first. @param {string} head */
+export function previews(head) {
+  return ['\t', ';', '|', ','].map((delimiter) => {
+    /** @type {Row[]} */
+    const rows = []
+    const reader = new CsvReader(delimiter)
+    try {
+      for (const line of `${head}\n`.split(/(?<=[\r\n])/, 400)) rows.push(...tidy(reader.push(line)))
+    } catch {
+      // If the delimiter is right, reading the whole file names the limit.
+    }
+    return { delimiter, rows, fit: rows.reduce((sum, { cells }) => sum + Math.min(cells.length - 1, 2), 0) }
+  }).filter(({ fit }) => fit > 0).sort((a, b) => b.fit - a.fit)
+}
+
+/** A column's name in lower case, without accents and punctuation. @param {string} name */
+export const plainName = (name) => name.slice(0, 200).normalize('NFD').replace(/\p{M}/gu, '').toLowerCase()
+  .replace(/[^\p{L}\p{N}]+/gu, ' ').trim()
+
+/**
+ * Finds the row that has all the columns of a layout.
+ * @param {Row[]} rows
+ * @param {string[]} needed plain names; a|b takes either
+ * @returns {{line: number, width: number, cell: (row: Row, name: string) => string} | undefined}
+ */
+export function findHeader(rows, needed) {
+  for (const { line, cells } of rows.slice(0, 20)) {
+    const columns = new Map(cells.map((name, i) => [plainName(name), i]))
+    /** @param {string} names */
+    const find = (names) => columns.get(names.split('|').find((name) => columns.has(name)) ?? '|') ?? -1
+    if (needed.every((names) => find(names) >= 0)) return { line, width: cells.length, cell: (row, name) => row.cells[find(name)] ?? '' }
+  }
+}
+
+/** Whether a row has values beyond the last column, as after a delimiter that lacks its quotes. @param {Row} row @param {number} width */
+export const overflows = ({ cells }, width) => cells.slice(width).some(Boolean)

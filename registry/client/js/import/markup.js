@@ -1,0 +1,78 @@
+// Splits XML, and the SGML of OFX 1, into tags and texts, piece by piece. It does not match end tags, since OFX omits them.
+import { limits, refusal } from './refusals.js'
+
+/**
+ * @typedef {{open: string, attributes: Record<string, string>, close?: undefined, text?: undefined}
+ *   | {close: string, open?: undefined, text?: undefined} | {text: string, open?: undefined, close?: undefined}} Token
+ *   One text may come as several tokens. An empty element comes as open and close.
+ */
+
+const predefined = new Map(Object.entries({ amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }))
+
+/** Resolves the five escapes of XML and numbers of characters. Any other entity stays as it is written. @param {string} text */
+const unescape = (text) => text.replace(/&(?:([a-z]{2,4})|#(\d{1,7}|x[\da-fA-F]{1,6}));/g, (all, name, number) => {
+  if (name) return predefined.get(name) ?? all
+  const code = Number(`0${number}`)
+  return code <= 0x10ffff ? String.fromCodePoint(code) : all
+})
+
+/** What begins and ends the parts that are not tags. */
+const sections = [['<!--', '-->'], ['<![CDATA[', ']]>'], ['<?', '?>']]
+
+// Neither pattern passes a "<", so no character is scanned for two tags.
+const tag = /<(\/?)([\p{L}_][\p{L}\p{N}_.:-]*)((?:\s+[^\s<>="'/]+\s*=\s*(?:"[^"<]*"|'[^'<]*'))*)\s*(\/?)>/uy
+const attribute = /\s([^\s=]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g
+
+export class Tokenizer {
+  #rest = ''
+
+  /** Returns the tokens that text completes. @param {string} text @param {boolean} [last] */
+  push(text, last = false) {
+    const all = this.#rest + text
+    /** @type {Token[]} */
+    const tokens = []
+    let at = 0
+    for (let next; at < all.length && (next = step(all, at, last, tokens)) > at;) at = next
+    this.#rest = all.slice(at)
+    if (this.#rest.length > limits.length) throw refusal('too_long')
+    if (last && this.#rest) throw refusal('damaged')
+    return tokens
+  }
+}
+
+/**
+ * Reads one part, and returns where it ends, or at if it is incomplete.
+ * @param {string} all @param {number} at @param {boolean} last @param {Token[]} tokens
+ */
+function step(all, at, last, tokens) {
+  if (all[at + 1] === '!' || all[at + 1] === '?') {
+    const section = sections.find(([start]) => all.startsWith(start, at))
+    if (section) {
+      const from = at + section[0].length, end = all.indexOf(section[1], from)
+      if (end >= 0 && section[1] === ']]>') tokens.push({ text: all.slice(from, end) })
+      return end < 0 ? at : end + section[1].length
+    }
+    if (/^<!(DOCTYPE|ENTITY)/i.test(all.slice(at, at + 9))) throw refusal('doctype')
+  }
+  tag.lastIndex = at
+  const found = tag.exec(all)
+  if (found) {
+    const [whole, closing, name, list, empty] = found
+    const pairs = list ? [...list.matchAll(attribute)].map((a) => [a[1], unescape(a[2] ?? a[3])]) : []
+    if (!closing) tokens.push({ open: name, attributes: Object.fromEntries(pairs) })
+    if (closing || empty) tokens.push({ close: name })
+    return at + whole.length
+  }
+  // A "<" that begins no tag is text: banks do not always escape it.
+  let end = all.indexOf('<', at + 1)
+  if (end < 0) end = last ? all.length : at
+  if (end > at) tokens.push({ text: unescape(all.slice(at, end)) })
+  return end
+}
+
+/** Yields the tokens of a file, some at a time. @param {AsyncIterable<string>} texts */
+export async function* tokensOf(texts) {
+  const tokenizer = new Tokenizer()
+  for await (const text of texts) yield tokenizer.push(text)
+  yield tokenizer.push('', true)
+}

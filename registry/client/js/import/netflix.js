@@ -1,0 +1,71 @@
+// Netflix's ViewingActivity.csv, which has the whole household, and the short list of one profile.
+import { findHeader, overflows, readTable } from './csv.js'
+import { orderOf, readDate, readTime, timeText } from './dates.js'
+import { oneLine } from './words.js'
+
+/** @import { Row } from './csv.js' */
+/** @import { Reader } from './index.js' */
+/** @import { Tally } from './tally.js' */
+/** @typedef {NonNullable<ReturnType<typeof findHeader>>} Header */
+
+/** @param {Row[]} head @param {string} delimiter @returns {Reader | undefined} */
+export function netflix(head, delimiter) {
+  const long = findHeader(head, ['profile name', 'start time', 'duration', 'title']), header = long ?? findHeader(head, ['title', 'date'])
+  if (!header || (!long && head.find(({ line }) => line === header.line)?.cells.filter(Boolean).length !== 2)) return
+  return {
+    kind: 'netflix',
+    key: 'netflix',
+    async read(texts, tally) {
+      const rows = (await readTable(texts, delimiter)).filter(({ line }) => line > header.line)
+      await (long ? addActivity : addList)(rows, header, tally)
+    },
+  }
+}
+
+/** The day and the title make a viewing the same in both layouts. @param {Tally} tally @param {string} date @param {string} name */
+const idOf = (tally, date, name) => tally.id(`${date}|${name}`)
+
+/** @param {Row[]} rows @param {Header} header @param {Tally} tally */
+async function addList(rows, { cell, width }, tally) {
+  const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'date'))))
+  if (tally.waiting) return
+  await tally.run.each(rows, (row) => {
+    const endTime = readDate(cell(row, 'date'), order), name = oneLine(cell(row, 'title'))
+    if (overflows(row, width)) tally.fail(row.line, 'columns')
+    else if (!endTime) tally.fail(row.line, 'date', cell(row, 'date'))
+    else if (!name) tally.fail(row.line, 'name')
+    else tally.add({ id: idOf(tally, endTime, name), endTime, name })
+  })
+}
+
+/** @param {Row[]} rows @param {Header} header @param {Tally} tally */
+async function addActivity(rows, { cell, width }, tally) {
+  /** @param {Row} row */
+  const profileOf = (row) => oneLine(cell(row, 'profile name'))
+  const { questions, given } = tally
+  const named = rows.filter((row) => /^\d/.test(cell(row, 'start time'))).map(profileOf)
+  const profiles = questions.profiles = [...new Set([...questions.profiles ?? [], ...named])]
+  // A remembered profile that this file lacks is asked for again, even if the file has only one: it is someone else's.
+  const hers = given.profile === undefined ? profiles.length === 1 && profiles[0] : profiles.includes(given.profile) && given.profile
+  if (profiles.length > 0) tally.ask('profile', hers === false ? undefined : hers, null)
+  const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'start time'))))
+  if (tally.waiting) return
+
+  /** @type {{start: number, seconds: number, name: string}[]} */
+  const viewings = []
+  await tally.run.each(rows, (row) => {
+    if (profileOf(row) !== hers && /^\d/.test(cell(row, 'start time'))) return tally.leave('other_profile')
+    if (overflows(row, width)) return tally.fail(row.line, 'columns')
+    if (cell(row, 'supplemental video type')) return tally.leave('trailer')
+    const start = readTime(cell(row, 'start time'), order), name = oneLine(cell(row, 'title'))
+    const duration = /^(\d\d?):([0-5]\d):([0-5]\d)$/.exec(cell(row, 'duration'))
+    if (start === undefined || profileOf(row) !== hers) tally.fail(row.line, 'date', cell(row, 'start time'))
+    else if (!duration) tally.fail(row.line, 'duration', cell(row, 'duration'))
+    else if (!name) tally.fail(row.line, 'name')
+    else viewings.push({ start, seconds: duration.slice(1).reduce((sum, part) => sum * 60 + Number(part), 0), name })
+  })
+  // Netflix lists the newest first. Numbered from the oldest, a viewing keeps its id when a later one of that day is added.
+  await tally.run.each(viewings.sort((a, b) => a.start - b.start), ({ start, seconds, name }) => tally.add({
+    id: idOf(tally, timeText(start).slice(0, 10), name), endTime: timeText(start + seconds * 1000), name, duration: `PT${seconds}S`,
+  }))
+}

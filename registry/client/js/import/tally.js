@@ -1,0 +1,155 @@
+// Collects what becomes of each row, and gives records their ids.
+import { limits, refusal } from './refusals.js'
+import { withoutNumbers } from './words.js'
+
+/** @import { Answers, DataRecord, LeftOutReason, Questions, Unread, UnreadReason } from './index.js' */
+
+/**
+ * 64 bits of a text, as 14 letters and digits. Stored ids depend on this function and on the importers' keys: after a change,
+ * the next import would add every record again.
+ * @param {string} text
+ */
+export function digest(text) {
+  let a = 0x811c9dc5, b = 0x9e3779b9
+  for (let i = 0; i < text.length; i++) {
+    a = Math.imul(a ^ text.charCodeAt(i), 0x85ebca6b)
+    a ^= a >>> 13
+    b = Math.imul(b + a, 0xc2b2ae35)
+    b ^= b >>> 16
+  }
+  return (a >>> 0).toString(36).padStart(7, '0') + (b >>> 0).toString(36).padStart(7, '0')
+}
+
+/** The state of one import: it counts the rows, and lets the page run in between. */
+export class Run {
+  #signal
+  #rows = 0
+  #rested = performance.now()
+
+  /** @param {AbortSignal} [signal] */
+  constructor(signal) {
+    this.#signal = signal
+  }
+
+  count() {
+    if (++this.#rows > limits.rows) throw refusal('too_many_rows')
+  }
+
+  /** Lets other tasks run, if they have waited 20 ms. A timer would take a second in a tab that is hidden. */
+  async rest() {
+    if (performance.now() - this.#rested > 20) {
+      const { port1, port2 } = new MessageChannel()
+      await new Promise((resolve) => {
+        port1.onmessage = resolve
+        port2.postMessage(0)
+      })
+      port1.close()
+      this.#rested = performance.now()
+    }
+    this.#signal?.throwIfAborted()
+  }
+
+  /** Calls visit for each item, with rests. @template T @param {Iterable<T>} items @param {(item: T) => unknown} visit */
+  async each(items, visit) {
+    let n = 0
+    for (const item of items) {
+      visit(item)
+      if (++n % 256 === 0) await this.rest()
+    }
+  }
+}
+
+/** The records and questions of one part, whose files are read one after another. */
+export class Tally {
+  /** @type {Map<string, DataRecord | undefined>} by id; undefined if it is withheld */
+  records = new Map()
+  /** @type {Map<LeftOutReason, number>} */
+  leftOut = new Map()
+  /** @type {Unread[]} */
+  unread = []
+  /** @type {string[]} */
+  files = []
+  /** @type {Questions} */
+  questions
+  /** @type {Map<string, number>} how often each key has occurred in this file */
+  #seen = new Map()
+
+  /** @param {Run} run @param {string} key @param {Answers} given */
+  constructor(run, key, given) {
+    this.run = run
+    this.given = given
+    this.questions = { key, open: [], answers: given.account ? { account: given.account } : {} }
+  }
+
+  /** @param {string} file */
+  begin(file) {
+    this.files.push(file)
+    this.#seen.clear()
+  }
+
+  /** Rows of one file that have the same key are numbered, so two equal payments stay two, in every export. @param {string} key */
+  id(key) {
+    const id = digest(key), n = (this.#seen.get(id) ?? 0) + 1
+    this.#seen.set(id, n)
+    return n === 1 ? id : `${id}-${n}`
+  }
+
+  /** Of two records with one id, the one with more members stays. @param {DataRecord} record Empty members are dropped. */
+  add(record) {
+    if (Object.values(record).some((value) => !value))
+      record = /** @type {DataRecord} */ (Object.fromEntries(Object.entries(record).filter(([, value]) => value)))
+    if (this.records.has(record.id)) {
+      this.leave('duplicate')
+      const earlier = this.records.get(record.id)
+      if (!earlier || Object.keys(earlier).length >= Object.keys(record).length) return
+    } else this.run.count()
+    this.records.set(record.id, record)
+  }
+
+  /** @param {LeftOutReason} reason @param {string} [id] to keep the record out even if another file has it */
+  leave(reason, id) {
+    this.run.count()
+    this.leftOut.set(reason, (this.leftOut.get(reason) ?? 0) + 1)
+    if (id === undefined) return
+    if (this.records.get(id)) this.leftOut.set('duplicate', (this.leftOut.get('duplicate') ?? 0) + 1)
+    this.records.set(id, undefined)
+  }
+
+  /** @param {number} row @param {UnreadReason} reason @param {unknown} [value] */
+  fail(row, reason, value = '') {
+    this.run.count()
+    const shown = withoutNumbers(typeof value === 'number' ? String(value) : value).slice(0, 60)
+    this.unread.push({ file: this.files[this.files.length - 1], row, reason, value: shown })
+  }
+
+  /**
+   * Returns her answer, or else what the file suggests. With neither, the question is open.
+   * @template {keyof Answers} Q
+   * @param {Q} question @param {Answers[Q]} [suggested] @param {Answers[Q] | null} [given] null if the caller has weighed her answer
+   */
+  ask(question, suggested, given = this.given[question]) {
+    const { open, answers } = this.questions, answer = given ?? suggested
+    if (answer === undefined && !open.includes(question)) open.push(question)
+    if (open.includes(question)) delete answers[question]
+    else answers[question] = answer
+    return answer
+  }
+
+  /** @param {ReturnType<typeof import('./dates.js').orderOf>} found */
+  askOrder(found) {
+    if (!found) return
+    if (!this.questions.open.includes('dateOrder')) this.questions.date = found.example
+    return this.ask('dateOrder', found.order)
+  }
+
+  /** @param {ReturnType<typeof import('./amounts.js').markOf>} found */
+  askMark(found) {
+    if (!found) return
+    if (!this.questions.open.includes('decimal')) this.questions.amount = found.example
+    return this.ask('decimal', found.mark)
+  }
+
+  get waiting() {
+    return this.questions.open.length > 0
+  }
+}

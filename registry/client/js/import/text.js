@@ -1,0 +1,91 @@
+// Turns the bytes of a file into text, and finds their encoding.
+import { concat } from '../bytes.js'
+
+/** @typedef {AsyncIterable<Uint8Array> | Iterable<Uint8Array>} Chunks */
+
+const sampleSize = 1 << 16
+
+const western = ['äöüß', 'àâçéèêëîïôùûüœ', 'áéíóúñü¿¡ºª', 'áàâãçéêíóôõúºª', 'àèéìòù', 'åäöæøé', 'áðéíóúýþæö']
+const central = ['áčďéěíňóřšťúůýž', 'áäčďéíĺľňóôŕšťúýž', 'ąćęłńóśźż', 'áéíóöőúüű', 'ăâîşţ', 'čćđšž']
+/** Encodings of one byte, with the letters of their languages. On a tie the first wins. */
+const alphabets = { 'windows-1252': western, 'windows-1250': central, macintosh: western }
+
+// Without stream, some releases of Node.js decode Windows-1252 as Latin-1, and lose the euro sign.
+const stream = { stream: true }
+
+/** The encoding that the first bytes of a file state, by a byte order mark or by the zeros of UTF-16. @param {Uint8Array} b */
+function stated(b) {
+  if (b[0] === 0xef && b[1] === 0xbb) return 'utf-8'
+  if ((b[0] === 0xff && b[1] === 0xfe) || (b[0] && b[1] === 0 && b[3] === 0)) return 'utf-16le'
+  if ((b[0] === 0xfe && b[1] === 0xff) || (b[1] && b[0] === 0 && b[2] === 0)) return 'utf-16be'
+}
+
+/** The likeliest encoding of a sample that is not ASCII. Declarations in XML and OFX are too often wrong. @param {Uint8Array} sample */
+function likeliest(sample) {
+  /** @param {string} encoding */
+  const beyondASCII = (encoding) => new TextDecoder(encoding).decode(sample, stream).replace(/[\0-\x7f]+/g, '').toLowerCase()
+  const utf8 = beyondASCII('utf-8')
+  if (utf8.replaceAll('\ufffd', '').length * 2 > utf8.length) return 'utf-8' // some banks cut a field within a letter
+  const high = sample.filter((byte) => byte >= 0xc0).length
+  const inWords = sample.filter((byte, i) => byte >= 0xc0 && sample[i - 1] >= 0xc0 && sample[i + 1] >= 0xc0).length
+  if (inWords * 3 > high) return 'windows-1251'
+  let best = { encoding: '', fit: -1 }
+  for (const [encoding, languages] of Object.entries(alphabets)) {
+    const letters = [...beyondASCII(encoding)]
+    const fit = Math.max(...languages.map((known) => letters.filter((c) => known.includes(c) || '€£–’“”„°\xa0'.includes(c)).length))
+    if (fit > best.fit) best = { encoding, fit }
+  }
+  return best.encoding
+}
+
+/**
+ * Yields the text of a file in pieces of about 64 KiB. ASCII leaves the encoding open; the bytes from the first other on decide.
+ * @param {Chunks} chunks
+ */
+export async function* decode(chunks) {
+  const ascii = new TextDecoder()
+  /** @type {TextDecoder | undefined} */
+  let decoder
+  let held = new Uint8Array(0), first = true
+  /** @param {boolean} last */
+  const decide = (last) => {
+    const encoding = first ? stated(held) : undefined
+    first = false
+    const end = encoding ? 0 : held.findIndex((byte) => byte > 0x7f)
+    const text = ascii.decode(end < 0 ? held : held.subarray(0, end))
+    held = held.subarray(text.length)
+    if (held.length < (last ? 1 : sampleSize)) return text + (encoding ? start(encoding) : '')
+    return text + start(encoding ?? likeliest(held))
+  }
+  /** @param {string} encoding */
+  const start = (encoding) => (decoder = new TextDecoder(encoding)).decode(held, stream)
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; at += sampleSize) {
+      const piece = chunk.subarray(at, at + sampleSize)
+      if (decoder) yield decoder.decode(piece, stream)
+      else if ((held = concat(held, piece)).length >= sampleSize) yield decide(false)
+    }
+  }
+  yield decoder ? decoder.decode() : decide(true)
+}
+
+/** The chunks of a stream, which not every browser can iterate. @param {ReadableStream<Uint8Array>} source */
+export async function* chunksOf(source) {
+  const reader = source.getReader()
+  try {
+    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value
+  } finally {
+    await reader.cancel().catch(() => {})
+  }
+}
+
+/** The first 64 KiB of a file. @param {ReadableStream<Uint8Array>} source */
+export async function headOf(source) {
+  let bytes = new Uint8Array(0), text = ''
+  for await (const chunk of chunksOf(source)) {
+    bytes = concat(bytes, chunk.subarray(0, sampleSize - bytes.length))
+    if (bytes.length === sampleSize) break
+  }
+  for await (const piece of decode([bytes])) text += piece
+  return { bytes, text }
+}

@@ -1,0 +1,32 @@
+// Prepares free text for a record.
+
+const maxLength = 500
+const untidy = /[\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069\ufeff\s]+/gu
+const plainASCII = /^[!-~]+(?: [!-~]+)*$/
+
+/** One line of at most 500 characters, with nothing that steers a terminal or the direction of text. @param {unknown} text */
+export function oneLine(text, length = maxLength) {
+  if (typeof text !== 'string') return ''
+  if (text.length <= length && plainASCII.test(text)) return text
+  return text.slice(0, 8 * length).replace(untidy, ' ').normalize().trim().slice(0, length).replace(/[ \ud800-\udbff]+$/, '')
+}
+
+const iban = /[A-Z]{2}\d\d(?:[A-Z\d]{10,29}\d|[ -][A-Z\d]{4}(?:[ -](?=[A-Z]{0,3}\d)[A-Z\d]{1,4}){2,7})/gi
+const starred = /(?:\d[\d -]{0,8})?(?:[*•#X][ -]?){2,16}\d{2,}/gi
+const named = /(\b(?:acc(?:oun)?t|a\/c|card|ending(?: in)?|chk|sav|konto|kto|karte|compte|carte)(?:[ .:#*x-]|n[or]|number|nummer){0,8})\d{3,}/gi
+const digitGroups = /(?<!\d)(?:(\d\d[./-]\d\d[./-](?:19|20)\d\d|(?:19|20)\d\d-[01]\d-[0-3]\d)(?![\d-])|\d+(?:[ ./-]\d+)*)/g
+
+/**
+ * oneLine, with … for whatever may be the number of a card or an account. Such numbers have no common form, so this also takes
+ * other long numbers: six digits in a row, or eight in groups that are no date.
+ * @param {unknown} text
+ */
+export function withoutNumbers(text) {
+  /** @param {string} found */
+  const digits = (found) => found.replace(/\D/g, '').length
+  return oneLine(oneLine(text, 2 * maxLength)
+    .replace(iban, (found) => (digits(found) >= 8 ? '…' : found))
+    .replace(starred, '…')
+    .replace(digitGroups, (found, date) => (!date && (digits(found) >= 8 || /\d{6}/.test(found)) ? '…' : found))
+    .replace(named, '$1…'))
+}
