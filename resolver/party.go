@@ -25,7 +25,7 @@ func Party(r *Result, err error) grant.Party {
 		switch unproved.RetryAfter = e.RetryAfter; e.Kind {
 		case Invalid, Absent, Gone:
 			if e.Result != nil { // the receipts of a deactivated provider can still be checked
-				return grant.Party{Keyring: e.Result.Keyring}
+				return grant.Party{Keyring: e.Result.Keyring, LastEndpoints: e.Result.LastEndpoints}
 			}
 			return grant.Party{}
 		case Moved:

@@ -38,6 +38,9 @@ type Result struct {
 	// that count for a time.
 	Keyring registry.Keyring `json:"keyring,omitempty"`
 
+	// LastEndpoints are those of a deactivated organisation. The customers of a provider need them to leave.
+	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
+
 	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as it left
 	// them.
 	Version *Version `json:"version,omitzero"`
@@ -117,6 +120,11 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 		status, _ := history.Accreditation()
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
 		r.AccreditedUses, r.Keyring = cloneUses(history.AccreditedUses()), slices.Clone(history.Keyring())
+		for _, o := range history.Operations() {
+			if r.Status == registry.Deactivated && !o.Undone && o.Operation.Record != nil {
+				r.LastEndpoints = slices.Clone(o.Operation.Record.Endpoints)
+			}
+		}
 	}
 	if l.Leaving() {
 		r.To = l.LastMove().To

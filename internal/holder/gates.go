@@ -20,7 +20,7 @@ type gates struct {
 	warned   []registry.ID // the providers whose losses she was told of
 }
 
-// session returns her session at a provider's gate. The provider need not be active.
+// session returns her session at a provider's gate. The provider need not be active, and may have closed its record.
 func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Session, error) {
 	if s := gs.sessions[provider]; s != nil {
 		return s, nil
@@ -38,7 +38,7 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 		return nil, err
 	}
 	transport = stallGuard{transport, gs.device.StallLimit, gs.device.StallSetting}
-	gate, err := vault.Discover(ctx, provider, p.Record, retrying{transport, gs.device})
+	gate, err := vault.DiscoverLast(ctx, provider, p, retrying{transport, gs.device})
 	if err != nil {
 		return nil, err
 	}

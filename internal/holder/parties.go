@@ -62,6 +62,11 @@ func (ps *parties) prove(ctx context.Context, id registry.ID) (p grant.Party, er
 		p = grant.Party{Record: s.History().InForce(), Standing: s.Standing(), Epoch: status.Epoch,
 			Uses: s.History().AccreditedUses()}
 	}
+	for _, o := range s.History().Operations() {
+		if s.Status() == registry.Deactivated && !o.Undone && o.Operation.Record != nil {
+			p.LastEndpoints = o.Operation.Record.Endpoints
+		}
+	}
 	p.Keyring = s.History().Keyring()
 	_ = w.Accept(t) // a full disk must not keep her from revoking
 	return p, nil

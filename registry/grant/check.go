@@ -22,6 +22,9 @@ type Party struct {
 	Epoch    uint64
 	Uses     []registry.Purpose // the accredited ones
 	Keyring  registry.Keyring   // for Receipt.VerifyAt and Attestation.Verify
+
+	// LastEndpoints are those that a deactivated organisation had in its last record.
+	LastEndpoints []registry.Endpoint
 }
 
 func (p *Party) active(role registry.Role) bool {

@@ -87,6 +87,9 @@ func (s *Session) Get(ctx context.Context, path, name string) (*http.Response, e
 }
 
 func (s *Session) upload(ctx context.Context, method, route string, u Upload) (*http.Response, error) {
+	if s.Gate.closed {
+		return nil, grant.Errorf(grant.ProviderInactive, "%s has closed its record: move to another vault", s.Gate.Provider)
+	}
 	header, err := u.request()
 	if err != nil {
 		return nil, err

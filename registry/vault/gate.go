@@ -30,6 +30,7 @@ type Gate struct {
 	transport http.RoundTripper
 	ahead     time.Duration // how far the gate's clock is ahead of ours
 	features  *[]Feature    // a pointer keeps Gate comparable; nil if the gate lists none
+	closed    bool          // its provider has closed its record
 }
 
 // Has reports whether the gate lists a feature.
@@ -75,6 +76,19 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 		g.ahead = time.Until(date)
 	}
 	return g, nil
+}
+
+// DiscoverLast is Discover for a provider that may have closed its record. The address of such a provider may have
+// changed hands, so its Gate sends no files there. She can still fetch, delete and revoke.
+func DiscoverLast(ctx context.Context, provider registry.ID, p grant.Party, transport http.RoundTripper) (*Gate, error) {
+	if p.Record != nil {
+		return Discover(ctx, provider, p.Record, transport)
+	}
+	g, err := Discover(ctx, provider, &registry.Record{Endpoints: p.LastEndpoints}, transport)
+	if err == nil {
+		g.closed = true
+	}
+	return g, err
 }
 
 // Now returns the time at the gate. People's clocks are often wrong, so sign grants with this one. It is at most a

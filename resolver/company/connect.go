@@ -1,6 +1,7 @@
 package company
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -31,6 +32,9 @@ type connection struct {
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	verified *grant.Grant) (*connection, error) {
 	gate, err := c.gateOf(ctx, provider)
+	if errors.Is(err, grant.ProviderInactive) {
+		return nil, cmp.Or(c.replacedAt(ctx, provider, name), err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -61,6 +65,22 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 		return nil, grant.Errorf(vault.WrongGate, "the gate at %s names no location of the grant", gate.Issuer)
 	}
 	return conn, nil
+}
+
+// replacedAt asks a provider that is no longer active where a grant went, and returns its answer if that is grant.Replaced.
+// Nothing else is taken from such a provider. A successor proves itself: she has signed it, and it names the old grant.
+func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name grant.Name) error {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // such a gate is often dead
+	defer cancel()
+	p := resolver.Party(c.resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
+	gate, err := vault.DiscoverLast(ctx, provider, p, c.transportTo(provider))
+	if err == nil {
+		_, err = gate.Token(ctx, c.by, vault.ScopeOf(name))
+	}
+	if errors.Is(err, grant.Replaced) {
+		return err
+	}
+	return nil
 }
 
 // inForce refuses a grant for which an honest gate gives no token: it is no consent now. The time is that of the

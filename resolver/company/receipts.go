@@ -132,19 +132,12 @@ func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Rec
 // successor. It can be repeated. The errors are those of Resume.
 func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
 	for range maxSuccessors {
-		gate, err := c.gateOf(ctx, g.Aud)
-		if err != nil {
-			return nil, err
-		}
-		r, err := gate.As(c.by, vault.ScopeGrantee).Revoke(ctx, g.Name)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := c.keysOf(ctx, g.Aud, r); err != nil {
-			return nil, err
-		}
-		if r.Event == grant.EventRevoked {
+		r, err := c.revoke(ctx, g)
+		if err == nil && r.Event == grant.EventRevoked {
 			return r, nil
+		}
+		if err != nil && !errors.Is(err, grant.ProviderInactive) { // she may have left that provider
+			return nil, err
 		}
 		conn, err := c.follow(ctx, g, nil) // verifies it: a gate could name the grant of another customer
 		if err != nil {
@@ -153,4 +146,17 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 		g = conn.grant
 	}
 	return nil, grant.Errorf(FalseSuccessor, "the gates name successors of the grant %s without end", g.Name)
+}
+
+// revoke ends one grant at its vault, and returns its verified last receipt.
+func (c *Company) revoke(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
+	gate, err := c.gateOf(ctx, g.Aud)
+	if err != nil {
+		return nil, err
+	}
+	r, err := gate.As(c.by, vault.ScopeGrantee).Revoke(ctx, g.Name)
+	if err == nil {
+		_, err = c.keysOf(ctx, g.Aud, r)
+	}
+	return r, err
 }

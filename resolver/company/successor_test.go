@@ -92,3 +92,33 @@ func TestAFalseSuccessorIsRefused(t *testing.T) {
 	says(s.vault, 1, other.ID, successor(s.alice, hers, func(*grant.Content) {}))
 	s.is("", second(s.company.Resume(t.Context(), old)))
 }
+
+func TestTheShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
+	for what, end := range map[string]func(*gatetest.Vault){
+		"suspended": func(v *gatetest.Vault) { v.Accredit(registry.OrgSuspended, 1) },
+		"closed":    func(v *gatetest.Vault) { v.Deactivate() },
+	} {
+		t.Run(what, func(t *testing.T) {
+			s := newScene(t)
+			old, other := s.access().Grant(), s.Vault(nil)
+			path, hers := s.strand(s.alice, other), s.alice.At(s.vault)
+			end(s.vault)
+			s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{})
+			defer s.company.Close()
+			// The gate has not noticed yet, and still gives tokens.
+			s.is(grant.ProviderInactive, second(s.company.Resume(t.Context(), old)))
+
+			s.Refresh()
+			c := old.Successor(s.Now())
+			c.Aud, c.Paths = other.ID, []string{path}
+			next := s.alice.Give(other, c)
+			rogue.Must(hers.Replace(t.Context(), old.Name, next))
+			a, err := s.company.Resume(t.Context(), old)
+			s.is("", err)
+			s.is("", read(a, a.Locations()[0]))
+			if r := rogue.Must(s.company.GiveUp(t.Context(), old)); r.Grant != next.Name {
+				t.Errorf("gave up %s: expected the successor", r.Grant)
+			}
+		})
+	}
+}

@@ -72,7 +72,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		g.every(ctx, time.Second, func(ctx context.Context) error { _, _ = g.guard.check(ctx); return nil })
 	})
 	g.stopped.Go(func() {
-		g.every(ctx, 5*time.Second, func(ctx context.Context) error { g.provider.record(ctx); return nil })
+		g.every(ctx, 5*time.Second, func(ctx context.Context) error { g.provider.watch(ctx); return nil })
 	})
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
 	g.stopped.Go(func() {

@@ -54,6 +54,15 @@ func (pv *provider) record(ctx context.Context) (*party, error) {
 	return p, nil
 }
 
+// watch follows the provider's record. While the provider is pending it asks the registry each time, so that a new
+// gate serves within seconds of its accreditation.
+func (pv *provider) watch(ctx context.Context) {
+	if pv.parties.get(ctx, pv.id).Standing == registry.OrgPending {
+		pv.parties.afresh(ctx, pv.id)
+	}
+	_, _ = pv.record(ctx)
+}
+
 // requireActive returns an error unless the provider is proved to be active now.
 func (pv *provider) requireActive(ctx context.Context) error {
 	p, err := pv.record(ctx)

@@ -48,6 +48,8 @@ type site struct {
 	unsealed bool
 	// unlinked marks the releases before identity links, offers and coalitions.
 	unlinked bool
+	// unjournaled marks the releases before the journal, digests and the state of a move.
+	unjournaled bool
 }
 
 // forEachRelease runs test once for each release, at a site of its own.
@@ -59,7 +61,8 @@ func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
 	for i, r := range released.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
-			s := &site{t: t, early: i == 0, gateless: i < 2, unsealed: i < 3, unlinked: i < 4, running: map[string]*process{}}
+			s := &site{t: t, early: i == 0, gateless: i < 2, unsealed: i < 3, unlinked: i < 4, unjournaled: i < 6,
+				running: map[string]*process{}}
 			var err error
 			s.old, err = r.Binary(t.Context())
 			s.must(err)

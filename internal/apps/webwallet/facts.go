@@ -66,7 +66,8 @@ func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, map[string]any{"time": time.Now().UnixMilli(), "countries": countries})
 }
 
-// keyring answers with all keys that an organisation has and had. The page checks receipts with them.
+// keyring answers with all keys that an organisation has and had. The page checks receipts with them. For a closed
+// provider it adds where its gate was.
 func (h *Host) keyring(w http.ResponseWriter, r *http.Request) error {
 	id, err := registry.ParseID(strings.TrimPrefix(r.URL.Path, pathKeyrings))
 	if err != nil {
@@ -76,7 +77,7 @@ func (h *Host) keyring(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return writeJSON(w, map[string]any{"keyring": found.Keyring})
+	return writeJSON(w, map[string]any{"keyring": found.Keyring, "lastEndpoints": found.LastEndpoints})
 }
 
 func writeJSON(w http.ResponseWriter, v any) error {

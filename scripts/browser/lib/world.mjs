@@ -219,18 +219,20 @@ async function startCountries(ports) {
 }
 
 /**
- * @param {'vault' | 'vault2'} member
+ * Registers a provider, and starts its gate.
+ * @param {string} member its name in the world
  * @param {string} name
  * @param {'xz' | 'xy'} country
  * @param {number} port
  */
-async function startVault(member, name, country, port) {
+export async function startVault(member, name, country, port) {
   const url = `http://localhost:${port}`;
   const provider = await register(name, `--role provider --endpoint ${url}/`, { country });
   const server = dcannServer(member, ['gate', '--provider', provider.id, '--sign-key', `sign-1=${provider.key}`,
     '--http', `127.0.0.1:${port}`, '--data', join(dir, member), '--refresh', '1s', '--admin', 'off']);
   world[member] = Object.assign(server, provider, { url });
   await server.start();
+  return world[member];
 }
 
 /**

@@ -67,15 +67,34 @@ export async function currentParty(session, id) {
 export const nameOf = async (session, id) => (await party(session, id).catch(() => undefined))?.record?.name ?? id
 
 /**
- * Her session at a provider's gate. The provider need not be active.
+ * Her session at a provider's gate. The provider need not be active, and may have closed its record.
  * @param {Session} session
  * @param {string} provider
  */
 export const gateOf = (session, provider) =>
   remember(session, `gate ${provider}`, 5 * minute, async () => {
-    const gate = await Gate.discover(await party(session, provider), { now: () => session.now(), patience })
+    const found = await party(session, provider)
+    const options = { now: () => session.now(), patience }
+    const gate = await (found.record ? Gate.discover(found, options) : closedGate(provider, options))
     return new GateSession(gate, session.authSigner())
   })
+
+/**
+ * The gate of a provider that has closed its record. Its address may have changed hands, so no file is sent there.
+ * @param {string} id
+ * @param {import('../../../../../registry/client/js/gate.js').GateOptions} options
+ */
+async function closedGate(id, options) {
+  const { lastEndpoints: endpoints } = await fetchKeyring(`/keyrings/${id}`)
+  const gate = await Gate.discover(/** @type {Party} */ ({ id, record: { endpoints } }), options)
+  const send = gate.send.bind(gate)
+  gate.send = async (address, call) => {
+    if (call?.method === 'PUT' && !address.startsWith(`${gate.issuer}dcann/`))
+      throw new Refusal('provider-inactive', `${id} has closed its record`)
+    return send(address, call)
+  }
+  return gate
+}
 
 /**
  * As gateOf, for a provider that is to get something new.
@@ -113,15 +132,15 @@ export async function wasSignedBy(session, provider, receipt) {
  * @param {Session} session @param {string} id @param {boolean} fresh */
 export function keyringOf(session, id, fresh) {
   const address = `/keyrings/${id}${fresh ? '?fresh=true' : ''}`
-  const keyring = remember(session, address, minute, () => fetchKeyring(address))
+  const keyring = remember(session, address, minute, async () => (await fetchKeyring(address)).keyring ?? [])
   return fresh ? keyring.catch(() => []) : keyring
 }
 
-/** @param {string} address @returns {Promise<KeySpan[]>} */
+/** @param {string} address @returns {Promise<{ keyring?: KeySpan[], lastEndpoints?: { url: string }[] }>} */
 async function fetchKeyring(address) {
   const response = await fetch(address, { signal: AbortSignal.timeout(patience) })
   if (!response.ok) throw new Problem('error.gate.country-unreachable')
-  return (await response.json()).keyring ?? []
+  return response.json()
 }
 
 /** @typedef {{ provider: string, name: string, error: unknown }} Unreached */

@@ -1,0 +1,137 @@
+package released_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// secondVault starts another provider's gate with the program in use.
+func (s *site) secondVault() (id string) {
+	s.t.Helper()
+	s.newKeys("next", "next-sign")
+	address := s.addressOn("127.0.0.1")
+	id = s.run("org create --rotation next.pem --sign-key next-sign.pem --name Next --role provider --endpoint http://%s/",
+		localhost(address))
+	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	s.run("org check %s", id)
+	s.start("next", "gate --provider %s --sign-key next-sign.pem --data next --http %s --min-free 1MiB", id, address)
+	s.awaitText("http://"+address+"/dcann/readyz", "")
+	return id
+}
+
+func TestMoveFromAndToAReleasedGate(t *testing.T) {
+	forEachRelease(t, func(_ *testing.T, s *site) {
+		g := s.startGate()
+		s.run("grant revoke %s", g.revocable)
+		s.dcann = s.today
+		next := s.secondVault()
+		for i, to := range []string{next, g.vault} {
+			s.dcann = s.today
+			s.run("strand move purchases --to %s --yes", to)
+			s.save("more", fmt.Sprint("after move ", i))
+			s.run("vault put purchases more")
+			for _, s.dcann = range []string{s.old, s.today} {
+				s.prints("the file kept", "vault get purchases/kept")
+				s.prints(fmt.Sprint("after move ", i), "fetch get --key shop-sign.pem second.grant more")
+				s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
+			}
+		}
+	})
+}
+
+// The store goes back, and the journal of the release does not. Today's gate must replay that journal.
+func TestJournalAndDigestsOpen(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		if s.unjournaled {
+			t.Skip("this release had no journal and no digests")
+		}
+		g := s.startGate()
+		for _, name := range []string{"a%20b", "damaged", "late"} {
+			s.save(name, "the file "+name)
+			s.run("vault put purchases %s", name)
+		}
+		s.end("gate", syscall.SIGTERM)
+		s.must(os.CopyFS(s.path("snapshot"), os.DirFS(s.path("gate"))))
+		s.start("gate", "%s", g.gate)
+		s.awaitText(g.readyz, "")
+		s.run("grant revoke %s", g.revocable)
+		s.run("vault rm purchases/late")
+		s.end("gate", syscall.SIGTERM)
+		s.must(os.RemoveAll(s.path("gate")))
+		s.must(os.Rename(s.path("snapshot"), s.path("gate")))
+		s.must(filepath.WalkDir(s.path("gate"), func(path string, _ os.DirEntry, err error) error {
+			if text, _ := os.ReadFile(path); string(text) == "the file damaged\n" {
+				return os.WriteFile(path, []byte("the file DAMAGED\n"), 0o600)
+			}
+			return err
+		}))
+
+		s.dcann = s.today
+		s.start("gate", "%s", g.gate)
+		s.awaitText(g.readyz, "")
+		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept") // before the wallet can repeat its ending
+		s.prints("the file a%20b", "vault get %s", "purchases/a%20b")
+		s.refuses("damaged: ", "vault get purchases/damaged")
+		if listed := s.run("vault ls purchases"); strings.Contains(listed, "late") {
+			t.Errorf("the deleted file is back:\n%s", listed)
+		}
+		s.goesOnGranting()
+	})
+}
+
+// The release's move stops after the freeze, since its registry is down. Today's programs finish it on another device.
+func TestUnfinishedMoveOpens(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		if s.unjournaled {
+			t.Skip("the gates of this release kept no moves")
+		}
+		g := s.startGate()
+		next := s.secondVault()
+		s.run("grant revoke %s", g.revocable)
+		s.run("wallet recover --wallet phone --keep-keys --undo none sheet.txt")
+		s.refuses("", "strand move purchases --to %s --yes --retry 0 --registry %s", next, s.withoutWrites())
+
+		s.dcann = s.today
+		s.start("gate", "%s", s.end("gate", syscall.SIGTERM))
+		s.start("next", "%s", s.end("next", syscall.SIGTERM))
+		s.await(func() error {
+			listed, err := s.try("strand move --wallet phone --list")
+			if err == nil && !strings.Contains(listed, "purchases") {
+				t.Fatalf("no move is listed:\n%s", listed)
+			}
+			return err
+		})
+		s.run("strand move --wallet phone purchases --to %s --yes", next)
+		s.end("gate", syscall.SIGTERM)
+		s.prints("the file kept", "vault get --wallet phone purchases/kept")
+	})
+}
+
+// withoutWrites returns the address of a proxy for the registry that takes no operation.
+func (s *site) withoutWrites() string {
+	var node *url.URL
+	for _, setting := range s.env {
+		if address, ok := strings.CutPrefix(setting, "DCANN_REGISTRY="); ok {
+			node, _ = url.Parse(address)
+		}
+	}
+	forward := httputil.NewSingleHostReverseProxy(node)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, wire.PathOperations) {
+			panic(http.ErrAbortHandler)
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	s.t.Cleanup(proxy.Close)
+	return proxy.URL
+}
