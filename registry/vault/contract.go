@@ -80,6 +80,10 @@ type Detail struct {
 	Type      string         `json:"type"`
 	Actions   []grant.Action `json:"actions"`
 	Locations []string       `json:"locations"` // URLs of strands; each ends in "/"
+
+	// Classes has the classes of the strand at each location, under a grant with shapes. They tell which strand is
+	// for which shape.
+	Classes map[string][]string `json:"dcann_classes,omitempty"`
 }
 
 // PlaceRequest is the body of a PUT of a place. Without a disclosure it asks for the place.

@@ -42,6 +42,11 @@ func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) er
 // place, "/" and its name.
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.remove(ctx, route) }
 
+// Upgrade raises the format of the store, and so turns on grants with shapes at all gates that share it. Call it once
+// no gate of an earlier release runs: such a gate no longer starts on the store. It can be repeated, and not undone.
+// A gate with a storage.Exclusive store needs no call.
+func (g *Gate) Upgrade(ctx context.Context) error { return g.format.raise(ctx) }
+
 // Scrub reads all files now, at full speed, and brings the list of damaged ones up to date. It also gives the files
 // and grants of earlier releases their digests and checksums. A gate does the same slowly, once a week.
 func (g *Gate) Scrub(ctx context.Context) error { return newScrub(g.damages, false).all(ctx) }
@@ -68,6 +73,10 @@ func (g *Gate) Sweep(ctx context.Context) error { return g.upkeep.sweep(ctx) }
 // without an upstream, it also has the content of all files. A backup has personal data, and no secret of
 // the gate. A damaged file stops no backup: Restored.Damaged counts those files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
+	format, err := g.store.format(ctx)
+	if err != nil {
+		return err
+	}
 	header := backupHeader{Format: format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil}
 	return writeBackup(ctx, w, g.damages, header)

@@ -117,7 +117,7 @@ func TestADamagedBackupStartsNoGate(t *testing.T) {
 		{string(flipped), string(s.revocations), "damaged"},
 		{string(s.backup[:len(s.backup)-40]), string(s.revocations), "cut off"},
 		{"PK\x03\x04", string(s.revocations), "not the backup"},
-		{strings.Replace(string(s.backup), "Format\x01", "Format\x02", 1), string(s.revocations), "newer release"},
+		{strings.Replace(string(s.backup), "Format\x01", "Format\x03", 1), string(s.revocations), "newer release"},
 		{string(s.backup), strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1), "line 3"},
 		{string(s.backup), "dcann-revocations 2 x\n", "newer release"},
 		{string(s.backup), "dcann-revocations 1 x\nerase 1 a - - 00000000 ;\n", "line 2 of the journal is damaged"},

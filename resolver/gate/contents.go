@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -20,6 +21,11 @@ import (
 type contents interface {
 	// read answers a GET or HEAD, to w.
 	read(w http.ResponseWriter, r *http.Request, at target) error
+	// list returns a page of the gate's own listing of a folder.
+	list(ctx context.Context, at target, q selection) (vault.Listing, error)
+	// exact reports false if reading the target could give a file or folder with another name, as at an upstream that
+	// ignores case. For an absent target it may report either.
+	exact(ctx context.Context, at target) (bool, error)
 	// write answers a holder's PUT or DELETE of a file, to w. body is nil for a DELETE.
 	write(w http.ResponseWriter, r *http.Request, at target, body *upload) error
 	// add stores a new file, and keeps it only if commit succeeds. commit runs in an update under the holder's lock.
@@ -40,6 +46,38 @@ func cursorOf(r *http.Request) (string, error) {
 		return "", grant.Errorf(vault.Invalid, "after: expected the value that came with the page before")
 	}
 	return after, nil
+}
+
+// selection chooses a page from the items of a folder.
+type selection struct {
+	after, prefix string
+	most          int                    // items; 0 for a whole page
+	shows         func(name string) bool // nil for all
+}
+
+func (q selection) has(name string) bool {
+	return name > q.after && strings.HasPrefix(name, q.prefix) && (q.shows == nil || q.shows(name))
+}
+
+func selectionOf(r *http.Request) (q selection, err error) {
+	if q.prefix = r.URL.Query().Get("prefix"); len(q.prefix) > vault.MaxSegment || strings.Contains(q.prefix, "/") {
+		return q, grant.Errorf(vault.Invalid, "prefix: expected the beginning of names in this folder, without a slash")
+	}
+	q.after, err = cursorOf(r)
+	return q, err
+}
+
+// answerListing answers a request for a folder with the gate's own listing.
+func answerListing(w http.ResponseWriter, r *http.Request, in contents, at target) error {
+	q, err := selectionOf(r)
+	if err != nil {
+		return err
+	}
+	l, err := in.list(r.Context(), at, q)
+	if err != nil {
+		return err
+	}
+	return writeListing(w, l)
 }
 
 func encode(v any) ([]byte, error) {

@@ -146,7 +146,8 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 // read sends a file or a listing. begin runs before the first byte of a successful answer.
 func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() error) error {
 	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
-	if err == nil {
+	p := a.row.Content.Permission
+	if err == nil && len(p.Shapes) == 0 {
 		at, err = spell(c.r.Context(), h.contents, at)
 	}
 	if err != nil {
@@ -154,6 +155,9 @@ func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() erro
 	}
 	w := &transfer{call: c, begin: begin}
 	w.watch(h.access.watches(c.r.Context(), a))
+	if len(p.Shapes) > 0 {
+		return w.result(readShown(w, c.r, h.contents, at, p))
+	}
 	return w.result(h.contents.read(w, c.r, at))
 }
 
@@ -170,12 +174,16 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if route != a.facts.Path+"/" {
 		return grant.Errorf(grant.OutsideGrant, "post to the strand's location itself: the vault chooses the file's name")
 	}
+	file, err := recordsName(c.r.URL.Query(), a.row.Content.Permission)
+	if err != nil {
+		return err
+	}
 	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), key)
 	if err != nil {
 		return err
 	}
 	defer body.end()
-	at, receipt, err := h.files.append(ctx, a, body)
+	at, receipt, err := h.files.append(ctx, a, file, body)
 	if err != nil {
 		return err
 	}

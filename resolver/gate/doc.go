@@ -22,12 +22,13 @@
 //	customers.go                        customers: invitations and blocking
 //	accept.go                           acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant
-//	contents.go stored.go proxied.go spelling.go    contents: the gate's own files, or those of an upstream
+//	contents.go stored.go proxied.go spelling.go shapes.go    contents: its own files or an upstream's, and what shapes show
 //	damage.go                           damages: checks of blobs, and the list of damaged files
 //	upload.go watcher.go                uploads: limits and checks during a transfer
 //	replay.go                           replay: applies a journal to a store
 //	trash.go                            trash: what was deleted and can be brought back
 //	grants.go revoke.go                 grantSet: deposits and revocations
+//	format.go                           storeFormat: when the store may hold grants with shapes
 //	tokens.go client.go                 tokens: issues tokens, and authenticates clients
 //	access.go                           access: gathers the facts for grant.Check
 //	bearer.go                           the token format

@@ -27,6 +27,17 @@ func ReadsAsLive(key string, value []byte) bool {
 	return new(rows).decode(key, value, &row) && row.counts()
 }
 
+// AddFiles gives a place n more files, with the content of its a.txt. They count for no quota.
+func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i int) string) error {
+	return g.store.update(ctx, "", func(t *rows) error {
+		f := t.file(target{path: path, name: "a.txt"})
+		for i := range n {
+			t.put(files+path+"/"+nameOf(i), f)
+		}
+		return nil
+	})
+}
+
 // CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
 // another name. It returns tokens for the first copies.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (tokens []string, _ error) {

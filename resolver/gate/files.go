@@ -33,9 +33,9 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 	return at, err
 }
 
-// append stores a grantee's upload under a new name. The second check and the receipt share one update under the
-// holder's lock.
-func (fs *fileSet) append(ctx context.Context, a *allowed, body *upload) (at target, receipt string, _ error) {
+// append stores a grantee's upload under a new name, which it makes up if name is empty. The second check and the receipt
+// share one update under the holder's lock.
+func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *upload) (at target, receipt string, _ error) {
 	l := fs.limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add %d files with %d bytes in all", l.AppendFiles, l.AppendBytes)
 	if a.row.Appended.Files >= l.AppendFiles {
@@ -45,7 +45,10 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, body *upload) (at tar
 		return at, "", err
 	}
 	body.watch(fs.access.watches(ctx, a))
-	at = target{a.row.Content.Iss, a.facts.Path, fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()}
+	if name == "" {
+		name = fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()
+	}
+	at = target{a.row.Content.Iss, a.facts.Path, name}
 	if err := fs.store.view(ctx, func(t *rows) error { return t.writable(at) }); err != nil {
 		return at, "", err
 	}
@@ -66,6 +69,8 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, body *upload) (at tar
 	err = body.result(err)
 	if grant.ReasonOf(err) == vault.Quota && err != error(usedUp) { // the grantee must not learn how much the holder stores
 		err = grant.Errorf(vault.Quota, "the holder's vault is full")
+	} else if grant.ReasonOf(err) == vault.Conflict { // nor the names of her other files
+		err = grant.Errorf(vault.Conflict, "the vault cannot make the folder of this shape: only its holder can mend that")
 	}
 	return at, receipt, err
 }

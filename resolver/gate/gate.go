@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // Gate is the handler of a vault. It is safe for concurrent use.
@@ -22,6 +24,7 @@ type Gate struct {
 	secret []byte // of tokens; the same at all gates of the provider
 
 	guard     *guard
+	format    *storeFormat
 	parties   *parties
 	provider  *provider
 	files     *fileSet
@@ -87,10 +90,13 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 // row, and the identity that was last stored, which may be zero.
 func claimStore(ctx context.Context, s store, provider registry.ID) (own gateRow, last identity, _ error) {
 	err := s.update(ctx, keyGate, func(t *rows) error {
-		own = gateRow{Format: format, Provider: provider}
+		own = gateRow{Format: formatFirst, Provider: provider}
 		t.get(keyGate, &own)
-		if err := own.check("the gate's store", provider); err != nil {
+		if err := checkFormat("the gate's store", own.Format, formatShapes); err != nil {
 			return err
+		}
+		if own.Provider != provider {
+			return fmt.Errorf("the gate's store belongs to the provider %s: expected %s", own.Provider, provider)
 		}
 		if own.Restoring {
 			return errors.New("the restore into the gate's store did not finish: restore again")
@@ -114,7 +120,9 @@ func (g *Gate) assemble() {
 	access := &access{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
 		outage: c.Outage}
 	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, guard: g.guard}
-	grants := &grantSet{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
+	_, exclusive := c.Rows.(storage.Exclusive)
+	g.format = &storeFormat{store: s, exclusive: exclusive}
+	grants := &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
 		now: now, log: c.Log, limits: c.Limits}
 
 	trash := &trash{store: s, now: now}
@@ -137,7 +145,7 @@ func (g *Gate) assemble() {
 	g.router = &router{
 		provider: g.provider,
 		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
-			places: g.places, now: now, features: g.features()},
+			places: g.places, now: now, features: g.features(), format: g.format},
 		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files, moves: moves},
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, 2),
@@ -147,7 +155,7 @@ func (g *Gate) assemble() {
 	}
 }
 
-// features returns what the gate lists in its metadata.
+// features returns what the gate always lists in its metadata.
 func (g *Gate) features() (all []vault.Feature) {
 	if g.config.Revocations != "" {
 		all = append(all, vault.FeatureJournal)

@@ -15,6 +15,7 @@ import (
 // grantSet keeps the grants. It takes deposits, lists grants, and ends them (revoke.go).
 type grantSet struct {
 	store    store
+	format   *storeFormat
 	guard    *guard
 	parties  *parties
 	provider *provider
@@ -42,6 +43,11 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 	var grantee *party
 	if !known {
 		if row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, given); err != nil {
+			return "", false, err
+		}
+	}
+	if !known && len(given.Shapes) > 0 {
+		if err := gs.format.admitShapes(ctx); err != nil {
 			return "", false, err
 		}
 	}

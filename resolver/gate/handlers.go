@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,6 +26,7 @@ type handlers struct {
 	places   *placeSet
 	now      func() time.Time
 	features []vault.Feature
+	format   *storeFormat
 }
 
 func (h *handlers) metadata(c *call) error {
@@ -33,11 +35,15 @@ func (h *handlers) metadata(c *call) error {
 	if strings.TrimSuffix(c.r.URL.Path, "/")+"/" != vault.WellKnown+self.Base {
 		return grant.Errorf(vault.NotFound, "the issuer here is %s", self.Issuer)
 	}
+	features := h.features
+	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // while the store is down, no deposit works anyway
+		features = append(slices.Clip(features), vault.FeatureShapes)
+	}
 	return c.json(http.StatusOK, vault.Metadata{
 		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
 		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
 		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
-		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: h.features,
+		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: features,
 	})
 }
 

@@ -41,7 +41,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 		return &journal{id: "none"}, nil
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, format, randomName()), 0o600); err != nil {
+		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, formatFirst, randomName()), 0o600); err != nil {
 			return nil, fmt.Errorf("begin the journal: %w", err)
 		}
 	}
@@ -70,7 +70,7 @@ func readJournalHeader(r *bufio.Reader) (id string, _ error) {
 	if _, err := fmt.Sscanf(string(line), journalHeader, &version, &id); err != nil {
 		return "", errors.New("this is not a gate's file of revocations")
 	}
-	return id, gateRow{Format: version}.check("the journal", "")
+	return id, checkFormat("the journal", version, formatFirst)
 }
 
 // append writes the texts of acts, and waits for the disk.

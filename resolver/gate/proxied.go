@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,20 +54,19 @@ func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if !at.folder() || accept != "" && accept != "*/*" && !strings.HasPrefix(accept, wire.TypeJSON) {
 		return p.forward(w, r, at)
 	}
-	after, err := cursorOf(r)
+	return answerListing(w, r, p, at)
+}
+
+func (p proxied) list(ctx context.Context, at target, q selection) (l vault.Listing, _ error) {
+	items, err := p.vault.ListAll(ctx, at.route())
 	if err != nil {
-		return err
+		return l, failed(err)
 	}
-	items, err := p.vault.ListAll(r.Context(), at.route())
-	if err != nil {
-		return failed(err)
-	}
-	var l vault.Listing
 	for _, item := range items {
-		if item.Name <= after {
+		if !q.has(item.Name) {
 			continue
 		}
-		if len(l.Items) == 10*page {
+		if len(l.Items) == cmp.Or(q.most, 10*page) {
 			l.Next = l.Items[len(l.Items)-1].Name
 			break
 		}
@@ -76,7 +76,12 @@ func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 		}
 		l.Items = append(l.Items, vault.Item{Name: item.Name, Size: item.Size, Modified: item.Modified.UTC()})
 	}
-	return writeListing(w, l)
+	return l, nil
+}
+
+func (p proxied) exact(ctx context.Context, at target) (bool, error) {
+	found, err := p.vault.Has(ctx, at.path+"/", at.name)
+	return found, failed(err)
 }
 
 func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {

@@ -71,9 +71,10 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 }
 
 type restore struct {
-	store store
-	blobs storage.Blobs
-	done  Restored
+	store  store
+	blobs  storage.Blobs
+	done   Restored
+	format int // of the backup
 
 	in    *bufio.Reader
 	sum   hash.Hash
@@ -139,9 +140,10 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := r.next(); err != nil || r.kind != frameHeader || cbor.Unmarshal(r.value, &h) != nil {
 		return errDamaged
 	}
-	if err := (gateRow{Format: h.Format}).check("the backup", ""); err != nil {
+	if err := checkFormat("the backup", h.Format, formatShapes); err != nil {
 		return err
 	}
+	r.format = h.Format
 	r.done = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
 	if h.Files && r.blobs == nil {
 		return errors.New("the backup has files: restore it into a directory or a bucket")
@@ -166,7 +168,7 @@ func (r *restore) begin(ctx context.Context) error {
 
 // mark writes the gate's row. No gate starts on the store while that row says restoring.
 func (r *restore) mark(ctx context.Context, restoring bool) error {
-	own := gateRow{Format: format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring}
+	own := gateRow{Format: r.format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring}
 	r.changes = append(r.changes, func(t *rows) { t.put(keyGate, own) })
 	return r.change(ctx, nil)
 }

@@ -6,14 +6,19 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// format is the version of the rows, of backups and of the journal.
-const format = 1
+// The versions of the rows and of their backups. A store begins with formatFirst, and a journal keeps that.
+const (
+	formatFirst  = 1
+	formatShapes = 2 // grants may have shapes and since: see storeFormat
+)
 
 // The keys of all rows. Values are CBOR maps with the names of the fields, so renaming a field needs a new
 // format. Times are seconds since 1970. In keys, timeKey formats them.
@@ -50,12 +55,9 @@ type gateRow struct {
 	Restoring bool
 }
 
-func (r gateRow) check(what string, provider registry.ID) error {
-	switch {
-	case r.Format > format:
-		return fmt.Errorf("%s has version %d, and this release reads up to %d: it is from a newer release", what, r.Format, format)
-	case provider != "" && r.Provider != provider:
-		return fmt.Errorf("%s belongs to the provider %s: expected %s", what, r.Provider, provider)
+func checkFormat(what string, found, newest int) error {
+	if found > newest {
+		return fmt.Errorf("%s has version %d, and this release reads up to %d: it is from a newer release", what, found, newest)
 	}
 	return nil
 }
@@ -167,6 +169,32 @@ type grantRow struct {
 	Prev     grant.Name // the last receipt
 	Appended usage
 	Restored int64 `cbor:",omitempty"` // the last restore that its receipts know of
+}
+
+// storedGrant is a grantRow in the store. A grant with shapes has its actions in Shaped, and none in Content. A gate of
+// an earlier release that was left running on a raised store then allows nothing under it, instead of all files.
+type storedGrant struct {
+	plainGrantRow
+	Shaped []grant.Action `cbor:",omitempty"`
+}
+
+type plainGrantRow grantRow
+
+func (r grantRow) MarshalCBOR() ([]byte, error) {
+	s := storedGrant{plainGrantRow: plainGrantRow(r)}
+	if len(r.Content.Shapes) > 0 {
+		s.Shaped, s.Content.Actions = r.Content.Actions, nil
+	}
+	return cbor.Marshal(s)
+}
+
+func (r *grantRow) UnmarshalCBOR(value []byte) error {
+	var s storedGrant
+	err := cbor.Unmarshal(value, &s)
+	if *r = grantRow(s.plainGrantRow); len(r.Content.Shapes) > 0 {
+		r.Content.Actions = s.Shaped
+	}
+	return err
 }
 
 // validUnchecked demands the member Stopped. With a flipped bit in that name, an ended grant would decode as a live one.

@@ -46,7 +46,7 @@ func givenTime(h http.Header) (*int64, error) {
 
 func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if at.folder() {
-		return s.list(w, r, at)
+		return answerListing(w, r, s, at)
 	}
 	var f file
 	err := s.store.view(r.Context(), func(t *rows) error {
@@ -100,19 +100,19 @@ func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file
 	return nil
 }
 
-func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
-	after, err := cursorOf(r)
-	if err != nil {
-		return err
+// list reads only the rows from the prefix on, so its cost does not grow with the folder.
+func (s *stored) list(ctx context.Context, at target, q selection) (l vault.Listing, _ error) {
+	after, end, most := q.after, "", cmp.Or(q.most, page)
+	if last := len(q.prefix) - 1; last >= 0 { // no name has the byte 0xff
+		after, end = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff})), q.prefix+"\xff"
 	}
-	var l vault.Listing
-	err = s.store.view(r.Context(), func(t *rows) error {
+	err := s.store.view(ctx, func(t *rows) error {
 		anyMarked := len(scan[anyValue](t, marks+files+at.route(), "", 1)) > 0
-		for len(l.Items) < page {
+		for len(l.Items) < most {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // beyond all that is in that folder
 			}
-			some := scan[file](t, files+at.route(), after, min(64, page-len(l.Items)))
+			some := scanBelow[file](t, files+at.route(), after, end, min(64, most-len(l.Items)))
 			if len(some) == 0 {
 				return nil
 			}
@@ -124,19 +124,19 @@ func (s *stored) list(w http.ResponseWriter, r *http.Request, at target) error {
 				} else if m := (mark{}); anyMarked && t.get(marks+files+at.route()+e.key, &m) {
 					item.Damaged = m.Blob == e.value.Blob
 				}
-				if item.Name != after {
-					l.Items, after = append(l.Items, item), item.Name
+				if item.Name != after && q.has(item.Name) {
+					l.Items = append(l.Items, item)
 				}
+				after = item.Name
 			}
 		}
-		l.Next = after
+		l.Next = l.Items[most-1].Name
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return writeListing(w, l)
+	return l, err
 }
+
+func (*stored) exact(context.Context, target) (bool, error) { return true, nil }
 
 func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
 	status := http.StatusNoContent

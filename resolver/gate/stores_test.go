@@ -38,6 +38,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	for name, test := range map[string]func(*scene, [2]*gate.Gate){
 		"files": func(s *scene, _ [2]*gate.Gate) { usesItsStores(s) }, "replay": replayAtTheSibling,
 		"revocation": revocationAtTheSibling, "backup": backupIntoAFile,
+		"shapes": func(s *scene, _ [2]*gate.Gate) { enforcesShapes(s) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			url := database(t)

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -78,12 +79,22 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 		return key, nil
 	}
 	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
+	if len(row.Content.Shapes) > 0 {
+		detail.Classes = map[string][]string{}
+	}
 	var refusal error
 	for _, path := range row.Content.Paths {
-		if _, err := tk.access.allow(ctx, name, key, "", func([]string) string { return path }); err == nil {
-			detail.Locations = append(detail.Locations, req.issuer+path+"/")
-		} else if refusal == nil {
-			refusal = err
+		a, err := tk.access.allow(ctx, name, key, "", func([]string) string { return path })
+		if err != nil {
+			refusal = cmp.Or(refusal, err)
+			continue
+		}
+		location := req.issuer + path + "/"
+		detail.Locations = append(detail.Locations, location)
+		for _, s := range a.facts.Strands {
+			if detail.Classes != nil && s.In(a.facts.Holder.Record) {
+				detail.Classes[location] = s.Class
+			}
 		}
 	}
 	if detail.Locations == nil {

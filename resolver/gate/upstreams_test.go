@@ -62,6 +62,7 @@ func TestUpstreamContract(t *testing.T) {
 			s := guardsAnUpstream(t, base+"vault/")
 			for _, step := range []func(*scene){
 				keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders,
+				enforcesShapes,
 			} {
 				step(s)
 				s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh

@@ -47,6 +47,9 @@ type Reconnector interface {
 	Epoch() uint64
 }
 
+// Exclusive is a Rows that only one process can have open. A gate raises the format of such a store by itself.
+type Exclusive interface{ Exclusive() }
+
 // Checker is a Rows or Blobs that can examine its server.
 type Checker interface {
 	// Check returns an error if the server does not serve now, and a warning for each setting that endangers data.

@@ -92,6 +92,32 @@ func (f folder) find(ctx context.Context, name string) (at found, _ error) {
 	return at, nil
 }
 
+// Has reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A
+// request for the name would not tell: some servers ignore case, or add an ending.
+func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
+	if err := CheckPath(dir + name); err != nil {
+		return false, err
+	}
+	f, err := v.open(ctx, dir, false)
+	if err != nil {
+		return false, err
+	}
+	for part := range strings.SplitAfterSeq(name, "/") {
+		if part == "" {
+			break
+		}
+		bare := strings.TrimSuffix(part, "/")
+		if kind, err := f.kindOf(ctx, dir+bare); err != nil || kind == nothing || (kind == aFolder) != isFolder(part) {
+			return false, err
+		}
+		if spelling, err := f.spelling(ctx, dir, bare); err != nil || spelling != bare {
+			return false, err
+		}
+		dir += part
+	}
+	return true, nil
+}
+
 // spelling returns the name under which dir lists something that exists, or "" if it does not list it.
 func (f folder) spelling(ctx context.Context, dir, name string) (string, error) {
 	if ordinary(name) { // a listing can be long, and a server that tells the cases apart needs none

@@ -29,6 +29,7 @@ const (
 	pathBlock       = "/v1/block"
 	pathRemoveFile  = "/v1/files/remove"
 	pathDamaged     = "/v1/files/damaged" // answers with an array of gate.DamagedFile
+	pathUpgrade     = "/v1/upgrade"
 	pathBackup      = "/v1/backup"
 )
 
@@ -74,6 +75,7 @@ func adminHandler(g *gate.Gate) http.Handler {
 	change(pathRemovePlace, func(ctx context.Context, c call) error { return g.RemovePlace(ctx, c.Path) })
 	change(pathBlock, func(ctx context.Context, c call) error { return g.Block(ctx, c.Passport, c.Blocked) })
 	change(pathRemoveFile, func(ctx context.Context, c call) error { return g.RemoveFile(ctx, c.Path) })
+	change(pathUpgrade, func(ctx context.Context, _ call) error { return g.Upgrade(ctx) })
 	route(pathInvite, func(ctx context.Context, c call, w io.Writer) error {
 		valid := time.Duration(c.ValidSeconds) * time.Second
 		code, err := g.Invite(ctx, valid)

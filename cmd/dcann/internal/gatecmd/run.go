@@ -37,7 +37,7 @@ Its unit reads secrets such as PGPASSWORD from a file beside the configuration, 
   dcann gate --config /etc/dcann/gate.yaml`,
 	})
 	c.AddCommand(newInviteCommand(a), newPlaceCommand(a), newBlockCommand(a, true), newBlockCommand(a, false),
-		newFileCommand(a), newCheckCommand(a), newBackupCommand(a), newRestoreCommand(a))
+		newFileCommand(a), newCheckCommand(a), newBackupCommand(a), newRestoreCommand(a), newUpgradeCommand(a))
 	return c
 }
 

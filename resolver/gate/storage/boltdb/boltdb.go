@@ -152,3 +152,6 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 
 // Close waits for the transactions under way.
 func (s *Store) Close() error { return s.db.Close() }
+
+// Exclusive implements storage.Exclusive: Open locks the file.
+func (*Store) Exclusive() {}

@@ -1,0 +1,300 @@
+package gate_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+	"golang.org/x/net/webdav"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+func oneYear(c *grant.Content) {
+	c.Actions, c.Shapes, c.Since = []grant.Action{grant.Read, grant.Append}, []string{"viewing", "purchase", "name"}, "2026-01"
+}
+
+func namesOf(items []vault.Item, err error) string {
+	var all []string
+	for _, item := range must(items, err) {
+		all = append(all, item.Name)
+	}
+	return strings.Join(all, " ")
+}
+
+func TestShapes(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()})
+	t.Cleanup(server.Close)
+	for name, configure := range map[string]func(*gate.Config){
+		"own store": nil,
+		"upstream":  func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) },
+	} {
+		t.Run(name, func(t *testing.T) { enforcesShapes(newScene(t, configure)) })
+	}
+}
+
+// enforcesShapes also runs on PostgreSQL with a bucket, and before each real upstream.
+func enforcesShapes(s *scene) {
+	s.is("", s.vault.Gate.Upgrade(s.Context()))
+	shown := []string{"name/current.ndjson", "purchase/2026-01.amazon.ndjson", "purchase/2026-03.bank-2.ndjson"}
+	hidden := []string{"purchase/2025-12.amazon.ndjson", "purchase/2026-13.amazon.ndjson", "purchase/2026-02.Amazon.ndjson",
+		"purchase/2026-02.ndjson", "purchase/2026-04.amazon.ndjson.bak", "purchase/2026-05.amazon.ndjson/secret", "purchase/notes.txt",
+		"purchase/2026-02.caf\u00e9.ndjson", "purchases/2026-01.amazon.ndjson", "viewing/2025-01.netflix.ndjson",
+		"transaction/2026-01.bank.ndjson", "old/purchase/2026-01.amazon.ndjson"}
+	for _, name := range slices.Concat(shown, hidden) {
+		s.is("", s.put(name, "of "+name))
+	}
+	shop := s.under(s.give(oneYear))
+	s.equal(namesOf(shop.Files(s.Context(), s.path)), strings.Join(shown, " "))
+	s.equal(namesOf(shop.List(s.Context(), s.path, "")), "name/ purchase/")
+	s.equal(namesOf(shop.FilesWithPrefix(s.Context(), s.path, "purchase/2026-03.")), shown[2])
+	for _, name := range shown {
+		s.equal(must(s.get(shop, name)), "of "+name)
+	}
+	_, part := s.send(shop, "GET", s.path+"/"+shown[1], "", "Range", "bytes=0-1")
+	s.equal(part, "of")
+	hidesOtherNames(s, shop, append(hidden, "a.txt", "purchase", "purchase/2026-04.amazon.ndjson", "purchase/2026-05.amazon.ndjson",
+		"purchase/2026-02.amazon.ndjson", "Purchase/2026-01.amazon.ndjson", "purchase/2026-01.AMAZON.ndjson",
+		"purchase/2025%2D12.amazon.ndjson", "purchase/2026-02.cafe\u0301.ndjson", "purchase/2026-01.amazon.ndjson."))
+	appendsRecords(s, shop)
+}
+
+func hidesOtherNames(s *scene, shop *vault.Session, names []string) {
+	for _, how := range [][]string{{"GET"}, {"HEAD"}, {"GET", "Range", "bytes=999-"}, {"GET", "If-None-Match", "*"}} {
+		describe := func(name string) string {
+			answer, body := s.send(shop, how[0], s.path+"/"+name, "", how[1:]...)
+			answer.Header.Del("Date")
+			return fmt.Sprint(answer.StatusCode, answer.Header, body)
+		}
+		absent := describe("purchase/2026-09.none.ndjson")
+		s.equal(absent[:3], "404")
+		for _, name := range names {
+			if got := describe(name); got != absent {
+				s.Errorf("%v %s: got %s, and for an absent file %s", how, name, got, absent)
+			}
+		}
+	}
+	for _, odd := range []string{"purchase/../a.txt", "purchase/%2e%2e/a.txt", "purchase%2F2025-12.amazon.ndjson", "purchase//",
+		"purchase/2026-01.amazon.ndjson%00", `purchase%5C..%5Ca.txt`} {
+		answer, _ := s.send(shop, "GET", s.path+"/"+odd, "")
+		s.equal(answer.StatusCode/100, 4)
+	}
+	_, empty := s.send(s.holder(), "GET", s.path+"/none/", "")
+	for _, folder := range []string{"viewing/", "transaction/", "old/", "old/purchase/", "Purchase/", "purchase/2026-05.amazon.ndjson/",
+		"purchase/?prefix=2025", "purchase/?prefix=notes", "purchase/?after=2026-04", "?prefix=a", "?after=purchase/"} {
+		_, listing := s.send(shop, "GET", s.path+"/"+folder, "", "Accept", "text/turtle")
+		s.equal(folder+listing, folder+empty)
+	}
+}
+
+func appendsRecords(s *scene, shop *vault.Session) {
+	add := func(shape, month string) (*grant.Receipt, error) {
+		u := text("{}\n")
+		u.Shape, u.Month = shape, month
+		return shop.Append(s.Context(), s.path, u)
+	}
+	for _, shape := range []string{"purchase", "name"} {
+		added := must(add(shape, "2026-07"))
+		s.equal(regexp.MustCompile(`^`+shape+`/2026-07\.added-[a-z2-7]{26}\.ndjson$`).MatchString(added.File), true)
+		s.equal(must(s.get(shop, added.File)), "{}\n")
+	}
+	s.is(grant.OutsideGrant, second(add("purchase", "2025-12")))
+	s.is(grant.OutsideGrant, second(add("transaction", "2026-07")))
+	for _, bad := range [][2]string{{"", ""}, {"name", ""}, {"name", "current"}, {"name", "current.ndjson"}, {"", "2026-07"},
+		{"purchase/..", "2026-07"}, {"purchase", "2026-7"}, {"purchase", "2026-07\n"}} {
+		s.is(vault.Invalid, second(add(bad[0], bad[1])))
+	}
+	for _, method := range []string{"POST", "PUT"} {
+		answer, _ := s.send(shop, method, s.path+"/name/current.ndjson?shape=name&month=2026-07", "{}")
+		s.equal(answer.StatusCode, http.StatusForbidden)
+	}
+}
+
+// caseBlind is a directory that finds a name in any case, as the disks of Windows and macOS do.
+type caseBlind struct{ webdav.Dir }
+
+func (d caseBlind) find(name string) (found string) {
+	for part := range strings.SplitSeq(name, "/") {
+		entries, _ := os.ReadDir(filepath.Join(string(d.Dir), found))
+		if i := slices.IndexFunc(entries, func(e os.DirEntry) bool { return strings.EqualFold(e.Name(), part) }); i >= 0 {
+			part = entries[i].Name()
+		}
+		found = path.Join(found, part)
+	}
+	return found
+}
+
+func (d caseBlind) Stat(ctx context.Context, name string) (os.FileInfo, error) {
+	return d.Dir.Stat(ctx, d.find(name))
+}
+
+func (d caseBlind) OpenFile(ctx context.Context, name string, flag int, perm os.FileMode) (webdav.File, error) {
+	return d.Dir.OpenFile(ctx, d.find(name), flag, perm)
+}
+
+func TestShapesAtACaseBlindUpstream(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(&webdav.Handler{FileSystem: caseBlind{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
+	t.Cleanup(server.Close)
+	s := newScene(t, func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) })
+	shop := s.under(s.give(oneYear))
+	for _, name := range []string{"purchase/2026-01.Private.ndjson", "Viewing/2026-01.netflix.ndjson"} {
+		s.is("", s.put(name, "hers"))
+		s.equal(must(s.get(s.holder(), strings.ToLower(name))), "hers")
+		s.is(vault.NotFound, second(s.get(shop, strings.ToLower(name))))
+	}
+	s.equal(namesOf(shop.Files(t.Context(), s.path))+namesOf(shop.List(t.Context(), s.path, "viewing")), "")
+	answer, refusal := s.send(shop, "POST", s.path+"/?shape=viewing&month=2026-02", "{}")
+	s.equal(answer.StatusCode == http.StatusConflict && !strings.Contains(refusal, "Viewing"), true)
+}
+
+func TestListingsByPrefixAndInPages(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, nil)
+	s.is("", s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
+		return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
+	}))
+	shop := s.under(s.give(oneYear))
+	s.equal(len(must(shop.Files(t.Context(), s.path))), 1100)
+	_, page := s.send(shop, "GET", s.path+"/purchase/", "")
+	s.equal(strings.Contains(page, `"next":"2026-01.s1998.ndjson"`) && !strings.Contains(page, "txt"), true)
+
+	for _, name := range []string{"a", "a.txt2/b", "b"} {
+		s.is("", s.put(name, "x"))
+	}
+	for query, want := range map[string]string{"prefix=a": "a a.txt a.txt2/", "prefix=a&after=a": "a.txt a.txt2/", "prefix=a&after=b": "",
+		"prefix=b&after=a": "b", "prefix=%00": ""} {
+		_, page := s.send(s.holder(), "GET", s.path+"/?"+query, "")
+		var got []string
+		for _, m := range regexp.MustCompile(`"name":"(.*?)"`).FindAllStringSubmatch(page, -1) {
+			got = append(got, m[1])
+		}
+		s.equal(query+": "+strings.Join(got, " "), query+": "+want)
+	}
+}
+
+func TestOpenGrantWithShapes(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, nil)
+	s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
+	s.give(func(c *grant.Content) {
+		c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: "https://licence.example/"}
+		c.Shapes, c.Since = []string{"purchase"}, "2026-01"
+	})
+	for name, status := range map[string]int{"purchase/2026-01.a.ndjson": 200, "purchase/2025-12.a.ndjson": 404, "a.txt": 404} {
+		s.is("", s.put(name, "x"))
+		answer, _ := s.send(nil, "GET", s.path+"/"+name, "")
+		s.equal(answer.StatusCode, status)
+	}
+}
+
+func TestSuccessorNeverWidensShapes(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, nil)
+	old := s.give(oneYear)
+	replace := func(since string, shapes ...string) error {
+		c := old.Successor(s.Now())
+		c.Shapes, c.Since = shapes, since
+		return second(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
+	}
+	s.is(vault.Conflict, replace(""))
+	s.is(vault.Conflict, replace("", "purchase"))
+	s.is(vault.Conflict, replace("2025-12", "purchase"))
+	s.is(vault.Conflict, replace("2026-01", "purchase", "transaction"))
+	s.is("", replace("2026-02", old.Shapes...))
+}
+
+// earlierView decodes a row as a gate of an earlier release does.
+func earlierView[T any](s *scene, rows storage.Rows, key string) (row T) {
+	s.is("", rows.View(s.Context(), func(r storage.Reader) error { return cbor.Unmarshal(must(r.Get(key)), &row) }))
+	return row
+}
+
+func formatOf(s *scene, rows storage.Rows) int {
+	return earlierView[struct{ Format int }](s, rows, "!gate").Format
+}
+
+func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, nil)
+	restoredFormat := func() int {
+		var backup bytes.Buffer
+		s.is("", s.vault.Gate.Backup(t.Context(), &backup, false))
+		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		defer rows.Close()
+		s.is("", second(gate.Restore(t.Context(), &backup, rows, nil)))
+		return formatOf(s, rows)
+	}
+	s.give(nil)
+	s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
+	s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{1, 1})
+	g := s.give(oneYear)
+	s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{2, 2})
+
+	s.vault.Serve(s.vault.Sibling())
+	s.is(vault.NotFound, s.read(s.under(g)))
+	detail := must(s.under(g).Token(t.Context())).Details[0]
+	s.equal(fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
+	row := earlierView[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
+	s.equal(row.Content.Iss == s.alice.ID && len(row.Content.Actions) == 0, true)
+}
+
+func TestSharedStoreNeedsAnUpgradeForShapes(t *testing.T) {
+	t.Parallel()
+	rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+	t.Cleanup(func() { rows.Close() })
+	s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
+	c := s.draft()
+	oneYear(&c)
+	g := must(c.Sign(s.alice.Grant))
+	s.equal(s.vault.Client().Has(vault.FeatureShapes), false)
+	s.is(vault.Invalid, second(s.holder().Deposit(t.Context(), g)))
+	s.equal(formatOf(s, rows), 1)
+
+	s.is("", s.vault.Sibling().Upgrade(t.Context()))
+	s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
+	s.is("", second(s.holder().Deposit(t.Context(), g)))
+	s.equal(formatOf(s, rows), 2)
+}
+
+// BenchmarkListMonth lists a month of ten files under a grant, in a strand with 50,000 files and in one with 500.
+// The ratio of their rates must be at least 0.5.
+func BenchmarkListMonth(b *testing.B) {
+	lister := func(files int) func(int) float64 {
+		s := newScene(b, nil)
+		month := func(i int) string {
+			return time.Date(2026, time.Month(1+i/10), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
+		}
+		s.is("", s.vault.Gate.AddFiles(b.Context(), s.path, files, func(i int) string {
+			return fmt.Sprintf("purchase/%s.s%d.ndjson", month(i), i%10)
+		}))
+		shop := s.under(s.give(oneYear))
+		return func(int) float64 {
+			return rate(2000, func(i int) {
+				if n := len(must(shop.FilesWithPrefix(b.Context(), s.path, "purchase/"+month(i*7919%files)+"."))); n != 10 {
+					b.Errorf("the month has %d files: expected 10", n)
+				}
+			})
+		}
+	}
+	compare(b, lister(50_000), lister(500))
+}
