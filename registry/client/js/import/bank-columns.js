@@ -93,8 +93,10 @@ export function guessColumns(header, rows) {
     columns.amount = amounts.find((i) => sample[i].some((cell) => /^-|[.,]\d\d?(\D|$)/.test(cell))) ?? amounts[0]
   }
   const { amount = -1 } = columns
-  if (amount >= 0 && !rows.some(({ cells }) => /[-−–(]/.test(cells[amount] ?? '') && isAmount(cells[amount])))
-    columns.direction = free().find((i) => isDirection(rows.map(({ cells }) => cells[i]).filter(Boolean)))
+  if (amount >= 0) {
+    const signed = rows.filter(({ cells }) => /[-−–(]/.test(cells[amount] ?? '')).length * 2 > rows.length
+    columns.direction = signed ? undefined : free().find((i) => isDirection(rows, i))
+  }
   if ((columns.name ?? columns.payer ?? columns.text) === undefined) {
     const letters = sample.map((cells) => cells.join('').replace(/\P{L}/gu, '').length)
     columns.text = free().filter((i) => letters[i] > 0).sort((a, b) => letters[b] - letters[a])[0]
@@ -102,5 +104,10 @@ export function guessColumns(header, rows) {
   return { columns: Object.fromEntries(Object.entries(columns).filter(([, i]) => i !== undefined)), sure }
 }
 
-/** @param {string[]} cells */
-const isDirection = (cells) => cells.filter(readDirection).length * 2 > cells.length
+/** Some banks mark only credits, which may be rare, so all rows count. @param {Row[]} rows @param {number} column */
+function isDirection(rows, column) {
+  const filled = []
+  for (const { cells } of rows) if (cells[column] && filled.push(cells[column]) === 200) break
+  const marks = filled.filter(readDirection)
+  return marks.length * 2 > filled.length && marks.some((mark) => mark !== '-') // a dash alone means an empty cell
+}

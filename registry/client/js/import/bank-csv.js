@@ -56,9 +56,6 @@ function reader(delimiter, header, firstLine) {
 async function entriesOf(rows, header, columns, tally) {
   /** @type {Entry[]} */
   const entries = []
-  // Some banks write every debit with a minus. Among debits without one, a minus may be a refund or a slip.
-  const debits = rows.map(({ cells }) => cells[columns.debit ?? -1] ?? '').filter((cell) => /[1-9]/.test(cell))
-  const debitsHaveMinus = debits.filter((cell) => /[-−–(]/.test(cell)).length * 2 > debits.length
   await tally.run.each(rows, (row) => {
     /** @param {keyof Columns} role */
     const cell = (role) => row.cells[columns[role] ?? -1] ?? ''
@@ -70,10 +67,8 @@ async function entriesOf(rows, header, columns, tally) {
     if (reason) return tally.leave(reason)
     if (overflows(row, header.length)) return tally.fail(row.line, 'columns')
     if (notZero.length > 1) return tally.fail(row.line, 'direction', notZero.map(cell).join(', '))
-    if (amount && role !== 'amount') {
-      if (role === 'debit' && notZero.length > 0 && (amount.sign === '-') !== debitsHaveMinus) return tally.fail(row.line, 'direction', written)
-      amount.direction = role
-    } else if (amount && cell('direction')) {
+    if (amount && role !== 'amount') amount.direction = role
+    else if (amount && cell('direction')) {
       amount.direction = readDirection(cell('direction'))
       if (!amount.direction) return tally.fail(row.line, 'direction', cell('direction'))
     }

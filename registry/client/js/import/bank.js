@@ -51,13 +51,17 @@ export async function addTransactions(entries, tally, known) {
   if (tally.waiting) return
 
   const leaves = { '': sign === 'spent', '-': sign !== 'spent', '+': sign === 'spent' && signs[''] === 0 }
+  // Some banks write every debit with a minus. A debit whose sign differs from the others may be a refund or a slip.
+  const debits = entries.filter(({ amount }) => amount?.direction === 'debit')
+  const hasMinus = { credit: false, debit: debits.filter(({ amount }) => amount?.sign === '-').length * 2 > debits.length }
   const source = bankSource(tally.given.account)
   await tally.run.each(entries, (entry) => {
     const { row, amount } = entry, bookingDate = readDate(entry.date, dateOrder), value = amount && valueOf(amount, decimal)
     const code = entry.currency ? readCurrency(entry.currency) : amount?.currency ?? currency
     if (!bookingDate) return tally.fail(row, 'date', entry.date)
     if (!amount || !value) return tally.fail(row, 'amount', entry.written)
-    if (amount.direction === 'credit' && amount.sign === '-') return tally.fail(row, 'direction', entry.written)
+    if (amount.direction && value !== '0' && (amount.sign === '-') !== hasMinus[amount.direction])
+      return tally.fail(row, 'direction', entry.written)
     if (!code) return tally.fail(row, 'currency', entry.currency)
     const out = amount.direction ? amount.direction === 'debit' : leaves[amount.sign]
     const signed = out && value !== '0' ? `-${value}` : value

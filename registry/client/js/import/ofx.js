@@ -8,6 +8,7 @@ import { limits, refusal } from './refusals.js'
 /** @import { Reader } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
+const maxValue = 2000 // characters; the standard allows 390
 const members = new Set(['TRNTYPE', 'DTPOSTED', 'DTAVAIL', 'TRNAMT', 'FITID', 'NAME', 'MEMO', 'CURSYM', 'ORIGCURRENCY'])
 const debitTypes = /^(DEBIT|POS|ATM|CHECK|FEE|SRVCHG|DIRECTDEBIT|CASH)$/i, creditTypes = /^(CREDIT|DEP|DIRECTDEP|DIV)$/i
 
@@ -48,7 +49,7 @@ async function transactionsOf(texts) {
   for await (const tokens of tokensOf(texts)) {
     for (const token of tokens) {
       if (token.text !== undefined) {
-        if (name && (into[name] += token.text).length > limits.length) throw refusal('too_long')
+        if (name) into[name] = (into[name] + token.text).slice(0, maxValue)
         continue
       }
       const open = token.open?.toUpperCase() ?? '', close = token.close?.toUpperCase() ?? ''

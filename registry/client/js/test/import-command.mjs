@@ -1,0 +1,61 @@
+// Runs dcann-import as a user does, and as the manual shows it.
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { amazon, orders, samples, zip } from './exports.js'
+
+const command = fileURLToPath(new URL('../bin/dcann-import.js', import.meta.url))
+const dir = mkdtempSync(join(tmpdir(), 'import-'))
+after(() => rmSync(dir, { recursive: true }))
+
+const write = (name, content) => writeFileSync(join(dir, name), content)
+const list = (name) => readdirSync(join(dir, name), { recursive: true }).sort()
+
+function run(line, status, output) {
+  const done = spawnSync(process.execPath, [command, ...line.split(' ')], { cwd: dir, encoding: 'utf8' })
+  assert.match(done.stdout + done.stderr, output)
+  assert.equal(done.status, status, done.stdout + done.stderr)
+}
+
+test("the manual's commands", async () => {
+  write('Orders.zip', await zip({ 'Retail.OrderHistory.1.csv': samples.amazon }))
+  write('card.csv', 'Date,Description,Amount\n03/04/2026,Tea,3.50\n')
+  const manual = readFileSync(new URL('../../../../docs/records.md', import.meta.url), 'utf8')
+  const lines = [...manual.matchAll(/^node registry\/client\/js\/bin\/dcann-import\.js (.*)/gm)]
+  assert.equal(lines.length, 2)
+  for (const [, line] of lines) run(line, 0, /added \d/)
+  assert.deepEqual(list('records'), ['purchase', 'purchase/2026-01.amazon.ndjson', 'purchase/2026-02.amazon.ndjson',
+    'transaction', 'transaction/2026-04.bank-visa.ndjson'])
+})
+
+test('a second import adds what is new, and keeps every line', () => {
+  write('first', amazon(orders.slice(0, 1)))
+  write('second', samples.amazonNewer)
+  run('first --out both', 0, /added 1 /)
+  const january = join(dir, 'both/purchase/2026-01.amazon.ndjson')
+  appendFileSync(january, 'her own note')
+  const before = readFileSync(january, 'utf8')
+  run('second --out both', 0, /left out: 1 cancelled\n.*added 2 /)
+  run('second --out both', 0, /added 0 /)
+  assert.match(readFileSync(january, 'utf8').replace(before, ''), /^\n\{.*novel.*\}\n$/)
+})
+
+test('questions, refusals and mistakes write nothing', () => {
+  write('plain', '03/04/2026,Tea,3.50\n')
+  write('bank', samples.bank)
+  write('page', '<html>')
+  run('bank plain --out none', 2, /--columns date=1,amount=3,text=2[^]*--date-order[^]*--currency[^]*--sign/)
+  run('bank page --out none', 2, /page: this is no bank's CSV/)
+  run('bank missing --out none', 2, /no such file/)
+  run('bank --sign minus --out none', 2, /expected received or spent/)
+  assert.ok(!list('.').includes('none'))
+})
+
+test('an unread row is named without its control characters', () => {
+  write('rows', '2026-03-04,Tea,-3.50\n2026-03-05,Tea,\x1b[2J\n')
+  run('rows --columns date=1,amount=3 --currency EUR --out some', 1, /rows:2: cannot read the amount "\[2J"\n.*added 1 /)
+})
