@@ -25,6 +25,8 @@ type connection struct {
 	token   *oauth2.Token
 	renew   time.Time // before the session would get a token by itself
 	usable  []string  // the grant's paths that the gate allows now
+
+	classes map[string][]string // by path, where the gate names them
 }
 
 // connect gets a token for the grant with this name, and verifies the grant. verified is a grant whose signature was
@@ -53,12 +55,12 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 		return nil, err
 	}
 	life := time.Duration(min(t.ExpiresIn, 3600)) * time.Second
-	conn := &connection{grant: g, session: session, renew: asked.Add(life * 3 / 4),
+	conn := &connection{grant: g, session: session, renew: asked.Add(life * 3 / 4), classes: map[string][]string{},
 		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: asked.Add(life)}}
 	for _, path := range g.Paths {
 		names := func(d vault.Detail) bool { return slices.Contains(d.Locations, conn.location(path)) }
-		if slices.ContainsFunc(t.Details, names) {
-			conn.usable = append(conn.usable, path)
+		if i := slices.IndexFunc(t.Details, names); i >= 0 {
+			conn.usable, conn.classes[path] = append(conn.usable, path), t.Details[i].Classes[conn.location(path)]
 		}
 	}
 	if conn.usable == nil && !g.LinksAlone() {

@@ -4,6 +4,7 @@
 //	request, err := c.Request(ctx, ask, time.Hour)       // keep it in the session; send her to request.Link(wallet)
 //	access, err := c.Accept(ctx, request, r.URL.Query()) // at the redirect URI; store access.Grant().Text()
 //	answer, err := access.Client().Get(access.Locations()[0] + "2026.json")
+//	for file, err := range access.Records(ctx, "purchase", company.Months{From: "2026-01"}) { … }
 //	access, err = c.Resume(ctx, stored)                  // on another day
 //
 // Neither the browser nor the vault is believed. The vault's address comes from the proved record of an active

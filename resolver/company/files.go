@@ -31,21 +31,29 @@ func (a *Access) at(ctx context.Context, location string, refused *state) (*stat
 	return s, path, nil
 }
 
-// Files lists all files of the strand at one of the Locations, with names such as "2026/march.json". To read one, join
-// location and name with url.JoinPath. A listing is an access, like a read.
-func (a *Access) Files(ctx context.Context, location string) ([]vault.Item, error) {
+// retrying calls do with the session and the path of one of the Locations, and once more if another token may help.
+func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
 	s, path, err := a.at(ctx, location, nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	files, err := s.session.Files(ctx, path)
-	if !stale(err) {
-		return files, err
+	if err := do(s.session, path); !stale(err) {
+		return err
 	}
 	if s, path, err = a.at(ctx, location, s); err != nil {
-		return nil, err
+		return err
 	}
-	return s.session.Files(ctx, path)
+	return do(s.session, path)
+}
+
+// Files lists all files of the strand at one of the Locations, with names such as "2026/march.json". To read one, join
+// location and name with url.JoinPath. A listing is an access, like a read.
+func (a *Access) Files(ctx context.Context, location string) (files []vault.Item, _ error) {
+	err := a.retrying(ctx, location, func(s *vault.Session, path string) (err error) {
+		files, err = s.Files(ctx, path)
+		return err
+	})
+	return files, err
 }
 
 // Append adds a file to the strand at one of the Locations. It returns the provider's verified receipt, which has the

@@ -1,0 +1,228 @@
+package company
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// MaxRecordFile is the size in bytes of the largest file of records that is read or appended. A reader holds one
+// file in memory, because the signature is in its last line.
+const MaxRecordFile = 16 << 20
+
+// fileTimeout is how long the reading of one such file may take.
+const fileTimeout = 2 * time.Minute
+
+// Months are the months from From to To, both included, in the form 2026-03. An empty one sets no limit. A shape
+// without dates ignores them.
+type Months struct{ From, To string }
+
+// Check checks the form and the order. The reason is vault.Invalid.
+func (m Months) Check() error {
+	for _, month := range []string{m.From, m.To} {
+		if month != "" && !grant.ValidMonth(month) {
+			return grant.Errorf(vault.Invalid, "month %.20q: expected one such as 2026-03", month)
+		}
+	}
+	if m.To != "" && m.From > m.To {
+		return grant.Errorf(vault.Invalid, "the months are from %s to %s: expected the earlier one first", m.From, m.To)
+	}
+	return nil
+}
+
+func (m Months) has(month string) bool { return month >= m.From && (m.To == "" || month <= m.To) }
+
+// prefix returns what all these months begin with.
+func (m Months) prefix() string {
+	n := 0
+	for n < min(len(m.From), len(m.To)) && m.From[n] == m.To[n] {
+		n++
+	}
+	return m.From[:n]
+}
+
+// RecordFile has the valid records of one file.
+type RecordFile struct {
+	Name   string // in its strand
+	Month  string // empty for a shape without dates
+	Source string // from the name, which the holder can choose: "amazon" is her word
+
+	// Records are JSON objects that have the shape. They may have any further members, and none twice.
+	Records  [][]byte
+	Bad      int // lines that were skipped: they do not have the shape, or are of another month
+	Repeated int // lines that were skipped: Signer has signed the same line before
+
+	// Signer is the company that vouches for the records now. If it is empty and Fault is nil, the file is unsigned.
+	Signer registry.ID
+	// Fault says why the file's signature does not count. Its reason is one of shape.Signature.Verify.
+	Fault error
+}
+
+// Signature returns "valid", "none", "void", or "unchecked" if the signer's record cannot be proved now.
+func (f *RecordFile) Signature() string {
+	switch grant.ReasonOf(f.Fault) {
+	case grant.CountryUnreachable, grant.CountrySuspended, grant.Unverifiable:
+		return "unchecked"
+	}
+	switch {
+	case f.Fault != nil:
+		return "void"
+	case f.Signer != "":
+		return "valid"
+	}
+	return "none"
+}
+
+// Records yields the files of a shape, oldest month first, and reads each when the loop asks for it. All reads of a
+// strand within an hour are one access, however many files it has. To go on after an error, read again from the
+// Month of the last file. If the vault limits the rate of requests, Records waits.
+//
+// An error ends the sequence. A file that is damaged, or larger than MaxRecordFile, is left out, and its error
+// comes last. The reason is grant.OutsideGrant if the grant does not have the shape.
+func (a *Access) Records(ctx context.Context, shapeName string, months Months) iter.Seq2[*RecordFile, error] {
+	return func(yield func(*RecordFile, error) bool) {
+		if err := a.records(ctx, shapeName, months, func(f *RecordFile) bool { return yield(f, nil) }); err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+func (a *Access) records(ctx context.Context, shapeName string, months Months, yield func(*RecordFile) bool) error {
+	if err := months.Check(); err != nil {
+		return err
+	}
+	sh, locations, err := a.locationsOf(ctx, shapeName)
+	if err != nil {
+		return err
+	}
+	files, err := a.recordFiles(ctx, sh, locations, months)
+	if err != nil {
+		return err
+	}
+	r := recordReader{company: a.company, shape: sh, passport: a.Grant().Iss, signers: map[registry.ID]*signer{}}
+	var leftOut error
+	for _, f := range files {
+		content, err := a.readRecordFile(ctx, f.location, f.Name)
+		switch {
+		case errors.Is(err, vault.NotFound): // she has deleted it since the listing
+		case errors.Is(err, vault.Damaged), errors.Is(err, vault.TooLarge):
+			leftOut = cmp.Or(leftOut, err)
+		case err != nil:
+			return err
+		case !yield(r.parse(ctx, f.RecordFile, content)):
+			return nil
+		}
+	}
+	return leftOut
+}
+
+// locationsOf returns a shape, and those of the Locations that may have its files. There is at least one.
+func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Shape, locations []string, _ error) {
+	sh, ok := shape.Find(shapeName)
+	if !ok {
+		return sh, nil, grant.Errorf(vault.Invalid, "there is no shape %.40q", shapeName)
+	}
+	if g := a.Grant(); !slices.Contains(g.Class, sh.Class) || g.Shapes != nil && !slices.Contains(g.Shapes, sh.Name) {
+		return sh, nil, grant.Errorf(grant.OutsideGrant, "the grant does not have the shape %s: ask for it", sh.Name)
+	}
+	s, err := a.current(ctx, nil)
+	if err != nil {
+		return sh, nil, err
+	}
+	for _, path := range s.usable {
+		if classes := s.classes[path]; classes == nil || slices.Contains(classes, sh.Class) {
+			locations = append(locations, s.location(path))
+		}
+	}
+	if locations == nil {
+		return sh, nil, grant.Errorf(grant.StrandGone, "the grant has no strand for the shape %s now", sh.Name)
+	}
+	return sh, locations, nil
+}
+
+// listedFile is a file of records that is not read yet.
+type listedFile struct {
+	RecordFile
+	location string
+}
+
+// recordFiles lists the files of these months, sorted by name and so by month.
+func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []string, m Months) (files []listedFile, _ error) {
+	if m.From = max(m.From, a.Grant().Since); !sh.Dated {
+		m = Months{}
+	}
+	if m.To != "" && m.From > m.To { // a listing would cost an access, and show nothing
+		return nil, nil
+	}
+	for _, location := range locations {
+		var items []vault.Item
+		err := a.retrying(ctx, location, func(s *vault.Session, path string) (err error) {
+			items, err = s.FilesWithPrefix(ctx, path, sh.Name+"/"+m.prefix())
+			return err
+		})
+		if err != nil && !errors.Is(err, vault.NotFound) {
+			return nil, err
+		}
+		for _, item := range items {
+			if name, ok := shape.ParseName(item.Name); ok && m.has(name.Month) {
+				files = append(files, listedFile{RecordFile{Name: item.Name, Month: name.Month, Source: name.Source}, location})
+			}
+		}
+	}
+	slices.SortStableFunc(files, func(a, b listedFile) int { return cmp.Compare(a.Name, b.Name) })
+	return files, nil
+}
+
+func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, fileTimeout)
+	defer cancel()
+	var content bytes.Buffer
+	read := func(s *vault.Session, path string) error {
+		answer, err := s.Get(ctx, path, name)
+		if err != nil {
+			return err
+		}
+		defer answer.Body.Close()
+		_, err = content.ReadFrom(io.LimitReader(answer.Body, MaxRecordFile+1))
+		switch {
+		case err != nil && grant.ReasonOf(err) == "":
+			return grant.Errorf(vault.Unreachable, "no whole answer came from the vault: %v", err)
+		case content.Len() > MaxRecordFile:
+			return grant.Errorf(vault.TooLarge, "the file has more than %d MiB, and is left out", MaxRecordFile>>20)
+		}
+		return err
+	}
+	err := a.retrying(ctx, location, read)
+	for waitedOut(ctx, err) {
+		err = a.retrying(ctx, location, read)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return content.Bytes(), nil
+}
+
+// waitedOut waits if err is a limit on the rate of requests, which many small files can reach. It reports whether to try again.
+func waitedOut(ctx context.Context, err error) bool {
+	refusal, ok := errors.AsType[*grant.Error](err)
+	if !ok || refusal.Reason != vault.RateLimited {
+		return false
+	}
+	select {
+	case <-time.After(max(refusal.RetryAfter, 100*time.Millisecond)):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,86 @@
+package company
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// AppendRecords signs records, each a JSON object, and adds them to the holder's strand of that shape. It makes one
+// file for each month, oldest first, and each file is an access. The grant must name the shape in Shapes.
+//
+// Nothing is sent unless all records are valid and in the grant's months: the reason is then vault.Invalid,
+// vault.TooLarge or grant.OutsideGrant. After other errors, AppendRecords also returns the receipts of the files
+// that were stored. It is safe to repeat with the same records, because Records yields a signed line once.
+func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ...[]byte) (stored []*grant.Receipt, _ error) {
+	sh, locations, err := a.locationsOf(ctx, shapeName)
+	if err != nil {
+		return nil, err
+	}
+	g := a.Grant()
+	files, err := signedFiles(a.company.by, g, sh, records)
+	if err != nil {
+		return nil, err
+	}
+	for _, month := range slices.Sorted(maps.Keys(files)) {
+		send := func() (*grant.Receipt, error) {
+			return a.Append(ctx, locations[0], vault.Upload{Body: bytes.NewReader(files[month]), Size: int64(len(files[month])),
+				Type: "application/x-ndjson", Shape: sh.Name, Month: month})
+		}
+		r, err := send()
+		if stale(err) {
+			r, err = send()
+		}
+		if err != nil {
+			return stored, err
+		}
+		stored = append(stored, r)
+	}
+	return stored, nil
+}
+
+// signedFiles checks records, and returns the content of a file for each of their months.
+func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]byte) (map[string][]byte, error) {
+	switch {
+	case !sh.Dated:
+		return nil, grant.Errorf(grant.OutsideGrant, "only the holder writes the shape %s", sh.Name)
+	case !slices.Contains(g.Shapes, sh.Name):
+		return nil, grant.Errorf(grant.OutsideGrant, "the grant names no shapes: to append records, ask for the shape %s", sh.Name)
+	}
+	files := map[string][]byte{}
+	for i, record := range records {
+		line := jsontext.Value(bytes.Clone(record))
+		if err := line.Compact(); err != nil {
+			return nil, grant.Errorf(vault.Invalid, "record %d: expected one JSON object: %v", i+1, err)
+		}
+		month, err := sh.Month(line)
+		if err != nil {
+			return nil, grant.Errorf(vault.Invalid, "record %d: %v", i+1, err)
+		}
+		if month < g.Since {
+			return nil, grant.Errorf(grant.OutsideGrant, "record %d is of %s, and the grant begins with %s", i+1, month, g.Since)
+		}
+		files[month] = append(append(files[month], line...), '\n')
+	}
+	signed := shape.Signed{Epoch: g.Grantee.Epoch, Sub: g.Iss, Shape: sh.Name, Iat: time.Now().Unix()}
+	for month, lines := range files {
+		file, err := signed.Sign(by, lines)
+		if err != nil {
+			return nil, err
+		}
+		if len(file) > MaxRecordFile {
+			return nil, grant.Errorf(vault.TooLarge, "the records of %s have more than %d MiB: append them in parts",
+				month, MaxRecordFile>>20)
+		}
+		files[month] = file
+	}
+	return files, nil
+}

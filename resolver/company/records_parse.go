@@ -1,0 +1,87 @@
+package company
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/resolver"
+)
+
+// recordReader checks the files of one reading, in the order of their months.
+type recordReader struct {
+	company  *Company
+	shape    shape.Shape
+	passport registry.ID
+	signers  map[registry.ID]*signer
+
+	// A company may repeat an append after a time-out, and the holder may copy a signed file. Neither doubles a record.
+	month  string
+	signed map[signedLine]bool // of that month
+}
+
+type signedLine struct {
+	by  registry.ID
+	sum [sha256.Size]byte
+}
+
+// signer is the record of a company that has signed. A reading looks it up at most twice, however many files it has.
+type signer struct {
+	grant.Party
+	fresh bool
+}
+
+// parse completes f from the content of its file.
+func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) *RecordFile {
+	lines, signature, fault := r.shape.CutSignature(content, r.passport)
+	if signature != nil {
+		fault = r.verify(ctx, signature)
+	}
+	if f.Fault = fault; signature != nil && fault == nil {
+		f.Signer = signature.Iss
+	}
+	if r.signed == nil || r.month != f.Month {
+		r.month, r.signed = f.Month, map[signedLine]bool{}
+	}
+	for line := range r.shape.Lines(bytes.NewReader(lines), f.Month) {
+		switch {
+		case line.Bad != nil, !jsontext.Value(line.Record).IsValid(): // parsers differ on a member that stands twice
+			f.Bad++
+		case f.Signer != "" && r.repeats(f.Signer, line.Record):
+			f.Repeated++
+		default:
+			f.Records = append(f.Records, line.Record)
+		}
+	}
+	return &f
+}
+
+func (r *recordReader) repeats(by registry.ID, line []byte) bool {
+	key := signedLine{by, sha256.Sum256(line)}
+	seen := r.signed[key]
+	r.signed[key] = true
+	return seen
+}
+
+// verify asks past the resolver's cache before it refuses, since the signer may have taken up a key a moment ago.
+func (r *recordReader) verify(ctx context.Context, signature *shape.Signature) error {
+	find := func(fresh bool) *signer {
+		found, err := r.company.resolver.Find(ctx, string(signature.Iss), resolver.Query{RecordOnly: true, Fresh: fresh})
+		r.signers[signature.Iss] = &signer{resolver.Party(found, err), fresh}
+		return r.signers[signature.Iss]
+	}
+	s := r.signers[signature.Iss]
+	if s == nil {
+		s = find(false)
+	}
+	err := signature.Verify(s.Party)
+	if err != nil && !s.fresh && s.Unproved == nil {
+		err = signature.Verify(find(true).Party)
+	}
+	return err
+}

@@ -1,0 +1,221 @@
+package company_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+func purchase(id, month string) []byte {
+	return fmt.Appendf(nil, `{"id":%q,"orderDate":"%s-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",`+
+		`"priceCurrency":"EUR"}`, id, month)
+}
+
+// allow gives a company the purchases since 2026-01, unless edit says otherwise.
+func (s *scene) allow(to gatetest.Organisation, edit func(*grant.Content)) *company.Access {
+	content := s.Draft(s.vault, to, s.path)
+	content.Actions, content.Shapes, content.Since = []grant.Action{grant.Read, grant.Append}, []string{"purchase"}, "2026-01"
+	if edit != nil {
+		edit(&content)
+	}
+	c := company.New(to.Signer, s.Resolver(), company.Options{})
+	s.Cleanup(c.Close)
+	return rogue.Must(c.Resume(s.Context(), s.alice.Give(s.vault, content)))
+}
+
+func (s *scene) put(name string, lines ...[]byte) {
+	s.is("", s.alice.At(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
+}
+
+func (s *scene) stored(name string) []byte {
+	answer := rogue.Must(s.alice.At(s.vault).Get(s.Context(), s.path, name))
+	defer answer.Body.Close()
+	return rogue.Must(io.ReadAll(answer.Body))
+}
+
+// finds expects these files, each as "month source ids bad/repeated signature", and then an error with this reason.
+func (s *scene) finds(a *company.Access, m company.Months, reason grant.Reason, want ...string) {
+	s.Helper()
+	var got []string
+	var failed error
+	for f, err := range a.Records(s.Context(), "purchase", m) {
+		if failed = err; err != nil {
+			continue
+		}
+		var ids []string
+		for _, record := range f.Records {
+			ids = append(ids, strings.Split(string(record), `"`)[3])
+		}
+		source, _, _ := strings.Cut(f.Source, "-")
+		got = append(got, fmt.Sprintf("%s %s %s %d/%d %s:%s%s", f.Month, source, ids, f.Bad, f.Repeated, f.Signature(),
+			strings.Replace(string(f.Signer), string(s.shop.ID), "shop", 1), string(grant.ReasonOf(f.Fault))))
+	}
+	if s.is(reason, failed); !slices.Equal(got, want) {
+		s.Errorf("got %q: expected %q", got, want)
+	}
+}
+
+var always company.Months
+
+func TestASecondCompanyVerifiesTheShopAlsoAfterAChangeOfVault(t *testing.T) {
+	s := newScene(t)
+	shop, reader := s.allow(s.shop, nil), s.allow(s.Company(nil), nil)
+	s.put("2026-02.amazon.ndjson", purchase("hers", "2026-02"))
+	receipts := rogue.Must(shop.AppendRecords(t.Context(), "purchase",
+		purchase("b", "2026-03"), purchase("a", "2026-02"), purchase("c", "2026-03")))
+	want := []string{"2026-02 added [a] 0/0 valid:shop", "2026-02 amazon [hers] 0/0 none:", "2026-03 added [b c] 0/0 valid:shop"}
+	if s.finds(reader, always, "", want...); len(receipts) != 2 {
+		t.Errorf("got %d receipts: expected one for each month", len(receipts))
+	}
+
+	other := s.Vault(nil)
+	path := s.strand(s.alice, other)
+	for _, item := range rogue.Must(s.alice.At(s.vault).Files(t.Context(), s.path)) {
+		s.is("", s.alice.At(other).Put(t.Context(), path, item.Name, upload(string(s.stored(item.Name)))))
+	}
+	s.replace(shop.Grant(), s.vault, other, path)
+	s.replace(reader.Grant(), s.vault, other, path)
+	s.is("", second(shop.AppendRecords(t.Context(), "purchase", purchase("d", "2026-04"))))
+	s.finds(reader, always, "", append(want, "2026-04 added [d] 0/0 valid:shop")...)
+}
+
+func TestOneReadingIsOneAccessAndSkipsWhatIsBad(t *testing.T) {
+	s := newScene(t)
+	a := s.allow(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
+	s.put("2025-12.amazon.ndjson", purchase("old", "2025-12"))
+	s.put("2026-01.amazon.ndjson", append(append([]byte("\ufeff"), purchase("a", "2026-01")...), '\r'), nil, []byte("{"),
+		purchase("late", "2026-02"), bytes.Replace(purchase("twice", "2026-01"), []byte(`"name"`), []byte(`"price":1,"name"`), 1),
+		purchase("b", "2026-01"))
+	s.put("2026-02.large.ndjson", make([]byte, company.MaxRecordFile+1))
+	s.put("2026-03.amazon.ndjson", purchase("c", "2026-03"))
+	s.put("notes.txt", purchase("d", "2026-03"))
+	january, march := "2026-01 amazon [a b] 3/0 none:", "2026-03 amazon [c] 0/0 none:"
+
+	s.finds(a, always, vault.TooLarge, january, march)
+	s.finds(a, company.Months{From: "2026-03"}, "", march)
+	s.finds(a, company.Months{From: "2026-01", To: "2026-01"}, "", january)
+	s.finds(a, company.Months{From: "2026-3"}, vault.Invalid)
+	s.is(grant.TooFrequent, second(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
+	s.finds(a, company.Months{To: "2025-12"}, "")
+
+	whole := s.allow(s.Company(nil), func(c *grant.Content) { c.Shapes, c.Since = nil, "" })
+	s.finds(whole, company.Months{To: "2025-12"}, "", "2025-12 amazon [old] 0/0 none:")
+	s.is(grant.OutsideGrant, second(whole.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
+
+	var limited atomic.Bool
+	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "2026-03.amazon.ndjson") && !limited.Swap(true) {
+			w.WriteHeader(http.StatusTooManyRequests)
+			return
+		}
+		if strings.HasSuffix(r.URL.Path, "2026-01.amazon.ndjson") {
+			w.Header().Set(vault.HeaderDigest, vault.FormatDigest(make([]byte, 32)))
+			_, _ = w.Write(purchase("damaged", "2026-01"))
+			return
+		}
+		s.vault.Gate.ServeHTTP(w, r)
+	}))
+	s.finds(a, always, vault.Damaged, march)
+}
+
+func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
+	s := newScene(t)
+	a, good := s.allow(s.shop, nil), purchase("a", "2026-01")
+	s.finds(a, always, "")
+	s.is(vault.Invalid, second(a.AppendRecords(t.Context(), "purchase", good, []byte(`{"id":"b"}`))))
+	s.is(vault.Invalid, second(a.AppendRecords(t.Context(), "purchase", good, slices.Concat(good, []byte("\n"), good))))
+	s.is(grant.OutsideGrant, second(a.AppendRecords(t.Context(), "purchase", good, purchase("b", "2025-12"))))
+	s.is(grant.OutsideGrant, second(a.AppendRecords(t.Context(), "listening", good)))
+	s.finds(a, always, "")
+	s.is("", second(a.AppendRecords(t.Context(), "purchase", bytes.ReplaceAll(good, []byte(","), []byte(",\n  ")))))
+	s.finds(a, always, "", "2026-01 added [a] 0/0 valid:shop")
+}
+
+func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
+	s := newScene(t)
+	email, _ := shape.Find("email")
+	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, email.Class)
+	s.shop.Update()
+	s.shop.Accredit(registry.OrgActive, 1)
+	path := s.alice.AddStrand(s.vault, "email", registry.Granted, email.Class).Strand.Path
+	s.is("", s.alice.At(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
+	a := s.allow(s.shop, func(c *grant.Content) {
+		c.Paths, c.Class, c.Shapes = []string{path, s.path}, append(c.Class, email.Class), append(c.Shapes, "email")
+	})
+	s.is("", second(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"))))
+	s.finds(a, always, "", "2026-01 added [a] 0/0 valid:shop")
+	for r, err := range s.company.Receipts(t.Context(), s.vault.ID, "") {
+		if s.is("", err); r.Path == path {
+			t.Errorf("the strand of her address has a receipt that says %s", r.Event)
+		}
+	}
+	var addresses [][]byte
+	for f, err := range a.Records(t.Context(), "email", company.Months{From: "2026-01", To: "2026-02"}) {
+		s.is("", err)
+		addresses = append(addresses, f.Records...)
+	}
+	if len(addresses) != 1 {
+		t.Errorf("got %q: expected her address", addresses)
+	}
+	s.is(grant.OutsideGrant, second(a.AppendRecords(t.Context(), "email", email.Example())))
+}
+
+func TestACopiedOrChangedFileGainsNothing(t *testing.T) {
+	s := newScene(t)
+	a := s.allow(s.shop, nil)
+	signed := s.stored(rogue.Must(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01")))[0].File)
+	s.put("2026-01.changed.ndjson", bytes.Replace(signed, []byte("4.50"), []byte("9.50"), 1))
+	s.put("2026-01.copy.ndjson", signed)
+	s.finds(a, always, "", "2026-01 added [a] 0/0 valid:shop", "2026-01 changed [a] 0/0 void:false-signature",
+		"2026-01 copy [] 0/1 valid:shop")
+
+	s.alice = s.Passport()
+	s.path = s.strand(s.alice, s.vault)
+	s.put("2026-01.added-1.ndjson", signed)
+	s.finds(s.allow(s.shop, nil), always, "", "2026-01 added [a] 0/0 void:false-signature")
+}
+
+func TestASignatureFollowsTheSignersRecord(t *testing.T) {
+	s := newScene(t)
+	s.is("", second(s.allow(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
+	other := s.Company(nil)
+	is := func(signature string) {
+		t.Helper()
+		s.Pass(time.Second) // for another grant; its reader has cached nothing
+		reader, before := s.allow(other, nil), s.Lookups(s.shop.ID)
+		s.finds(reader, always, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)
+		if n := s.Lookups(s.shop.ID) - before; signature == "valid:shop" && n > 1 {
+			t.Errorf("the signer was looked up %d times", n)
+		}
+	}
+	s.Fail(s.shop.ID, gatetest.Down)
+	is("unchecked:country-unreachable")
+	s.Fail(s.shop.ID, gatetest.Lying)
+	is("unchecked:unverifiable")
+	s.Fail(s.shop.ID, nil)
+
+	is("valid:shop")
+	s.shop.Accredit(registry.OrgSuspended, 1)
+	is("void:signer-inactive")
+	s.shop.Accredit(registry.OrgActive, 2)
+	is("void:epoch-changed")
+	s.shop.Keys[0].Retired = new(s.Now().Unix()) // stolen after it has signed
+	s.Pass(time.Minute)
+	s.shop.AddKey("sign-2", registry.UseSign, jws.Ed25519)
+	is("void:false-signature")
+}
