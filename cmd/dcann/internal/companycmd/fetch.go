@@ -24,8 +24,8 @@ func NewFetchCommand(s *cli.Session) *cobra.Command {
 
 GRANT is a file with what dcann fetch grant has printed. If the person renews the grant or changes
 her vault, the grant has a successor. The commands verify it, use it, and add it to that file.`,
-		newFetchGrantCommand(s), newFetchListCommand(s), newFetchGetCommand(s), newFetchAppendCommand(s),
-		newFetchReceiptsCommand(s), newFetchGiveUpCommand(s))
+		newFetchGrantCommand(s), newFetchListCommand(s), newFetchGetCommand(s), newFetchRecordsCommand(s),
+		newFetchAppendCommand(s), newFetchReceiptsCommand(s), newFetchGiveUpCommand(s))
 }
 
 type fetchGrantOptions struct {

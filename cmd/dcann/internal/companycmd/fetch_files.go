@@ -159,26 +159,36 @@ func unreached(err error) error {
 
 type fetchAppendOptions struct {
 	grantOptions
-	file, location, mediaType string
+	file, location, mediaType, shape string
 }
 
 func newFetchAppendCommand(s *cli.Session) *cobra.Command {
 	opts := &fetchAppendOptions{grantOptions: newGrantOptions(s)}
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "append --key FILE GRANT FILE",
-		Short: "add a file to a person's strand; prints the name that her vault gave it",
+		Short: "add a file or records to a person's strand; prints the name that her vault gave it",
 		Long: `Adds a file under a grant with the action append; - is standard input. The vault's receipt is
 verified, with the SHA-256 of the content. Each call adds a file, so after a time-out look at
-dcann fetch receipts before you try again.`,
-		Example: `  dcann fetch append --key sign.pem alice.grant order.json`,
-		Args:    cli.Exactly("GRANT", "FILE"),
+dcann fetch receipts before you try again.
+
+With --shape, FILE has one record on each line, and the grant must name that shape. If all
+records are valid, they are signed with your key, and added as one file for each month. Each
+file is an access. With -o json, each receipt is a line. It is safe to repeat the command:
+dcann fetch records gives a signed line once.`,
+		Example: `  dcann fetch append --key sign.pem alice.grant order.json
+  dcann fetch append --key sign.pem --shape purchase alice.grant orders.ndjson`,
+		Args: cli.Exactly("GRANT", "FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile, opts.file = args[0], args[1]
+			if opts.shape != "" {
+				return appendRecords(c.Context(), opts)
+			}
 			return runFetchAppend(c.Context(), opts)
 		},
 	})
 	c.Flags().StringVar(&opts.location, "location", "", "`URL` of the strand, if the grant has several")
 	c.Flags().StringVar(&opts.mediaType, "type", "", "media type (default: by the file's extension)")
+	c.Flags().StringVar(&opts.shape, "shape", "", "check, sign and add records of this `shape`, such as purchase")
 	return c
 }
 

@@ -1,0 +1,158 @@
+package companycmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+type fetchRecordsOptions struct {
+	grantOptions
+	shape  string
+	months company.Months
+}
+
+func newFetchRecordsCommand(s *cli.Session) *cobra.Command {
+	opts := &fetchRecordsOptions{grantOptions: newGrantOptions(s)}
+	c := opts.addVaultFlags(&cobra.Command{
+		Use:   "records --key FILE GRANT SHAPE",
+		Short: "read the records of a shape, as NDJSON or CSV, with who has signed them",
+		Long: `Prints the valid records of a shape, oldest month first. Each is a line of JSON with the members
+record, source, file and signature: valid, none, void or unchecked. A valid signature has
+a signer, and a void or unchecked one has a reason. -o csv prints the shape's members as columns.
+Bad lines are skipped, and counted on standard error. All reads of a strand within an hour are
+one access.
+
+If a signer's record cannot be proved now, or a file is damaged, the other records are printed,
+and the exit code is not 0.`,
+		Example: `  dcann fetch records --key sign.pem alice.grant purchase
+  dcann fetch records --key sign.pem --from 2026-01 --to 2026-03 -o csv alice.grant purchase > alice.csv`,
+		Args:        cli.Exactly("GRANT", "SHAPE"),
+		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grantFile, opts.shape = args[0], args[1]
+			return runFetchRecords(c.Context(), opts)
+		},
+	})
+	c.Flags().StringVar(&opts.months.From, "from", "", "the first `month` to read, such as 2026-01")
+	c.Flags().StringVar(&opts.months.To, "to", "", "the last `month` to read")
+	return c
+}
+
+func findShape(typed string) (shape.Shape, error) {
+	var names []string
+	for _, sh := range shape.All() {
+		names = append(names, sh.Name)
+	}
+	name, err := input.OneOf(typed, names...)
+	if err != nil {
+		return shape.Shape{}, cli.Usagef("the shape: %v", err)
+	}
+	sh, _ := shape.Find(name)
+	return sh, nil
+}
+
+func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
+	sh, err := findShape(opts.shape)
+	if err != nil {
+		return err
+	}
+	if err := opts.months.Check(); err != nil {
+		return cli.Usagef("--from and --to: %v", err)
+	}
+	s := opts.session
+	write := jsonRecords(s.Stdout)
+	if s.Output == "csv" {
+		write = csvRecords(s.Stdout, sh, !s.PrintsToTerminal())
+	}
+	return opts.withAccess(ctx, func(access *company.Access) error {
+		var records, bad, repeated int
+		var unchecked, failed error
+		for f, err := range access.Records(ctx, sh.Name, opts.months) {
+			if failed = err; err != nil {
+				break
+			}
+			if err := write(f); err != nil {
+				return err
+			}
+			records, bad, repeated = records+len(f.Records), bad+f.Bad, repeated+f.Repeated
+			switch f.Signature() {
+			case "void":
+				s.Say("WARNING: nobody vouches for %s: %v", f.Name, f.Fault)
+			case "unchecked":
+				unchecked = fmt.Errorf("the signature of %s is not checked: %w", f.Name, f.Fault)
+			}
+		}
+		if failed == nil {
+			failed = write(&company.RecordFile{}) // a table without rows has its header
+		}
+		if failed == nil || records+bad > 0 {
+			s.Say("records: %d; bad lines skipped: %d; repeated lines skipped: %d", records, bad, repeated)
+		}
+		return cmp.Or(failed, unchecked)
+	})
+}
+
+// maxAppended is the size in bytes of the largest file whose records one command appends.
+const maxAppended = 64 << 20
+
+// appendRecords is dcann fetch append with --shape.
+func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
+	if opts.location != "" || opts.mediaType != "" {
+		return cli.Usagef("--shape chooses the strand and the media type: leave out --location and --type")
+	}
+	sh, err := findShape(opts.shape)
+	if err != nil {
+		return err
+	}
+	records, err := readRecords(ctx, opts.session, sh, opts.file)
+	if err != nil {
+		return err
+	}
+	return opts.withAccess(ctx, func(access *company.Access) error {
+		stored, err := access.AppendRecords(ctx, sh.Name, records...)
+		for _, r := range stored {
+			if opts.session.Output == "json" {
+				err = errors.Join(err, printReceipt(opts.session, company.Receipt{Receipt: r}))
+			} else {
+				err = errors.Join(err, cli.PrintLine(opts.session.Stdout, "%s", r.File))
+			}
+		}
+		return err
+	})
+}
+
+// readRecords returns the lines of a file, or of standard input for "-", if each has the shape.
+func readRecords(ctx context.Context, s *cli.Session, sh shape.Shape, file string) (records [][]byte, err error) {
+	var text []byte
+	if file == "-" {
+		text, err = s.ReadStdin(ctx, "standard input", maxAppended)
+	} else {
+		text, err = cli.ReadText(file, maxAppended)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, line := range bytes.Split(text, []byte("\n")) {
+		if line = bytes.TrimSpace(line); len(line) == 0 {
+			continue
+		}
+		if err := sh.Check(line); err != nil {
+			return nil, cli.Usagef("%s, line %d: %v. Nothing was appended; dcann shape show %s has an example", file, i+1, err, sh.Name)
+		}
+		records = append(records, line)
+	}
+	if records == nil {
+		return nil, cli.Usagef("%s has no records: expected one JSON object on each line", file)
+	}
+	return records, nil
+}

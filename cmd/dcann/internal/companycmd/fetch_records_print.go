@@ -1,0 +1,129 @@
+package companycmd
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/table"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// recordLine has the record in a member of its own, so that its members cannot pose as source or signer.
+type recordLine struct {
+	Record    jsontext.Value `json:"record"`
+	Source    string         `json:"source"`
+	File      string         `json:"file"`
+	Signature string         `json:"signature"`
+	Signer    registry.ID    `json:"signer,omitzero"`
+	Reason    grant.Reason   `json:"reason,omitzero"`
+}
+
+// jsonRecords returns a function that writes the records of a file as NDJSON.
+func jsonRecords(w io.Writer) func(*company.RecordFile) error {
+	out := bufio.NewWriter(w)
+	return func(f *company.RecordFile) error {
+		for _, record := range f.Records {
+			line, err := json.Marshal(recordLine{record, f.Source, f.Name, f.Signature(), f.Signer, grant.ReasonOf(f.Fault)})
+			if err != nil {
+				return err
+			}
+			fmt.Fprintln(out, escapeControls(string(line)))
+		}
+		return out.Flush()
+	}
+}
+
+// csvRecords returns a function that writes the records of a file as CSV. Its first call also writes the header, and
+// before that the byte order mark if mark is set. Only the shape's members become columns.
+func csvRecords(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error {
+	columns := columnsOf(sh.Schema())
+	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
+	out.Escape = func(cell string) string { return afterSemicolon.ReplaceAllString(escapeControls(cell), ";'$1") }
+	begun := false
+	return func(f *company.RecordFile) error {
+		if !begun {
+			begun = true
+			if mark {
+				fmt.Fprint(w, table.Mark)
+			}
+			if err := out.WriteHeader(); err != nil {
+				return err
+			}
+		}
+		origin := []string{f.Source, f.Signature(), string(f.Signer), string(grant.ReasonOf(f.Fault))}
+		for _, record := range f.Records {
+			if err := out.Write(cellsOf(record, columns), origin); err != nil {
+				return err
+			}
+		}
+		return out.Flush()
+	}
+}
+
+// afterSemicolon matches a formula for a spreadsheet that splits lines at semicolons, as in many languages.
+var afterSemicolon = regexp.MustCompile(`;([\s\p{Z}\p{C}"]*[=+@＝＋－＠-])`)
+
+// columnsOf returns the members that a JSON Schema names, in its order. Those of an inner object are "a.b".
+func columnsOf(schema []byte) (columns []string) {
+	var object struct {
+		Properties jsontext.Value `json:"properties"`
+	}
+	_ = json.Unmarshal(schema, &object) // the schemas are embedded
+	d := jsontext.NewDecoder(bytes.NewReader(object.Properties))
+	for _, _ = d.ReadToken(); d.PeekKind() == '"'; {
+		token, _ := d.ReadToken()
+		name := token.String()
+		member, _ := d.ReadValue()
+		inner := columnsOf(member)
+		for _, column := range inner {
+			columns = append(columns, name+"."+column)
+		}
+		if inner == nil {
+			columns = append(columns, name)
+		}
+	}
+	return columns
+}
+
+// cellsOf returns the members of a valid record. A column "a.b" is the member b of the member a.
+func cellsOf(record []byte, columns []string) []string {
+	var members map[string]jsontext.Value
+	_ = json.Unmarshal(record, &members)
+	cells := make([]string, len(columns))
+	for i, column := range columns {
+		name, inner, nested := strings.Cut(column, ".")
+		switch value := members[name]; {
+		case nested:
+			cells[i] = cellsOf(value, []string{inner})[0]
+		case value.Kind() == '"':
+			_ = json.Unmarshal(value, &cells[i])
+		default:
+			cells[i] = string(value)
+		}
+	}
+	return cells
+}
+
+// escapeControls writes as \uXXXX what steers a terminal or the direction of writing. JSON keeps its meaning.
+func escapeControls(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,56 @@
+package companycmd
+
+import (
+	"encoding/csv"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+const posing = `{"id":"1","orderDate":"2026-03-14","seller":"=1+1","name":"a;@b\u001b[2J` + "\u009b\u202e" + `\nÄ",` +
+	`"orderQuantity":1,"price":"-12.50","priceCurrency":"EUR","signer":"x","source":"x","dcann_signer":"x"}`
+
+var posingFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", Source: "amazon", Records: [][]byte{[]byte(posing)}}
+
+func TestARecordCannotPoseAsItsSignerOrSteerATerminal(t *testing.T) {
+	var out strings.Builder
+	if err := jsonRecords(&out)(posingFile); err != nil {
+		t.Fatal(err)
+	}
+	var got, record map[string]any
+	_, _ = json.Unmarshal([]byte(out.String()), &got), json.Unmarshal([]byte(posing), &record)
+	want := map[string]any{"record": record, "source": "amazon", "file": posingFile.Name, "signature": "none"}
+	if !reflect.DeepEqual(got, want) || strings.ContainsAny(out.String(), "\x1b\u009b\u202e") {
+		t.Errorf("got %q", &out)
+	}
+}
+
+func TestInCSVNamesStayTextAndAmountsNumbers(t *testing.T) {
+	var out strings.Builder
+	purchase, _ := shape.Find("purchase")
+	if err := csvRecords(&out, purchase, false)(posingFile); err != nil {
+		t.Fatal(err)
+	}
+	rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
+	want := [][]string{
+		{"id", "orderDate", "seller", "name", "orderQuantity", "price", "priceCurrency", "orderNumber", "productID",
+			"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"},
+		{"1", "2026-03-14", "'=1+1", `a;'@b\u001b[2J\u009b\u202e\u000aÄ`, "1", "-12.50", "EUR", "", "", "amazon", "none", "", ""},
+	}
+	if err != nil || !reflect.DeepEqual(rows, want) {
+		t.Errorf("got %q, %v", rows, err)
+	}
+
+	transaction, _ := shape.Find("transaction")
+	columns := columnsOf(transaction.Schema())
+	i := slices.Index(columns, "transactionAmount.amount")
+	if cells := cellsOf([]byte(`{"transactionAmount":{"amount":"-3.20"}}`), columns); i < 0 || cells[i] != "-3.20" {
+		t.Errorf("got %q in %q", cells, columns)
+	}
+}
