@@ -66,7 +66,7 @@ func (v *survey) readOnce(ctx context.Context, access *company.Access) error {
 	if known {
 		return nil
 	}
-	if _, err := readFiles(ctx, access); err != nil {
+	if _, err := readVault(ctx, access); err != nil {
 		return err
 	}
 	v.mu.Lock()

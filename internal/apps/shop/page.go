@@ -8,6 +8,7 @@ import (
 	"html/template"
 	"net/http"
 	"slices"
+	"strconv"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -16,9 +17,14 @@ import (
 
 // Page is what a customer sees. The zero Page invites her to connect her passport.
 type Page struct {
-	Vault string // from which Files are; empty if the shop has read nothing
-	Files []File
-	Err   error // why it has read nothing
+	Vault string // at which the shop has read; empty if it has read nothing
+	Err   error  // why it has read nothing
+
+	Purchases  []Purchase
+	Since      string // their first month; empty if the grant has all
+	Own        int    // how many of them the shop has signed
+	Incomplete bool   // lines or files of records were left out
+	Files      []File // only under a grant without shapes
 
 	Number, Attestor string // her mobile number, and the name of who has confirmed it; empty on other pages
 
@@ -52,15 +58,28 @@ func (p Page) Status() int {
 	return http.StatusForbidden
 }
 
+// Summary says how many records the shop has read.
+func (p Page) Summary() string {
+	text := strconv.Itoa(len(p.Purchases)) + " purchase"
+	if len(p.Purchases) != 1 {
+		text += "s"
+	}
+	if p.Since != "" {
+		text += " since " + p.Since
+	}
+	return text
+}
+
 // view is a Page as the template takes it.
 type view struct {
-	Name, Vault, Message string
-	Number, Attestor     string
-	Retry                bool
-	Products             map[string]float64
-	Spent                []spending // the most first
-	Total                float64
-	Skipped              int // files that have no purchases
+	Page
+	Name, Message string
+	Retry         bool
+	Products      map[string]float64
+	Spent         []spending // the most first
+	Total         float64
+	Skipped       int // files that have no purchases
+	Foreign       int // purchases that are not in euros
 }
 
 type spending struct {
@@ -69,7 +88,7 @@ type spending struct {
 }
 
 func viewOf(p Page) view {
-	v := view{Name: Name, Vault: p.Vault, Number: p.Number, Attestor: p.Attestor, Products: products}
+	v := view{Page: p, Name: Name, Products: products}
 	if v.Retry = p.Status() == http.StatusServiceUnavailable; v.Retry {
 		v.Message = "We cannot reach your vault or the registry just now. Please try again in a moment."
 	} else if p.Err != nil {
@@ -79,6 +98,13 @@ func viewOf(p Page) view {
 		v.Message = "Thank you. Our offer is accepted, and brings " + p.Accepted.Consideration.String() + "."
 	}
 	sums := map[string]float64{}
+	for _, purchase := range p.Purchases {
+		if euros, err := strconv.ParseFloat(purchase.Price, 64); err == nil && purchase.Currency == "EUR" {
+			sums[purchase.Name] += euros
+		} else {
+			v.Foreign++
+		}
+	}
 	for _, f := range p.Files {
 		var amounts map[string]float64
 		if json.Unmarshal(bytes.TrimPrefix(f.Text, []byte("\ufeff")), &amounts) != nil {

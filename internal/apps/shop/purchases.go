@@ -1,13 +1,13 @@
 package shop
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"io"
-	"net/http"
-	"net/url"
-	"slices"
+	"crypto/rand"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -17,63 +17,72 @@ import (
 // products has the prices, in euros.
 var products = map[string]float64{"Coffee beans": 14.5, "Sourdough loaf": 4.8, "Olive oil": 11, "Dark chocolate": 3.2}
 
-// A vault's content is a stranger's, so the shop reads only so much of it.
-const (
-	maxFiles = 100 // of a strand, the newest
-	maxBytes = 64 << 10
-)
+// maxPurchases is how many records the shop reads for one page. A vault may have any number.
+const maxPurchases = 20_000
 
-// File is the beginning of a file in her vault. Purchases are a JSON object with amounts in euros: {"shoes":38}.
-type File struct {
-	Name string
-	Text []byte
+// Purchase is a record of the shape purchase. Decode it with a library that compares names exactly: encoding/json
+// would take an unchecked member "PRICE" for "price".
+type Purchase struct {
+	ID       string  `json:"id"`
+	Date     string  `json:"orderDate"`
+	Seller   string  `json:"seller"`
+	Name     string  `json:"name"`
+	Quantity float64 `json:"orderQuantity"`
+	Price    string  `json:"price"` // of the whole line
+	Currency string  `json:"priceCurrency"`
 }
 
-func readFiles(ctx context.Context, access *company.Access) (files []File, _ error) {
-	for _, location := range access.Locations() {
-		items, err := access.Files(ctx, location)
+// readVault returns a page with all that the grant shows.
+func readVault(ctx context.Context, access *company.Access) (p Page, err error) {
+	g := access.Grant()
+	if g.Shapes == nil {
+		if p.Files, err = readFiles(ctx, access); err != nil {
+			return p, err
+		}
+	}
+	p.Since = g.Since
+	for file, err := range access.Records(ctx, Shape, company.Months{}) {
+		if errors.Is(err, vault.Damaged) || errors.Is(err, vault.TooLarge) || len(p.Purchases) == maxPurchases {
+			p.Incomplete = true
+			break
+		}
 		if err != nil {
-			return nil, err
+			return p, err
 		}
-		slices.SortStableFunc(items, func(a, b vault.Item) int { return b.Modified.Compare(a.Modified) })
-		for _, item := range items[:min(len(items), maxFiles)] {
-			text, err := readFile(ctx, access.Client(), location+(&url.URL{Path: item.Name}).EscapedPath())
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, File{item.Name, text})
-		}
+		p.add(file, file.Signer == g.Grantee.ID)
 	}
-	return files, nil
+	return p, nil
 }
 
-// readFile is a plain GET. The client of an access adds the token.
-func readFile(ctx context.Context, client *http.Client, url string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return nil, err
+// add adds the records of a file. own says that the shop has signed it: anybody can write its name into "seller".
+func (p *Page) add(file *company.RecordFile, own bool) {
+	p.Incomplete = p.Incomplete || file.Bad > 0
+	for _, record := range file.Records {
+		var purchase Purchase
+		if len(p.Purchases) == maxPurchases || json.Unmarshal(record, &purchase) != nil {
+			p.Incomplete = true
+			continue
+		}
+		p.Purchases = append(p.Purchases, purchase)
+		if own {
+			p.Own++
+		}
 	}
-	answer, err := client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	if answer.StatusCode != http.StatusOK {
-		return nil, vault.Refusal(answer)
-	}
-	defer answer.Body.Close()
-	return io.ReadAll(io.LimitReader(answer.Body, maxBytes))
 }
 
-// addPurchase adds a file to her vault, under a name that the vault chooses.
+// addPurchase adds a signed record to her vault, or a plain file if the grant has no shapes.
 func addPurchase(ctx context.Context, access *company.Access, product string) error {
 	price, ok := products[product]
 	if !ok {
 		return grant.Errorf(unknownProduct, "the shop does not sell %.40q", product)
 	}
-	text, err := json.Marshal(map[string]float64{product: price})
+	if access.Grant().Shapes == nil {
+		return addFile(ctx, access, product, price)
+	}
+	record, err := json.Marshal(Purchase{ID: rand.Text(), Date: time.Now().UTC().Format(time.DateOnly), Seller: Name,
+		Name: product, Quantity: 1, Price: strconv.FormatFloat(price, 'f', 2, 64), Currency: "EUR"})
 	if err == nil {
-		_, err = access.Append(ctx, access.Locations()[0],
-			vault.Upload{Body: bytes.NewReader(text), Size: int64(len(text)), Type: "application/json"})
+		_, err = access.AppendRecords(ctx, Shape, record)
 	}
 	return err
 }

@@ -1,5 +1,5 @@
-// Package shop is an example of a company's web site, built on package company. A customer connects her passport. The
-// shop then shows her purchases from her vault, and adds new ones there. It stores none of them.
+// Package shop is an example of a company's web site, built on package company. A customer shares a year of her
+// purchases. The shop then shows them from her vault, and adds new ones there, signed. It stores none of them.
 //
 // cmd/example-shop and dcann demo run it. Copy it to begin your own.
 package shop
@@ -7,7 +7,6 @@ package shop
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -25,6 +24,7 @@ const (
 	Name    = "Corner Shop"
 	Purpose = "ServicePersonalisation"
 	Class   = "PurchasesAndSpendingHabit"
+	Shape   = "purchase"
 )
 
 const (
@@ -57,8 +57,8 @@ func (s *Shop) Handler() http.Handler {
 	s.visits = map[string]visit{}
 	mux := http.NewServeMux()
 	for pattern, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
-		"GET /{$}": s.home, "GET /ask": s.ask, "GET /back": s.back, "GET /read": s.read, "POST /buy": s.buy,
-		"GET /confirm": s.askNumber, "GET /confirmed": s.showNumber,
+		"GET /{$}": s.home, "GET /ask-records": s.askRecords, "GET /ask": s.askStrand, "GET /back": s.back, "GET /read": s.read,
+		"POST /buy": s.buy, "GET /confirm": s.askNumber, "GET /confirmed": s.showNumber,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Cache-Control", "no-store")
@@ -79,13 +79,27 @@ func (s *Shop) home(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
+// Since returns the first of the twelve months that the shop asks for.
+func Since(now time.Time) string {
+	year, month, _ := now.UTC().Date()
+	return time.Date(year, month-11, 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
+}
+
+// askRecords asks for the purchases of the last year.
+func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
+	return s.ask(w, r, []string{Shape}, Since(time.Now()))
+}
+
+// askStrand asks for all files of her strand. That works with any wallet and vault, also those that know no shapes.
+func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error { return s.ask(w, r, nil, "") }
+
 // ask signs a request, keeps it in a new session, and sends the browser to the wallet.
-func (s *Shop) ask(w http.ResponseWriter, r *http.Request) error {
+func (s *Shop) ask(w http.ResponseWriter, r *http.Request, shapes []string, since string) error {
 	request, err := s.Company.Request(r.Context(), grant.Ask{
 		Permission: grant.Permission{
 			Actions: []grant.Action{grant.Read, grant.Append},
 			Class:   []string{dpv.PersonalDataPrefix + Class}, Purpose: dpv.PurposePrefix + Purpose,
-			Retention: 30, Onward: grant.OnwardNone,
+			Shapes: shapes, Since: since, Retention: 30, Onward: grant.OnwardNone,
 		},
 		Life: 90, RedirectURI: s.URL + "/back",
 	}, time.Hour)
@@ -121,11 +135,12 @@ func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
 	if v.access == nil {
 		return errNoVisit
 	}
-	files, err := readFiles(r.Context(), v.access)
+	page, err := readVault(r.Context(), v.access)
 	if err != nil {
 		return err
 	}
-	s.Show(w, r, Page{Vault: s.vaultOf(r.Context(), v.access.Grant()), Files: files})
+	page.Vault = s.vaultOf(r.Context(), v.access.Grant())
+	s.Show(w, r, page)
 	return nil
 }
 
@@ -135,9 +150,6 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 		return errNoVisit
 	}
 	err := addPurchase(r.Context(), v.access, r.PostFormValue("product"))
-	if errors.Is(err, grant.Replaced) { // she has changed her vault, and the access now leads to the new one
-		err = addPurchase(r.Context(), v.access, r.PostFormValue("product"))
-	}
 	if err == nil {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/shop"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -31,12 +32,11 @@ type grantStory struct {
 	vars    map[string]string // the values of $name in commands
 	browser http.Client
 	joined  func() error // waits for the made-up members of the coalition
+
+	purchases []shop.Purchase // of the made-up export
 }
 
-const (
-	purchases = `{"shoes":38}`
-	health    = `{"allergy":"nuts"}`
-)
+const health = `{"allergy":"nuts"}`
 
 // runGrants starts the parties, the first registry at the address listen, and tells the story of a grant.
 func (d *demo) runGrants(ctx context.Context, listen string) error {
@@ -52,6 +52,9 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	} else {
 		fmt.Fprint(s.out, "Two countries start on this machine. Alice and Corner Shop are in xz, two vaults are in xy.\n"+
 			"Registries and vaults are processes of their own. Each step below is done now, and verified.\n\n")
+	}
+	if err := s.writeExport(); err != nil {
+		return err
 	}
 	defer s.fleet.stop()
 	if err := s.startCountries(ctx, listen); err != nil {
@@ -119,9 +122,9 @@ func (s *grantStory) play(ctx context.Context) error {
 		title string
 		play  func(context.Context) error
 	}{
-		{"Alice gets a passport. She keeps her purchases at Vault One, and her health data too.", s.aliceFillsVault},
-		{"The shop asks for her purchases. She says yes, and it reads them across the border.", s.shopReads},
-		{"The shop tries its token on her health data. The vault refuses.", s.healthIsRefused},
+		{"Alice gets a passport. She imports three years of made-up orders, and stores health data too.", s.aliceFillsVault},
+		{"The shop asks for one year of her purchases. She says yes, and it reads them across the border.", s.shopReads},
+		{"The shop tries its token on an older month, and on her health data. The vault refuses.", s.restIsRefused},
 		{"She changes her vault. The shop reads on, and need not ask again.", s.aliceMoves},
 		{"She takes her permission back. The next read is refused.", s.aliceRevokes},
 		{"She sees who read what. Her vaults have signed each line.", s.aliceReadsReceipts},
@@ -139,12 +142,11 @@ func (s *grantStory) play(ctx context.Context) error {
 }
 
 func (s *grantStory) aliceFillsVault(ctx context.Context) error {
-	if err := errors.Join(os.WriteFile(s.path("2026.json"), []byte(purchases), 0o600),
-		os.WriteFile(s.path("allergies.json"), []byte(health), 0o600)); err != nil {
+	if err := errors.Join(s.importExport(ctx), os.WriteFile(s.path("allergies.json"), []byte(health), 0o600)); err != nil {
 		return err
 	}
 	if err := s.alice(ctx, "wallet init --sheet $dir/sheet.txt", "vault add purchases --class "+shop.Class+" --provider $vault",
-		"vault put purchases $dir/2026.json"); err != nil {
+		"vault put purchases $records/purchase"); err != nil {
 		return err
 	}
 	added, err := s.run(ctx, "vault add health --class Health -o json"+asAlice)
@@ -163,7 +165,7 @@ func (s *grantStory) aliceFillsVault(ctx context.Context) error {
 
 // approve fetches a request from the shop, and grants it. It sets $link and $back.
 func (s *grantStory) approve(ctx context.Context) (err error) {
-	if s.vars["link"], err = s.await(ctx, s.expand("$site/ask"), http.StatusSeeOther); err != nil {
+	if s.vars["link"], err = s.await(ctx, s.expand("$site/ask-records"), http.StatusSeeOther); err != nil {
 		return err
 	}
 	s.vars["back"], err = s.run(ctx, "grant approve --yes $link"+asAlice)
@@ -188,15 +190,20 @@ func (s *grantStory) visit(ctx context.Context, fetch fetcher, url string, statu
 type fetcher func(ctx context.Context, url string, status int) (string, error)
 
 func (s *grantStory) shopReads(ctx context.Context) error {
-	s.print("$ link=$(curl -sc $jar $site/ask)\n$ back=$(dcann grant approve --yes $link)")
+	s.print("$ link=$(curl -sc $jar $site/ask-records)\n$ back=$(dcann grant approve --yes $link)")
 	if err := s.approve(ctx); err != nil {
 		return err
 	}
-	return s.visit(ctx, s.await, "$back", http.StatusOK, "Vault One in xy: "+purchases)
+	request, err := grant.ParseLink(s.vars["link"])
+	if err != nil {
+		return err
+	}
+	s.vars["year"] = s.lastYear(request.Since)
+	return s.visit(ctx, s.await, "$back", http.StatusOK, s.expand("read $year at Vault One in xy"))
 }
 
-// healthIsRefused asks the gate itself, since package company sends no token outside the grant.
-func (s *grantStory) healthIsRefused(ctx context.Context) error {
+// restIsRefused asks the gate itself, since package company sends no token outside the grant.
+func (s *grantStory) restIsRefused(ctx context.Context) error {
 	if _, err := s.run(ctx, "fetch grant $link $back"+asShop+" > $dir/alice.grant"); err != nil {
 		return err
 	}
@@ -204,15 +211,28 @@ func (s *grantStory) healthIsRefused(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.print(`$ curl -H "Authorization: Bearer $token" $health`)
-	answer, err := s.get(ctx, s.vars["health"], token)
+	listed, err := s.run(ctx, "fetch ls $dir/alice.grant"+asShop)
+	if err != nil {
+		return err
+	}
+	s.vars["purchases"], _, _ = strings.Cut(listed, "/"+shop.Shape+"/")
+	older := shape.Name{Shape: shop.Shape, Month: monthOf(s.purchases[0]), Source: "amazon"}
+	if err := s.refused(ctx, "$purchases/"+older.String(), token, vault.NotFound); err != nil {
+		return err
+	}
+	return s.refused(ctx, "$health", token, grant.OutsideGrant)
+}
+
+func (s *grantStory) refused(ctx context.Context, url, token string, want grant.Reason) error {
+	s.print(`$ curl -H "Authorization: Bearer $token" ` + url)
+	answer, err := s.get(ctx, s.expand(url), token)
 	if err != nil {
 		return err
 	}
 	refusal := vault.Refusal(answer)
 	s.print(fmt.Sprintf("%s: %s", answer.Status, grant.ReasonOf(refusal)))
-	if answer.StatusCode != http.StatusForbidden || !errors.Is(refusal, grant.OutsideGrant) {
-		return fmt.Errorf("expected the refusal %s, got %s: %v", grant.OutsideGrant, answer.Status, refusal)
+	if answer.StatusCode != vault.StatusOf(want) || !errors.Is(refusal, want) {
+		return fmt.Errorf("expected the refusal %s, got %s: %v", want, answer.Status, refusal)
 	}
 	return nil
 }
@@ -221,7 +241,7 @@ func (s *grantStory) aliceMoves(ctx context.Context) error {
 	if err := s.alice(ctx, "strand move purchases --to $vault2 --yes"); err != nil {
 		return err
 	}
-	return s.visit(ctx, s.await, "$site/read", http.StatusOK, "Vault Two in xy: "+purchases)
+	return s.visit(ctx, s.await, "$site/read", http.StatusOK, s.expand("read $year at Vault Two in xy"))
 }
 
 // aliceRevokes asks only once, because a revocation holds as soon as it is answered.

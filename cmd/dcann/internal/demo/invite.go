@@ -56,7 +56,7 @@ func (s *grantStory) invite(file string) error {
 		{"export DCANN_REGISTRY", "$xz"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
 		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
 		{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
-		{"www", "$www"}, {"domain", "$domain"},
+		{"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},
 	} {
 		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(s.expand(v[1])))
 	}
@@ -69,8 +69,9 @@ All keeps running until Ctrl-C. Now it is your turn, in your own browser:
    shop      %-34s begin here: connect a passport, and buy something
    wallet    %-34s see who looked, and take your permission back
    explorer  %-34s the countries, and who is accredited
+Made-up orders for the wallet's import: %s
 For a terminal (docs/tutorial.md): . %s
-`, s.vars["site"]+"/", s.walletURL(), "http://"+localhost(s.vars["explorer"])+"/explorer/", quoted(file))
+`, s.vars["site"]+"/", s.walletURL(), "http://"+localhost(s.vars["explorer"])+"/explorer/", s.vars["orders"], quoted(file))
 	return nil
 }
 

@@ -36,7 +36,10 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 	case p.Accepted != nil:
 		fmt.Fprintf(w, "%s has taken the grant, and pays %s\n", shop.Name, p.Accepted.Consideration)
 	case p.Vault == "":
-		fmt.Fprintf(w, "%s\n/ask   gives you a link for dcann grant approve\n/read  reads what you have granted\n", shop.Name)
+		fmt.Fprintf(w, "%s\n/ask   gives you a link for dcann grant approve\n/read  reads what you have granted\n"+
+			"/ask-records  is as /ask, for one year of your purchases\n", shop.Name)
+	case len(p.Purchases) > 0 || p.Since != "":
+		fmt.Fprintln(w, cli.Visible(fmt.Sprintf("%s has read %s at %s", shop.Name, p.Summary(), p.Vault)))
 	case len(p.Files) == 0:
 		fmt.Fprintf(w, "%s may read, and finds no file\n", shop.Name)
 	}

@@ -1,0 +1,65 @@
+package demo
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/apps/shop"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+func TestAliceGetsTheSamePurchasesWithAndWithoutNode(t *testing.T) {
+	for name, path := range map[string]string{"importer": os.Getenv("PATH"), "without Node.js": t.TempDir()} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("PATH", path)
+			var out strings.Builder
+			s := &grantStory{out: &out, vars: map[string]string{"dir": t.TempDir()}}
+			if err := s.writeExport(); err != nil {
+				t.Fatal(err)
+			}
+			if err := s.importExport(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			switch missing := strings.Contains(out.String(), "No Node.js"); {
+			case missing && name == "importer" && os.Getenv("CI") != "true":
+				t.Skip("SKIPPED: the importer needs Node.js 22")
+			case missing == (name == "importer"):
+				t.Fatalf("the demo says %q", &out)
+			}
+			got := purchasesIn(t, s.path("records", shop.Shape))
+			for _, want := range s.purchases {
+				if want.ID = ""; len(got) != len(s.purchases) || !slices.Contains(got, want) {
+					t.Fatalf("expected %d purchases, with %v: got %v", len(s.purchases), want, got)
+				}
+			}
+		})
+	}
+}
+
+// purchasesIn returns the records in a folder, without their ids.
+func purchasesIn(t *testing.T, dir string) (all []shop.Purchase) {
+	purchase, _ := shape.Find(shop.Shape)
+	files, _ := filepath.Glob(filepath.Join(dir, "*.amazon.ndjson"))
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		month, _, _ := strings.Cut(filepath.Base(file), ".")
+		for line := range purchase.Lines(bytes.NewReader(text), month) {
+			var p shop.Purchase
+			if err := json.Unmarshal(line.Record, &p); err != nil {
+				t.Fatal(file, line.Bad, err)
+			}
+			p.ID = ""
+			all = append(all, p)
+		}
+	}
+	return all
+}

@@ -1,0 +1,90 @@
+package shop
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// This file is for a grant without shapes, which gives all files of a strand, whatever they hold.
+
+// A vault's content is a stranger's, so the shop reads only so much of it.
+const (
+	maxFiles = 100 // of a strand, the newest
+	maxBytes = 64 << 10
+)
+
+// File is the beginning of a file in her vault that has no records. The shop understands a JSON object
+// with amounts in euros: {"shoes":38}.
+type File struct {
+	Name string
+	Text []byte
+}
+
+func readFiles(ctx context.Context, access *company.Access) (files []File, _ error) {
+	for _, location := range access.Locations() {
+		items, err := access.Files(ctx, location)
+		if err != nil {
+			return nil, err
+		}
+		items = slices.DeleteFunc(items, hasRecords)
+		slices.SortStableFunc(items, func(a, b vault.Item) int { return b.Modified.Compare(a.Modified) })
+		for _, item := range items[:min(len(items), maxFiles)] {
+			text, err := readFile(ctx, access.Client(), location+(&url.URL{Path: item.Name}).EscapedPath())
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, File{item.Name, text})
+		}
+	}
+	return files, nil
+}
+
+func hasRecords(item vault.Item) bool {
+	_, ok := shape.ParseName(item.Name)
+	return ok
+}
+
+// readFile is a plain GET. The client of an access adds the token.
+func readFile(ctx context.Context, client *http.Client, url string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	if answer.StatusCode != http.StatusOK {
+		return nil, vault.Refusal(answer)
+	}
+	defer answer.Body.Close()
+	return io.ReadAll(io.LimitReader(answer.Body, maxBytes))
+}
+
+// addFile adds a file to her vault, under a name that the vault chooses.
+func addFile(ctx context.Context, access *company.Access, product string, price float64) error {
+	text, err := json.Marshal(map[string]float64{product: price})
+	if err != nil {
+		return err
+	}
+	add := func() error {
+		_, err := access.Append(ctx, access.Locations()[0],
+			vault.Upload{Body: bytes.NewReader(text), Size: int64(len(text)), Type: "application/json"})
+		return err
+	}
+	if err := add(); !errors.Is(err, grant.Replaced) {
+		return err
+	}
+	return add() // she has changed her vault, and the access now leads to the new one
+}

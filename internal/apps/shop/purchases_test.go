@@ -1,0 +1,70 @@
+package shop
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+func TestTheShopReadsAYearAndAddsAPurchase(t *testing.T) {
+	w := gatetest.New(t)
+	v, org, alice, r := w.Vault(nil), w.Company(nil), w.Passport(), w.Resolver()
+	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
+	for month, currency := range map[string]string{"2001-01": "EUR", "2098-01": "USD", "2099-01": "EUR"} {
+		line := `{"id":"1","orderDate":"` + month + `-01","seller":"Corner Shop","name":"<b>Tea","orderQuantity":1,"price":"20.00",` +
+			`"priceCurrency":"` + currency + `","PRICE":"1"}`
+		u := vault.Upload{Body: strings.NewReader(line), Size: -1}
+		if err := alice.At(v).Put(t.Context(), path, "purchase/"+month+".amazon.ndjson", u); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c := company.New(org.Signer, r, company.Options{})
+	defer c.Close()
+	site := (&Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c,
+		Resolver: r, Show: ShowHTML}).Handler()
+	var cookie string
+	visit := func(method, address string, want ...string) http.Header {
+		t.Helper()
+		request, answer := httptest.NewRequest(method, address, strings.NewReader("product="+url.QueryEscape("Olive oil"))),
+			httptest.NewRecorder()
+		request.Header = http.Header{"Cookie": {cookie}, "Content-Type": {"application/x-www-form-urlencoded"}}
+		site.ServeHTTP(answer, request)
+		for _, text := range want {
+			if !strings.Contains(answer.Body.String(), text) {
+				t.Errorf("%s lacks %q:\n%s", address, text, answer.Body)
+			}
+		}
+		return answer.Header()
+	}
+	connect := func(route string, want ...string) {
+		t.Helper()
+		asked := visit("GET", route)
+		cookie, _, _ = strings.Cut(asked.Get("Set-Cookie"), ";")
+		request := rogue.Must(grant.ParseLink(asked.Get("Location")))
+		visit("GET", request.Approved(alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now()))), want...)
+	}
+
+	connect("/ask-records", "€20.00, most of it on &lt;b&gt;Tea", "2 purchases since 20", "not in the sum: 1.")
+	visit("POST", "/buy")
+	visit("GET", "/", "€31.00", "3 purchases since", "Signed by us: 1.")
+
+	connect("/ask", "€51.00", "4 purchases.", "as purchases: 1.")
+	visit("POST", "/buy")
+	visit("GET", "/", "€62.00", "4 purchases.")
+}
+
+func TestAYearIsTwelveMonths(t *testing.T) {
+	if got := Since(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
+		t.Errorf("got %s", got)
+	}
+}
