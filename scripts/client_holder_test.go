@@ -103,6 +103,13 @@ func TestWalletOffers(t *testing.T) {
 	script(t, "../internal/apps/webwallet/test", nil, "node", "offers.mjs")
 }
 
+// TestWalletRecords checks the browser's sums, search and rewrites of records, and its rules for tags.
+func TestWalletRecords(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	script(t, "../internal/apps/webwallet/test", nil, "node", "records.mjs")
+}
+
 // TestWalletLifecycle holds the browser's status and succession of grants to the vectors that the Go code runs.
 func TestWalletLifecycle(t *testing.T) {
 	t.Parallel()

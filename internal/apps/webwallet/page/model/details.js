@@ -29,7 +29,9 @@ export async function readDetails(session) {
     const members = membersOf(shape, files.flatMap((file) => file.records)[0])
     return { pairs: fields[shape].map((field) => [field, members[field] ?? '']), bad: files.reduce((n, f) => n + f.bad, 0) }
   }))
-  return { details: /** @type {Details} */ (Object.fromEntries(read.flatMap((r) => r.pairs))), bad: read.reduce((n, r) => n + r.bad, 0) }
+  /** @type {Details} */
+  const details = Object.fromEntries(read.flatMap((r) => r.pairs))
+  return { details, bad: read.reduce((n, r) => n + r.bad, 0) }
 }
 
 /**

@@ -23,7 +23,8 @@ const isAbsent = (/** @type {any} */ error) => error?.status === 404
 export const strandsOf = (session, shape) =>
   session.strands.map((d) => d.strand).filter((strand) => strand.class?.includes(shapes[shape].class))
 
-/** The vault that a new strand goes to: one that she has, or has chosen. @param {Session} session @returns {string | undefined} */
+/** The vault that a new strand goes to: one that she has, or has chosen.
+ * @param {Session} session @returns {string | undefined} */
 export const usualVault = (session) => session.strands[0]?.strand.provider ?? session.store.get('vault')
 
 /**
@@ -89,8 +90,8 @@ function parse(name, text) {
 /** The valid records of a file, and the number of its bad lines. A file that is gone has none.
  * @param {Session} session @param {Location} file */
 export async function readFile(session, file) {
-  const text = (await (await fetchFile(session, file))?.content.text()) ?? ''
-  return { ...parse(file.name, text), text }
+  const content = (await fetchFile(session, file))?.content ?? new Blob()
+  return { ...parse(file.name, await content.text()), content }
 }
 
 /**
@@ -163,6 +164,13 @@ export async function changeFile(session, file, edit) {
       if (attempt === attempts) throw new Problem('error.folder.changed', {}, { cause: error })
     }
   }
+}
+
+/** An edit that takes out one record. Another with the same id stays, since nothing makes a writer keep ids apart.
+ * @param {Entry[]} records @param {Entry} gone */
+export function without(records, gone) {
+  const at = records.findIndex((record) => record.id === gone.id && JSON.stringify(record) === JSON.stringify(gone))
+  return records.filter((_, i) => i !== at)
 }
 
 /** Deletes a file with all its lines. It can be repeated. @param {Session} session @param {Location} file */

@@ -20,7 +20,7 @@ const searched = {
 
 /** Without case and accents, and with a decimal point for a comma. @param {string} text */
 const fold = (text) =>
-  (/[^ -~]/.test(text) ? text.normalize('NFKD').replace(/\p{M}/gu, '').replaceAll('ß', 'ss').replaceAll('’', "'") : text)
+  (/[^ -~]/.test(text) ? text.normalize('NFKD').replace(/\p{M}/gu, '').replace(/ß/giu, 'ss').replaceAll('’', "'") : text)
     .toLowerCase().replace(/(?<=\d),(?=\d)/g, '.')
 
 /** A test for the records that have every word of a query. @param {string} shape @param {string} query */
@@ -70,7 +70,8 @@ export class Search {
         return { bad, found: records.filter(matches).map((record) => ({ record, file, time: timeOf(shape, record) })) }
       }, { signal })
       this.#months.splice(0, monthsAtOnce)
-      this.found = this.found.concat(read.flatMap((r) => r.found).sort((a, b) => Number(a.time < b.time) - Number(a.time > b.time)))
+      const found = read.flatMap((r) => r.found).sort((a, b) => Number(a.time < b.time) - Number(a.time > b.time))
+      this.found = this.found.concat(found)
       this.bad += read.reduce((n, r) => n + r.bad, 0)
     }
   }

@@ -42,9 +42,12 @@ function tally(totals, total) {
  * @returns {{ date: string, seller: string, amount: string, currency: string } | undefined}
  */
 export function paymentOf(shape, record) {
-  if (shape === 'purchase') return { date: record.orderDate, seller: record.seller, amount: record.price, currency: record.priceCurrency }
+  if (shape === 'purchase')
+    return { date: record.orderDate, seller: record.seller, amount: record.price, currency: record.priceCurrency }
   const { amount, currency } = record.transactionAmount
-  return Number(amount) < 0 ? { date: record.bookingDate, seller: record.creditorName ?? '', amount: amount.slice(1), currency } : undefined
+  if (Number(amount) >= 0) return undefined
+  const seller = record.creditorName ?? record.remittanceInformationUnstructured ?? '' // many banks give only a description
+  return { date: record.bookingDate, seller, amount: amount.slice(1), currency }
 }
 
 /**
@@ -62,8 +65,9 @@ export function addSpending(spending, shape, records) {
   }
 }
 
-/** The series of a title such as "Series: Season 1: Episode". A film's title has at most one colon. @param {string} title */
-const seriesOf = (title) => /^(.+?): (?:Season|Staffel|Series|Part|Teil) \d/.exec(title)?.[1] ?? /^(.+?): .+: ./.exec(title)?.[1] ?? title
+/** The series of a title such as "Series: Season 1: Episode". A title with one colon is taken for a film.
+ * @param {string} title */
+const seriesOf = (title) => (/^(.+?): (?:Season|Staffel) \d/.exec(title) ?? /^(.+?): .+: ./.exec(title))?.[1] ?? title
 
 /** Counts plays. The episodes of a series count together. @param {Plays} plays @param {string} shape @param {Entry[]} records */
 export function addPlays(plays, shape, records) {

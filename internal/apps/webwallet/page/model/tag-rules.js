@@ -34,7 +34,10 @@ export const rules = /** @type {[string, string, number, string][]} */ ([
 ]).map(([tag, shape, least, words]) => ({ tag, shape, least, words: words.split(' ').filter(Boolean) }))
 
 /** @type {Record<string, (record: Entry) => string>} */
-const textOf = { purchase: (record) => (Number(record.price) < 0 ? '' : record.name), transaction: (record) => paymentOf('transaction', record)?.seller ?? '' }
+const textOf = {
+  purchase: (record) => (Number(record.price) < 0 ? '' : record.name),
+  transaction: (record) => paymentOf('transaction', record)?.seller ?? '',
+}
 
 /**
  * Adds to the count of each rule the records that it matches. Refunds, and money that has come in, match none.

@@ -38,7 +38,7 @@ export default async function details({ session, params: [from] }) {
   const save = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
     const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
     say(t('details.saving'))
-    await saveDetails(session, seen, typed, { provider: asksVault ? chosenVault(data) : undefined, invitation: invitationIn(data) })
+    await saveDetails(session, seen, typed, asksVault ? { provider: chosenVault(data), invitation: invitationIn(data) } : {})
     toast(t('form.saved'))
     await go(back, { replace: true })
   }

@@ -1,11 +1,12 @@
 // Her records of one shape: by month, with search. She deletes one, or all of a source.
-import { changeFile, deleteFile, eachFile, keepsDeleted, listFiles, readFile, strandsOf } from '../model/records.js'
+import { changeFile, deleteFile, eachFile, keepsDeleted, listFiles, readFile, strandsOf, without } from '../model/records.js'
 import { Search } from '../model/search.js'
+import { signerOf } from '../model/signers.js'
 import { button, form, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
 import { growing } from '../ui/lists.js'
-import { empty, field, list, note, notice, page, row, section, select } from '../ui/parts.js'
+import { badge, empty, field, list, note, notice, page, row, section, select } from '../ui/parts.js'
 import { describe, folderRows, monthName, recordRow, skipped, slowPart, sourceGroup, sourceName } from '../ui/records.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
@@ -37,12 +38,13 @@ export default async function records({ session, params: [shape], signal }) {
     field({ label: t('records.month') }, month), field({ label: t('records.query') }, query))
   finder.className = 'finder'
   const chart = ['purchase', 'transaction'].includes(shape) ? 'spending' : 'plays'
+  const sources = [...new Set(files.map((file) => sourceGroup(file.source)))].sort()
   return page(head,
     list(row({ icon: 'chart', href: `#/records/${shape}/chart`, title: t(`${chart}.${shape}`), detail: t(`${chart}.hint`) })),
     finder,
     results.element,
     section(t('records.sources'), list(
-      [...new Set(files.map((file) => sourceGroup(file.source)))].sort().map((source) => sourceRow(session, shape, source, files)),
+      sources.map((source) => sourceRow(session, shape, source, files)),
       row({ icon: 'upload', href: '#/import', title: t('data.import'), detail: t('data.import.hint') }))),
     folders)
 }
@@ -50,7 +52,24 @@ export default async function records({ session, params: [shape], signal }) {
 /** @param {Session} session @param {RecordFile[]} files @param {string} query @param {AbortSignal} signal
  * @param {(text: string) => void} say */
 async function found(session, files, query, signal, say) {
-  const search = new Search(files, query, (file) => readFile(session, file))
+  /** @type {Map<RecordFile, ReturnType<typeof signerOf>>} */
+  const signers = new Map()
+  const search = new Search(files, query, async (file) => {
+    const read = await readFile(session, file)
+    signers.set(file, signerOf(session, file.shape, read.content))
+    return read
+  })
+  /** @type {Map<RecordFile, HTMLElement[]>} the badges of a file go when its signature does */
+  const badges = new Map()
+  const rowOf = async (/** @type {Found} */ item) => {
+    const signer = await signers.get(item.file)
+    const mark = signer && badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
+    if (mark) badges.set(item.file, [...(badges.get(item.file) ?? []), mark])
+    return foundRow(session, item, mark, () => {
+      signers.delete(item.file)
+      for (const shown of badges.get(item.file) ?? []) shown.remove()
+    })
+  }
   const summary = h('div', { class: 'stack', role: 'status' })
   const rows = await growing(async (from, to) => {
     const onMonth = (/** @type {string} */ month) => say(t('records.reading', { month: monthName(month) }))
@@ -58,25 +77,29 @@ async function found(session, files, query, signal, say) {
     const count = search.found.length
     const counted = t(`count.${files[0].shape}`, { count })
     replace(summary, count > 0 && note(search.complete ? counted : t('records.soFar', { counted })), skipped(search.bad))
-    return search.found.slice(from, to).map((item) => foundRow(session, item))
+    return Promise.all(search.found.slice(from, to).map(rowOf))
   }, (shown) => shown < search.found.length)
   return [summary, search.found.length > 0 ? rows : empty('file', h('p', null, t('records.noMatch')))]
 }
 
-/** @param {Session} session @param {Found} item */
-function foundRow(session, { record, file }) {
+/** @param {Session} session @param {Found} item @param {HTMLElement | undefined} mark of its signature
+ * @param {() => void} rewritten */
+function foundRow(session, { record, file }, mark, rewritten) {
   const { title, detail } = describe(file.shape, record)
   const remove = async () => {
-    const isSigned = (await readFile(session, file)).text.includes('"dcann_signature"')
-    if (!(await agrees(session, [file], t('records.delete.title', { name: title }), isSigned && t('records.delete.signed')))) return
-    await changeFile(session, file, (all) => all.filter(({ id }) => id !== record.id))
+    const signature = Boolean(mark?.isConnected) && t('records.delete.signed')
+    if (!(await agrees(session, [file], t('records.delete.title', { name: title }), signature))) return
+    await changeFile(session, file, (all) => without(all, record))
+    rewritten()
     // The row stays, so that she keeps her place in the list.
     const gone = h('div', { class: 'row note', tabindex: -1 }, t('records.deleted', { name: title }))
     replace(element, gone)
     gone.focus()
   }
   const end = button('', remove, { kind: 'quiet', icon: 'trash', label: `${t('records.delete')}: ${title}, ${detail}` })
-  const element = recordRow(file.shape, record, { end, marks: h('div', null, sourceName(file.source)) })
+  const source = sourceName(file.source)
+  const marks = (mark || source !== record.seller) && h('span', { class: 'marks' }, source, mark)
+  const element = recordRow(file.shape, record, { end, marks })
   return element
 }
 

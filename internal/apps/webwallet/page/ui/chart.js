@@ -64,6 +64,7 @@ export function barChart(headings, bars, format) {
     h('tbody', null, bars.map(({ name, by, value }) => h('tr', null,
       h('th', { scope: 'row' },
         h('div', { class: 'clamp' }, h('bdi', null, name), by && h('span', { class: 'note' }, ' · ', h('bdi', null, by))),
-        svg('svg', { height: 12, 'aria-hidden': 'true' }, svg('rect', { width: percent(Number(value) / end), height: 12, rx: 4 }))),
+        svg('svg', { height: 12, 'aria-hidden': 'true' },
+          svg('rect', { width: percent(Number(value) / end), height: 12, rx: 4 }))),
       h('td', null, format(value))))))
 }

@@ -4,7 +4,6 @@ import { actions, button } from './actions.js'
 import { h, replace } from './dom.js'
 import { explain } from './errors.js'
 import { list, notice, row, section } from './parts.js'
-import { redraw } from './router.js'
 import { date, dateTime, hasText, locale, t } from './text.js'
 import { dotted, folderName } from './words.js'
 
@@ -30,7 +29,8 @@ export function sourceName(source) {
 export const money = (amount, currency) =>
   new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 20 }).format(/** @type {any} */ (amount))
 
-/** What a row shows of a record. @param {string} shape @param {Entry} r @returns {{ title: string, detail?: string, amount?: string }} */
+/** What a row shows of a record.
+ * @param {string} shape @param {Entry} r @returns {{ title: string, detail?: string, amount?: string }} */
 export function describe(shape, r) {
   if (shape === 'name' || shape === 'email') return { title: r[shape] }
   if (shape === 'address') {
@@ -81,8 +81,10 @@ export function slowPart(shown) {
     const say = (/** @type {string} */ text) => void (signal.aborted || (status.textContent = text))
     replace(content)
     say(t('loading'))
-    const built = await task(signal, say).catch((error) =>
-      !signal.aborted && [h('div', { role: 'alert' }, notice('danger', explain(error))), actions(button(t('again'), redraw))])
+    const built = await task(signal, say).catch((error) => !signal.aborted && [
+      h('div', { role: 'alert' }, notice('danger', explain(error))),
+      actions(button(t('again'), () => load(task))),
+    ])
     say('')
     if (!signal.aborted) replace(content, built)
   }
