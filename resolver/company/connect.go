@@ -34,9 +34,6 @@ type connection struct {
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	verified *grant.Grant) (*connection, error) {
 	gate, err := c.gateOf(ctx, provider)
-	if errors.Is(err, grant.ProviderInactive) {
-		return nil, cmp.Or(c.replacedAt(ctx, provider, name), err)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -69,12 +66,25 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	return conn, nil
 }
 
+// reconnect is connect for a grant whose provider was active once, and may not be now.
+func (c *Company) reconnect(ctx context.Context, provider registry.ID, name grant.Name,
+	verified *grant.Grant) (*connection, error) {
+	conn, err := c.connect(ctx, provider, name, verified)
+	if errors.Is(err, grant.ProviderInactive) {
+		err = cmp.Or(c.replacedAt(ctx, provider, name), err)
+	}
+	return conn, err
+}
+
 // replacedAt asks a provider that is no longer active where a grant went, and returns its answer if that is grant.Replaced.
 // Nothing else is taken from such a provider. A successor proves itself: she has signed it, and it names the old grant.
 func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name grant.Name) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // such a gate is often dead
 	defer cancel()
 	p := resolver.Party(c.resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
+	if p.Standing == registry.OrgPending {
+		return nil
+	}
 	gate, err := vault.DiscoverLast(ctx, provider, p, c.transportTo(provider))
 	if err == nil {
 		_, err = gate.Token(ctx, c.by, vault.ScopeOf(name))
@@ -140,7 +150,7 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 // follow is connect for old, or for the grant that has replaced it. A gate does not show a replaced grant, so the
 // grants in between are never seen. The last one must fit old all the same.
 func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*connection, error) {
-	conn, err := c.connect(ctx, old.Aud, old.Name, verified)
+	conn, err := c.reconnect(ctx, old.Aud, old.Name, verified)
 	for last, n := old.Name, 0; ; n++ {
 		replaced, ok := errors.AsType[*grant.Error](err)
 		if !ok || replaced.Reason != grant.Replaced {
@@ -162,7 +172,7 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 	if _, badName := grant.ParseName(string(said.Successor)); badProvider != nil || badName != nil {
 		return nil, grant.Errorf(FalseSuccessor, "the gate says that the grant %s was replaced, and not by which", last)
 	}
-	conn, err := c.connect(ctx, said.Provider, said.Successor, nil)
+	conn, err := c.reconnect(ctx, said.Provider, said.Successor, nil)
 	if err != nil {
 		return nil, err
 	}
