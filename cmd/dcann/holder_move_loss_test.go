@@ -142,24 +142,54 @@ func TestAMoveNamesTheFilesThatItCopiesAgain(t *testing.T) {
 	d.beforeUpstream(d.next)
 	d.interrupted(d.move()...)
 	d.laptop.must("vault", "rm", "purchases/2026.json")
-	d.phone.fails(cli.ExitOK, "no longer has purchases/2026.json", d.move()...)
+	d.phone.fails(cli.ExitOK, "no longer has purchases/2026.json", append(d.move(), "--finish")...)
 	d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
 }
 
-func TestAMoveStopsAtAFileThatAnEarlierGateCannotRead(t *testing.T) {
+func TestALateFinishBringsNoDeletedFileBack(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.beforeUpstream(d.next) // it keeps no trace of a deletion, like any vault after four days
+	d.interrupted(d.move()...)
+	d.laptop.must("vault", "rm", "purchases/2026.json")
+	for _, p := range []*person{d.phone, d.phone, d.laptop} {
+		p.fails(cli.ExitRefused, "add --keep-deleted", append(d.move(), "--abandon")...)
+	}
+	if d.places(d.old) != 1 {
+		t.Error("the old place is deleted, and may have had the last copy")
+	}
+	d.phone.must(append(d.move(), "--keep-deleted")...)
+	d.phone.fails(cli.ExitRefused, "not-found", "vault", "get", "purchases/2026.json")
+	if d.places(d.old) != 0 {
+		t.Error("the old place is still there")
+	}
+}
+
+func TestAMoveGoesOnPastAFileThatAnEarlierGateCannotRead(t *testing.T) {
 	t.Parallel()
 	d := newTwoDevices(t)
 	d.old.earlier.Store(true)
-	d.laptop.put("purchases/missing", "missing")
-	d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/missing") {
-			w.WriteHeader(http.StatusInternalServerError)
-			return
-		}
-		pass.ServeHTTP(w, r)
-	})
-	d.laptop.fails(cli.ExitUnavailable, "copy purchases/missing", append(d.move(), "--abandon")...)
-	d.laptop.must("vault", "rm", "purchases/missing")
-	d.laptop.must(d.move()...)
+	d.laptop.put("purchases/0-missing", "missing")
+	failsAt := func(name string) {
+		d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, name) {
+				w.WriteHeader(http.StatusInternalServerError)
+				_, _ = w.Write([]byte(`{"reason":"internal"}`))
+				return
+			}
+			pass.ServeHTTP(w, r)
+		})
+	}
+	d.laptop.must("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
+	d.laptop.must("vault", "rm", "purchases/2026.json")
+	failsAt("missing") // all files: its storage is down
+	d.laptop.fails(cli.ExitUnavailable, "copy purchases/0-missing", append(d.move(), "--abandon")...)
+	d.old.disturb(nil)
+	d.laptop.put("purchases/2026.json", "shoes")
+	failsAt("0-missing")
+	d.laptop.fails(cli.ExitRefused, "damaged at Old Vault: 0-missing.", d.move()...)
 	d.reads(d.grant, "shoes")
+	d.old.disturb(nil) // the provider restores it
+	d.laptop.must(d.move()...)
+	d.laptop.prints("missing", "vault", "get", "purchases/0-missing")
 }

@@ -47,6 +47,8 @@ person's data lives and which keys sign the person's permissions.
 	walletGroup, offerGroup, strandGroup := holdercmd.NewWalletCommand(s), companycmd.NewOfferCommand(s), passportcmd.NewStrandCommand(s)
 	walletGroup.AddCommand(walletHostCommands(s)...)
 	offerGroup.AddCommand(holdercmd.NewOfferFindCommand(s), holdercmd.NewOfferShowCommand(s), holdercmd.NewOfferAcceptCommand(s))
+	passportGroup := passportcmd.NewPassportCommand(s)
+	passportGroup.AddCommand(holdercmd.NewPassportCloseCommand(s))
 	strandGroup.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
 	strandGroup.AddCommand(cli.Writing(orgcmd.NewStrandAcceptCommand(s), orgcmd.NewStrandWithdrawCommand(s))...)
 	root.AddCommand(
@@ -61,7 +63,7 @@ person's data lives and which keys sign the person's permissions.
 		holdercmd.NewCompareCommand(s),
 		keycmd.NewCommand(s),
 		companycmd.NewVocabularyCommand(s),
-		passportcmd.NewPassportCommand(s),
+		passportGroup,
 		strandGroup,
 		passportcmd.NewSignCommand(s),
 		passportcmd.NewSubmitCommand(s),

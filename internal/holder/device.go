@@ -69,6 +69,9 @@ type Passport struct {
 	Consent     *Consent
 	Successors  *Successors
 	Moves       *Moves
+	Exports     *Exports
+	Rescues     *Rescues
+	Closing     *Closing
 	Coalitions  *Coalitions
 	Recovery    *Recovery
 }
@@ -97,7 +100,8 @@ func newPassport(rec *record) *Passport {
 	store := &grantStore{device: dev, record: rec, parties: orgs}
 	p := new(Passport)
 	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
-	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, map[registry.ID]bool{}, nil}
+	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, &formerPlaces{device: dev, record: rec}, map[registry.ID]bool{},
+		nil}
 	p.Revocations = &Revocations{dev, rec, gs, store, p.Grants}
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
 	p.Trash = &Trash{dev, rec, gs, p.Vaults}
@@ -105,6 +109,9 @@ func newPassport(rec *record) *Passport {
 	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links}
 	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
 	p.Moves = &Moves{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
+	p.Exports = &Exports{dev, rec, gs, store, p.Receipts, p.Grants, nil}
+	p.Rescues = &Rescues{dev, rec, orgs, gs, store, p.Receipts, p.Grants, p.Vaults, p.Successors}
+	p.Closing = &Closing{dev, rec, orgs, gs, p.Grants, p.Revocations, p.Exports}
 	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Consent}
 	p.Recovery = &Recovery{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
 	return p

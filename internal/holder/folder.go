@@ -84,6 +84,28 @@ func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, erro
 	return answer, err
 }
 
+// lacksOnly reports whether an earlier gate has lost a file. Such a gate answers with an internal error, as it does when its
+// storage is down. So it must serve another file, and then fail at this one again.
+func (f folder) lacksOnly(ctx context.Context, file vault.Item, all []vault.Item) bool {
+	try := func(name string) error {
+		answer, err := f.Get(ctx, f.path, name)
+		if err == nil {
+			answer.Body.Close()
+		}
+		return err
+	}
+	if f.Gate.Has(vault.FeatureDigests) {
+		return false
+	}
+	const probes = 16
+	for i := 0; i < len(all); i += 1 + len(all)/probes {
+		if try(all[i].Name) == nil {
+			return errors.Is(try(file.Name), vault.Internal)
+		}
+	}
+	return false
+}
+
 // digest returns the SHA-256 of a listed file. It reads the file unless the gate itself stores it and knows its digest.
 func (f folder) digest(ctx context.Context, file vault.Item) (string, error) {
 	if file.SHA256 != "" && !keepsNoDeleted(f.Session) {

@@ -46,6 +46,11 @@ func (g *Grant) Ended() bool {
 	return g.end() != nil || lifecycle.Final(g.Status)
 }
 
+// revoked reports whether she or the company has ended the grant without a successor.
+func (g *Grant) revoked() bool {
+	return g.dropped || g.end() != nil && g.end().Event != grant.EventReplaced
+}
+
 // atGate reports whether the vault may still allow something under the grant, now or later.
 func (g *Grant) atGate() bool {
 	return g.held == vault.Live || g.held == string(grant.Paused) || g.held == lifecycle.Unconfirmed

@@ -20,6 +20,7 @@ type Grants struct {
 	gates    *gates
 	store    *grantStore
 	receipts *Receipts
+	former   *formerPlaces
 
 	listed    map[registry.ID]bool // the vaults that have listed their grants during this command
 	movedFrom []registry.ID        // the vaults that their places have come from
@@ -37,22 +38,40 @@ func (gr *Grants) List(ctx context.Context) (all []*Grant, unreached error) {
 
 // mergeAll lists these vaults, and those where the open store has a grant in force. The error is that of List.
 func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked []registry.ID, unreached error) {
+	if err := gr.former.open(); err != nil {
+		gr.device.say("WARNING: %v", err)
+	}
+	ask := func(providers []registry.ID) {
+		for _, provider := range unique(providers) {
+			if slices.Contains(asked, provider) {
+				continue
+			}
+			if asked = append(asked, provider); errors.Is(unreached, grant.KeyGone) { // all vaults would say so
+				continue
+			}
+			if err := gr.merge(ctx, provider); errors.Is(err, vault.WrongGate) { // a provider need not run a gate
+				gr.device.say("%v", err)
+			} else {
+				unreached = errors.Join(unreached, err)
+			}
+		}
+	}
+	ask(providers) // first, since they tell which moves are finished
+	var others, left []registry.ID
 	for _, g := range gr.store.list {
-		if g.end() == nil && !g.dropped && gr.device.Wallet.Now().Before(g.Expires) {
-			providers = append(providers, g.Provider)
+		switch {
+		case g.end() != nil || !gr.device.Wallet.Now().Before(g.Expires):
+		case gr.former.behind(g):
+			left = append(left, g.Provider)
+		case !g.dropped:
+			others = append(others, g.Provider)
 		}
 	}
-	for _, provider := range unique(providers) {
-		err := gr.merge(ctx, provider)
-		if errors.Is(err, vault.WrongGate) { // a provider need not run a gate
-			gr.device.say("%v", err)
-			continue
-		}
-		if unreached = errors.Join(unreached, err); errors.Is(err, grant.KeyGone) {
-			break // all vaults would say so
-		}
-	}
-	return providers, errors.Join(unreached, gr.record.unsure)
+	ask(others)
+	left = slices.DeleteFunc(unique(left), func(id registry.ID) bool { return slices.Contains(asked, id) })
+	gr.mergeLeft(ctx, left)
+	gr.endLeft(ctx)
+	return append(asked, left...), errors.Join(unreached, gr.record.unsure)
 }
 
 // all returns the grants in the store, described and oldest first.
@@ -99,6 +118,9 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	for _, place := range listed.Places {
 		if _, err := registry.ParseID(string(place.From.Provider)); err == nil {
 			gr.movedFrom = append(gr.movedFrom, place.From.Provider)
+		}
+		if place.Arrived {
+			gr.former.arrived = append(gr.former.arrived, placed(registry.Strand{ID: place.ID}, place.From))
 		}
 	}
 	byText := map[string]*Grant{}
@@ -180,6 +202,9 @@ func (gr *Grants) assess(g *Grant) {
 	}
 	standing := lifecycle.Judge(&g.grant.Content, f)
 	g.Status, g.movable = standing.Status, standing.Movable
+	if g.Status == lifecycle.Unknown && gr.former.behind(g) {
+		g.Status = string(grant.StrandGone)
+	}
 }
 
 // send deposits a grant, and keeps it with its receipt.

@@ -34,6 +34,10 @@ type MoveOptions struct {
 	Final      bool // delete the old place also at a vault that keeps no deleted files
 	Abandon    bool // give up damaged files, a place whose vault does not answer, and the old place of an earlier move
 	Finish     bool // merge and delete an old place also if no gate and no note says that its move is unfinished
+
+	// KeepDeleted is her word that she has deleted the copies which a late finish does not find. With Finish alone, they
+	// are copied again.
+	KeepDeleted bool
 }
 
 // Moves takes strands from one provider to another.

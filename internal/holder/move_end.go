@@ -26,6 +26,13 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 		return err
 	}
 	if exists {
+		if m.late = m.swapped && (!o.Finish || o.KeepDeleted); m.late && !o.KeepDeleted {
+			lossy, err := m.target.lossy(ctx, nil)
+			if err != nil {
+				return err
+			}
+			m.late = !lossy
+		}
 		m.swapped, m.unchanged, m.sent = true, place.Frozen, nil
 		m.guard = func(ctx context.Context) error { return ms.stillAt(ctx, m.to) }
 		if kept, err := m.drain(ctx, o); kept || err != nil {
@@ -55,6 +62,14 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 				m.target.vault, m.to.ID, m.source.vault, names))
 		case names != "":
 			m.device.say("WARNING: these damaged files of %s are given up: %s", m.to.ID, names)
+		}
+		switch names := strings.Join(m.withheld, ", "); {
+		case names != "" && !o.KeepDeleted:
+			return false, fact.MoveWithheld.Of(registry.Errorf(registry.Conflict,
+				"%s no longer has these files of %s, so the old place at %s stays: %s",
+				m.target.vault, m.to.ID, m.source.vault, names))
+		case names != "":
+			m.device.say("these files of %s are not copied again: %s", m.to.ID, names)
 		}
 		if keepsNoDeleted(m.source.Session) && !o.Final {
 			m.device.say("WARNING: %v", fact.MoveFinal.Of(fmt.Errorf(

@@ -28,17 +28,19 @@ type copier struct {
 	swapped    bool // the passport has the target, so what she has done there stays
 	onlyCopies bool // before the swap: nothing but a move has written to the target
 	unchanged  bool // after the swap: the source has been frozen since it was compared
+	late       bool // an earlier command made the swap, so a copy that is gone may be one that she has deleted
 
 	copied map[string]version // by the source's name, also in earlier attempts
 	sent   map[string]string  // digests by the target's name, in this attempt
 	spared map[string]bool    // the stale copies that she was told of
 
 	// What the last pass has found.
-	have    map[string]*vault.Item     // the target's files
-	trash   map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
-	damaged []string                   // the source's files that could not be copied
-	bytes   int64                      // of the source
-	lossy   bool                       // the source may have lost files, so a copy may be all that is left of one
+	have     map[string]*vault.Item     // the target's files
+	trash    map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
+	damaged  []string                   // the source's files that could not be copied
+	withheld []string                   // the source's files whose copies are gone, and that were not copied again
+	bytes    int64                      // of the source
+	lossy    bool                       // the source may have lost files, so a copy may be all that is left of one
 }
 
 // untilEqual repeats passes until one has compared all names, sizes and digests, and found nothing to do.
@@ -55,9 +57,14 @@ func (c *copier) errRestless() error {
 	return registry.Errorf(registry.Unavailable, "the files of %s keep changing at %s", c.source.strand, c.source.vault)
 }
 
+func (c *copier) errNotKept() error {
+	return registry.Errorf(registry.Conflict, "%s does not keep this file as it was sent. It may take names that differ only "+
+		"in case for the same: rename the file, or choose another vault", c.target.vault)
+}
+
 // list lists both places, and returns the source's files.
 func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
-	c.have, c.trash, c.damaged, c.bytes = nil, nil, nil, 0
+	c.have, c.trash, c.damaged, c.withheld, c.bytes = nil, nil, nil, nil, 0
 	files, err := c.source.files(ctx)
 	if err != nil {
 		return nil, err
@@ -65,15 +72,19 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	if c.lossy, err = c.source.lossy(ctx, files); err != nil {
 		return nil, err
 	}
-	there, err := c.target.Files(ctx, c.target.path)
-	if err != nil {
+	if err := c.listTarget(ctx); err != nil {
 		return nil, err
 	}
+	return files, c.guard(ctx) // after the listing: it then has no file that she wrote after another device's swap
+}
+
+func (c *copier) listTarget(ctx context.Context) error {
+	there, err := c.target.Files(ctx, c.target.path)
 	c.have = make(map[string]*vault.Item, len(there))
 	for i := range there {
 		c.have[there[i].Name] = &there[i]
 	}
-	return files, c.guard(ctx) // after the listing: it then has no file that she wrote after another device's swap
+	return err
 }
 
 // pass compares both places once, and copies what differs.
@@ -93,8 +104,10 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	for _, f := range files {
 		c.bytes += f.Size
 		switch did, err := bring(ctx, f); {
-		case errors.Is(err, vault.Damaged):
-			c.damaged = append(c.damaged, f.Name)
+		case errors.Is(err, vault.Damaged), errors.Is(err, vault.Internal) && c.source.lacksOnly(ctx, f, files):
+			if c.damaged = append(c.damaged, f.Name); c.have[f.Name] == nil && c.copied[f.Name] == (version{}) {
+				c.copied[f.Name] = version{neverCopied}
+			}
 		case errors.Is(err, errVanished):
 			changed = true
 		case err != nil:
@@ -167,7 +180,11 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 		return false, err
 	}
 	was := c.copied[f.Name].SHA256
-	if there == "" && (was == want || c.unchanged) {
+	if there == "" && (was == want || c.unchanged && was == "") {
+		if c.late {
+			c.withheld = append(c.withheld, f.Name)
+			return false, nil
+		}
 		c.device.say("WARNING: %s no longer has %s/%s, so it is copied again. If you had deleted it, delete it once more",
 			c.target.vault, c.target.strand, f.Name)
 	}
@@ -230,6 +247,9 @@ func conflictName(name, digest string) string { return fmt.Sprintf("%s.conflict-
 // unreadable stands for the digest of a file at the target that is damaged.
 const unreadable = "unreadable"
 
+// neverCopied stands for the noted digest of a file that was damaged at the source.
+const neverCopied = "none"
+
 // errVanished says that the source no longer has a file that it has listed.
 var errVanished = errors.New("the file is gone")
 
@@ -269,8 +289,7 @@ func (c *copier) there(ctx context.Context, name string) (string, error) {
 func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	sum, err := c.transfer(ctx, c.source, f, as)
 	if errors.Is(err, vault.Precondition) || err == nil && c.sent[as] == sum {
-		return registry.Errorf(registry.Conflict, "%s does not keep this file as it was sent. It may take names that differ only "+
-			"in case for the same: rename the file, or choose another vault", c.target.vault)
+		return c.errNotKept()
 	}
 	if err != nil {
 		return err

@@ -22,6 +22,7 @@ type record struct {
 	keys    keys
 	country registry.Country      // where the passport lives
 	current *registry.Record      // in force
+	ended   bool                  // it is deactivated
 	records []*registry.Record    // of all operations, undone ones too
 	known   []registry.Disclosure // of her strands, past ones too
 	unsure  error                 // why strands of her other devices may be missing in known; its kind is Unavailable
@@ -55,6 +56,7 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 	}
 	before := rec.current
 	rec.current, rec.records, rec.country = history.InForce(), inventory.Records(history.Operations()), inventory.Country(history)
+	rec.ended = history.Lineage().Status != registry.Active
 	kept, err := rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
 	for _, d := range append(history.Held(), kept...) {
 		if !slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Text == d.Text }) {

@@ -84,6 +84,12 @@ func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 	if g.end() == nil && !g.dropped || g.atGate() {
 		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
 	}
+	if vault.Temporary(err) && rv.grants.former.behind(g) {
+		rv.device.say("WARNING: %s does not answer, so there is no receipt of the end of grant %s. It has no strand there, and "+
+			"this wallet keeps trying to end it", g.Vault, g.Name)
+		g.dropped, g.Status = true, lifecycle.Dropped
+		return rv.store.write(g)
+	}
 	if vault.Temporary(err) {
 		return fact.NotRevoked.Of(fmt.Errorf("%w. Grant %s is NOT revoked", err, g.Name), g.Strands[0])
 	}

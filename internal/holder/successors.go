@@ -64,19 +64,43 @@ var errOvertaken = registry.Errorf(registry.Conflict, "it was revoked or renewed
 
 // succeed gives a grant a successor with the same end, for these paths at a provider.
 func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
-	s, err := su.gates.session(ctx, provider)
+	c, err := su.moved(ctx, old, provider, paths)
 	if err != nil {
 		return nil, err
+	}
+	return su.replace(ctx, old, c)
+}
+
+// deposit is succeed without the old vault: the old grant does not end.
+func (su *Successors) deposit(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
+	c, err := su.moved(ctx, old, provider, paths)
+	if err != nil {
+		return nil, err
+	}
+	g, err := su.consent.sign(c)
+	if err == nil {
+		err = su.grants.send(ctx, g)
+	}
+	if err != nil {
+		return nil, err
+	}
+	su.device.say("grant %s to %s has a successor, %s", old.Name, old.Company, g.Name)
+	return g, nil
+}
+
+// moved returns the content of the successor that a move gives a grant.
+func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.ID, paths []string) (c grant.Content, _ error) {
+	s, err := su.gates.session(ctx, provider)
+	if err != nil {
+		return c, err
 	}
 	c, left := old.grant.Successor(s.Gate.Now()), false
 	c.Aud, c.Paths = provider, paths
 	if c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0); !left {
-		return nil, grant.Errorf(grant.Expired, "grant %s to %s gets no successor: it has expired", old.Name, old.Company)
+		return c, grant.Errorf(grant.Expired, "grant %s to %s gets no successor: it has expired", old.Name, old.Company)
 	}
-	if c.Links, err = su.links.presentLinks(ctx, old); err != nil {
-		return nil, err
-	}
-	return su.replace(ctx, old, c)
+	c.Links, err = su.links.presentLinks(ctx, old)
+	return c, err
 }
 
 // replace takes the steps of lifecycle.Next. If the successor is live and a later step fails, it returns the successor

@@ -52,6 +52,10 @@ const (
 	MoveLeft        Fact = "move-left"       // strand, provider
 	MoveDamaged     Fact = "move-damaged"
 	OtherEndSilent  Fact = "other-end-silent"
+	MoveWithheld    Fact = "move-withheld"
+	CopyGaps        Fact = "copy-gaps"
+	RescuePartial   Fact = "rescue-partial"
+	ClosingGaps     Fact = "closing-gaps"
 
 	// Grants.
 	NoGrant              Fact = "no-grant"

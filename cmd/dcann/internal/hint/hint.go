@@ -51,6 +51,10 @@ var hints = map[fact.Fact]string{
 	fact.MoveLeft:        ". To fetch its files and grants, and delete it: dcann strand move --finish --to %[2]s %[1]s",
 	fact.MoveDamaged:     ". To give them up, add --abandon",
 	fact.OtherEndSilent:  ". If that vault is gone for good, add --abandon",
+	fact.MoveWithheld:    ". If you have deleted them, add --keep-deleted. To copy them again, add --finish",
+	fact.CopyGaps:        ". Nothing has changed. Use another copy, or add --abandon to move without these",
+	fact.RescuePartial:   ". Your files have moved. Type the command again, if need be without that --grant",
+	fact.ClosingGaps:     ". To close the passport all the same, add --abandon",
 
 	fact.NoGrant: ": see dcann grant list",
 	fact.NotRevoked: ". If the vault stays silent, take the strand out of your passport, which an honest vault obeys: " +

@@ -16,6 +16,8 @@ type strandMoveOptions struct {
 	to           string
 	move         holder.MoveOptions
 	cancel, list bool
+	fromCopy     string
+	grants       []string
 	strands      []string
 }
 
@@ -32,10 +34,15 @@ companies on to the new one, so they need not ask you again. Strands that share 
 If it is interrupted, type it again on any of your devices, or add --cancel. From the first
 comparison on, the old place takes no writes. It is not deleted while it has a damaged file, and
 only with --yes at a vault that keeps no deleted files. A transfer that stands still ends after a
-minute, or --timeout.`,
+minute, or --timeout.
+
+If the old vault is dead, --from-copy takes files and grants from what dcann vault export or your
+browser has saved. Only the grants that you name go along, since you may have revoked one after
+the copy. Nothing is deleted, and your wallet keeps trying to end the old grants.`,
 		Example: `  dcann strand move purchases --to did:dcann:xz:b…
   dcann strand move --list
-  dcann strand move purchases --cancel`,
+  dcann strand move purchases --cancel
+  dcann strand move purchases --to did:dcann:xz:b… --from-copy copy.zip --grant "Corner Shop"`,
 		Args: func(c *cobra.Command, args []string) error {
 			if opts.list {
 				return nil
@@ -56,10 +63,16 @@ minute, or --timeout.`,
 	f.StringVar(&opts.to, "to", "", "identifier of the new provider")
 	f.StringVar(&opts.move.Invitation, "invitation", "", invitationHelp)
 	f.BoolVar(&opts.list, "list", false, "list the moves that are unfinished or were undone")
-	f.BoolVar(&opts.cancel, "cancel", false, "keep the strand where your passport has it, and delete its place at the other vault")
+	f.BoolVar(&opts.cancel, "cancel", false,
+		"keep the strand where your passport has it, and delete its place at the other vault")
 	f.BoolVar(&opts.move.Abandon, "abandon", false,
-		"give up damaged files, a place whose vault does not answer, and the old place of an earlier move")
+		"give up damaged files, what a copy lacks, a place whose vault does not answer, and the old place of an earlier move")
 	f.BoolVar(&opts.move.Finish, "finish", false, "also merge and delete an old place whose move no vault lists as unfinished")
+	f.BoolVar(&opts.move.KeepDeleted, "keep-deleted", false,
+		"when you finish a move: do not copy again what you have deleted at the new vault")
+	f.StringVar(&opts.fromCopy, "from-copy", "", "take the files and grants from this copy, not from the old vault")
+	f.StringArrayVar(&opts.grants, "grant", nil,
+		"with --from-copy: a grant that goes along, or a company for all its grants (default: a terminal asks, --yes takes none)")
 	return c
 }
 
@@ -71,7 +84,12 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	if named {
 		opts.move.To, err = cli.ParseID(opts.to)
 	}
+	rescue := c.Flags().Changed("from-copy")
 	switch {
+	case rescue && (opts.list || opts.cancel || opts.move.Finish || opts.move.KeepDeleted):
+		return nil, cli.Usagef("--from-copy begins a move: expected no --list, --cancel, --finish or --keep-deleted with it")
+	case !rescue && opts.grants != nil:
+		return nil, cli.Usagef("--grant needs --from-copy: another move asks you about each grant")
 	case opts.list && (named || opts.cancel || opts.move.Abandon):
 		return nil, cli.Usagef("--list changes nothing: expected no --to, --cancel or --abandon with it")
 	case opts.move.Finish && (opts.list || opts.cancel):
@@ -82,6 +100,8 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 		return runCancelMove, err
 	case !named:
 		return nil, cli.Usagef("%s needs --to: see %[1]s --help", c.CommandPath())
+	case rescue:
+		return runMoveFromCopy, err
 	}
 	return runStrandMove, err
 }
@@ -91,7 +111,20 @@ func runStrandMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 	if err != nil {
 		return err
 	}
-	return opts.session.Did(moved, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
+	return opts.report(moved, moved)
+}
+
+func runMoveFromCopy(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
+	done, err := p.Rescues.Move(ctx, opts.fromCopy, opts.strands, holder.RescueOptions{To: opts.move.To,
+		Invitation: opts.move.Invitation, Grants: opts.grants, Ask: opts.prompt.Asks(), Abandon: opts.move.Abandon})
+	if err != nil {
+		return err
+	}
+	return opts.report(done, done.Moved)
+}
+
+func (opts *strandMoveOptions) report(result any, moved holder.Moved) error {
+	return opts.session.Did(result, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
 		render.Counted(len(moved.Strands), "strand", "strands"),
 		render.Counted(len(moved.Grants), "grant", "grants"))
 }

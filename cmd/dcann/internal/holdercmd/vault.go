@@ -24,7 +24,7 @@ func NewVaultCommand(s *cli.Session) *cobra.Command {
 		`A vault keeps each of your strands as a folder of files. A file is named STRAND/NAME, such as
 purchases/2026/march.json. The provider can read what it keeps. Begin with dcann wallet init.`,
 		newVaultAddCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s), newVaultRmCommand(s),
-		newVaultUndeleteCommand(s))
+		newVaultUndeleteCommand(s), newVaultExportCommand(s))
 }
 
 const invitationHelp = "the code that the provider has given you, if it wants one"

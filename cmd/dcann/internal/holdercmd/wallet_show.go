@@ -20,8 +20,9 @@ func newWalletShowCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show",
 		Short: "show which passport your wallet directory has",
-		Long: `Shows the wallet's directory, its passport, the registry that it asks, and the names of this
-device's keys. It needs no network. What the passport holds, dcann passport show says.`,
+		Long: `Shows the wallet's directory, its passport, the registry that it asks, the names of this
+device's keys, and the age of the last copy that dcann vault export has made here. It needs no
+network. What the passport holds, dcann passport show says.`,
 		Example: `  dcann wallet show`,
 		Args:    cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error {
@@ -41,18 +42,24 @@ func runWalletShow(opts *walletShowOptions) error {
 	if err != nil {
 		return cli.ConfigError(err)
 	}
+	last, err := holder.LastCopy(opts.session.Wallet)
+	if err != nil {
+		opts.session.Say("WARNING: %v", err)
+	}
 	v := struct {
 		Directory string          `json:"directory"`
 		ID        registry.ID     `json:"id"`
 		Registry  string          `json:"registry"`
 		Keys      holder.KeyNames `json:"keys"`
-	}{cli.Absolute(string(opts.session.Wallet)), o.Passport, outbound.Redact(o.Registry), o.Keys}
+		Copy      *holder.Copy    `json:"copy,omitzero"`
+	}{cli.Absolute(string(opts.session.Wallet)), o.Passport, outbound.Redact(o.Registry), o.Keys, last}
 	return opts.session.Show(v, func(w io.Writer) {
 		cli.PrintTable(w, [][]string{
 			{"directory", v.Directory},
 			{"passport", string(v.ID)},
 			{"registry", v.Registry},
 			{"keys", v.Keys.Rotation + ", " + v.Keys.Grant + ", " + v.Keys.Auth},
+			{"last copy", copyInWords(last)},
 		})
 	})
 }

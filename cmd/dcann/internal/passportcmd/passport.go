@@ -29,7 +29,10 @@ func newDeactivateCommand(s *cli.Session) *cobra.Command {
 		Use:   "deactivate --key FILE DID",
 		Short: "end a passport; for 72 hours a stronger key can bring it back",
 		Long: `Ends a passport: it leads nowhere any more and is answered as deactivated. A stronger
-rotation key can undo it for 72 hours; after them it is final and can be erased.`,
+rotation key can undo it for 72 hours; after them it is final and can be erased.
+
+No vault lets a deactivated passport in, so its files and receipts would stay there out of your
+reach. If you have any, type dcann passport close instead: it saves and deletes them first.`,
 		Example: `  dcann passport deactivate --key alice.pem did:dcann:xz:b…`,
 	}, true, wallet.Deactivate)
 }

@@ -1,0 +1,88 @@
+package holdercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/holder"
+)
+
+type vaultExportOptions struct {
+	Access
+	file string
+}
+
+func newVaultExportCommand(s *cli.Session) *cobra.Command {
+	opts := new(vaultExportOptions)
+	c := &cobra.Command{
+		Use:   "export FILE",
+		Short: "save all your files, grants and receipts in one ZIP file",
+		Long: `Writes your copy: the files of all strands with their times and digests, your grants, and their
+receipts. It has no keys, and is not encrypted. With it, dcann strand move --from-copy takes you
+away from a vault that is dead.
+
+The copy is read back before it gets its name. A damaged file or a silent vault is named, the
+rest is saved, and the command fails. An older copy at FILE is replaced, unless it has something
+that the new one lacks and that you have not deleted: then the new one gets the time in its name.`,
+		Example: `  dcann vault export copy.zip`,
+		Args:    cli.Exactly("FILE"),
+		RunE: func(c *cobra.Command, args []string) error {
+			if opts.file = args[0]; opts.file == "-" || opts.file == "" {
+				return cli.Usagef("a copy is read back before it counts: expected the name of a file")
+			}
+			return withPassport(c.Context(), opts, runVaultExport)
+		},
+	}
+	opts.AddFlags(s, c, false)
+	return c
+}
+
+func runVaultExport(ctx context.Context, opts *vaultExportOptions, p *holder.Passport) error {
+	showProgress(opts.session, p.Exports)
+	made, err := p.Exports.Export(ctx, opts.file)
+	if made == nil {
+		return err
+	}
+	return errors.Join(err, opts.session.Did(made, "%s", contentInWords(made)))
+}
+
+// showProgress shows how far an export is with each strand.
+func showProgress(s *cli.Session, of *holder.Exports) {
+	var line *cli.Progress
+	of.Progress = func(strand string, copied, total int64) {
+		if line == nil {
+			line = s.Progress(strand)
+		}
+		if line.At(copied, total); copied >= total {
+			line.End()
+			line = nil
+		}
+	}
+}
+
+func contentInWords(c *holder.Copy) string {
+	return fmt.Sprintf("%s has %s of %s, and %s", c.File, render.Counted(c.Files, "file", "files"),
+		render.Counted(c.Strands, "strand", "strands"), render.Counted(c.Grants, "grant", "grants"))
+}
+
+// copyInWords says how old her last copy is.
+func copyInWords(c *holder.Copy) string {
+	if c == nil {
+		return "none from this device: dcann vault export makes one"
+	}
+	words := holder.Age(c.Made, time.Now()) + ", in " + c.File
+	if !c.Whole {
+		words += " (not whole)"
+	}
+	if _, err := os.Stat(c.File); err != nil {
+		words += " (not there now)"
+	}
+	return words
+}

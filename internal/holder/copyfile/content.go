@@ -1,0 +1,71 @@
+package copyfile
+
+import (
+	"archive/zip"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+)
+
+// Check reads the files of a strand, and compares their digests. It takes the damaged and the absent ones out of s.Files,
+// and returns their names. The files of an earlier browser's archive get their digests here.
+func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ error) {
+	good := s.Files[:0]
+	for _, f := range s.Files {
+		e := r.entries[r.root+f.Entry]
+		if r.Passport == "" {
+			f.SHA256 = r.digest(ctx, e)
+		} else if e != nil && e.UncompressedSize64 == uint64(f.Size) {
+			r.digest(ctx, e)
+		}
+		// The tool that packed the archive again may have renamed the entry, or changed the encoding of its name.
+		for others := r.bySize[f.Size]; r.found[f.SHA256] == nil && r.Passport != "" && len(others) > 0; others = others[1:] {
+			r.digest(ctx, others[0])
+			r.bySize[f.Size] = others[1:]
+		}
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if e := r.found[f.SHA256]; e != nil && e.UncompressedSize64 == uint64(f.Size) {
+			good = append(good, f)
+		} else {
+			damaged = append(damaged, f.Name)
+		}
+	}
+	s.Files = good
+	return damaged, nil
+}
+
+// digest returns the SHA-256 of an entry, or "" if its size or its CRC-32 is wrong. It reads each entry once.
+func (r *Reader) digest(ctx context.Context, e *zip.File) string {
+	if sum, read := r.digests[e]; read {
+		return sum
+	}
+	r.digests[e] = ""
+	content, err := e.Open()
+	if err != nil {
+		return ""
+	}
+	defer content.Close()
+	hash := sha256.New()
+	for err == nil && ctx.Err() == nil {
+		_, err = io.CopyN(hash, content, 16<<20)
+	}
+	if err != io.EOF {
+		return ""
+	}
+	sum := hex.EncodeToString(hash.Sum(nil))
+	r.digests[e], r.found[sum] = sum, e
+	return sum
+}
+
+// Content opens a file that Check has found good.
+func (r *Reader) Content(f File) (io.ReadCloser, error) {
+	e := r.found[f.SHA256]
+	if e == nil {
+		return nil, fmt.Errorf("%s of the copy is not checked", f.Name)
+	}
+	return e.Open()
+}

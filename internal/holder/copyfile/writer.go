@@ -1,0 +1,146 @@
+package copyfile
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"compress/flate"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// inMemory is the size up to which a file waits in memory until it has arrived whole. A larger one waits on the disk.
+const inMemory = 1 << 20
+
+// Writer writes a copy to a temporary file, which only Commit gives a name. It is not safe for concurrent use.
+type Writer struct {
+	Index // the caller adds the strands
+
+	file, spool *os.File
+	head        bytes.Buffer
+	zip         *zip.Writer
+	names       entryNames
+}
+
+// Create begins a copy in a directory. The caller calls Close.
+func Create(dir string, passport registry.ID, made time.Time) (_ *Writer, err error) {
+	w := &Writer{Index: Index{V: version, Passport: passport, Made: made.UTC().Truncate(time.Second)}, names: entryNames{}}
+	if w.file, err = os.CreateTemp(dir, ".new-copy-"); err != nil {
+		return nil, err
+	}
+	w.zip = zip.NewWriter(w.file)
+	fast, _ := flate.NewWriter(nil, flate.BestSpeed) // the level is valid
+	w.zip.RegisterCompressor(zip.Deflate, func(to io.Writer) (io.WriteCloser, error) {
+		fast.Reset(to)
+		return fast, nil
+	})
+	return w, nil
+}
+
+// AddFile adds a file to a strand of the index, and sets its entry, size and digest. If content fails, the copy stays as it was.
+func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
+	hash := sha256.New()
+	whole, err := w.receive(io.TeeReader(content, hash))
+	if err != nil {
+		return err
+	}
+	f.Entry, f.SHA256, f.Modified = w.names.add(s.ID, f.Name), hex.EncodeToString(hash.Sum(nil)), f.Modified.UTC()
+	entry, err := w.create(f.Entry, cmp.Or(f.Modified, w.Made))
+	if err != nil {
+		return err
+	}
+	f.Size, err = io.Copy(entry, whole)
+	s.Files = append(s.Files, f)
+	return err
+}
+
+// receive reads content to its end, because a ZIP writer cannot take an entry back.
+func (w *Writer) receive(content io.Reader) (io.Reader, error) {
+	w.head.Reset()
+	n, err := w.head.ReadFrom(io.LimitReader(content, inMemory))
+	if err != nil || n < inMemory {
+		return &w.head, err
+	}
+	if w.spool == nil {
+		if w.spool, err = os.CreateTemp(filepath.Dir(w.file.Name()), ".new-file-"); err != nil {
+			return nil, err
+		}
+	}
+	n, err = io.Copy(io.NewOffsetWriter(w.spool, 0), content)
+	return io.MultiReader(&w.head, io.NewSectionReader(w.spool, 0, n)), err
+}
+
+func (w *Writer) create(name string, modified time.Time) (io.Writer, error) {
+	header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: modified.Local(), Flags: flagUTF8}
+	header.SetMode(0o600)
+	return w.zip.CreateHeader(header)
+}
+
+func (w *Writer) addJSON(name string, v any) error {
+	entry, err := w.create(name, w.Made)
+	if err != nil {
+		return err
+	}
+	return json.MarshalWrite(entry, v)
+}
+
+// AddGrant adds a grant.
+func (w *Writer) AddGrant(name grant.Name, g Grant) error {
+	g.V, w.Grants = version, append(w.Grants, name)
+	return w.addJSON(grantsFolder+string(name)+".json", g)
+}
+
+// Commit ends the copy, reads all of it back, and only then gives it its name. It replaces a file with that name.
+func (w *Writer) Commit(ctx context.Context, path string) error {
+	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close(), w.file.Sync(), w.file.Close()); err != nil {
+		return err
+	}
+	if err := verify(ctx, w.file.Name()); err != nil {
+		return fmt.Errorf("the copy does not read back as it was written: %w", err)
+	}
+	return durable.Rename(w.file.Name(), path)
+}
+
+func verify(ctx context.Context, path string) error {
+	r, err := Open(path)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	for _, s := range r.Strands {
+		if damaged, err := r.Check(ctx, s); err != nil {
+			return err
+		} else if damaged != nil {
+			return fmt.Errorf("%s/%s is damaged", s.ID, damaged[0])
+		}
+	}
+	for _, name := range r.Grants {
+		if _, err := r.Grant(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Close removes the temporary files.
+func (w *Writer) Close() {
+	for _, f := range []*os.File{w.file, w.spool} {
+		if f != nil {
+			f.Close()
+			os.Remove(f.Name())
+		}
+	}
+}

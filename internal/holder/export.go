@@ -1,0 +1,289 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/holder/copyfile"
+	"github.com/dcann/dcann/internal/holder/lifecycle"
+	"github.com/dcann/dcann/internal/holder/walletfile"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// Copy describes a copy that was written.
+type Copy struct {
+	File    string    `json:"file"`
+	Made    time.Time `json:"made"`
+	Whole   bool      `json:"whole"` // every vault has answered, and every file was read
+	Strands int       `json:"strands"`
+	Files   int       `json:"files"`
+	Bytes   int64     `json:"bytes"`
+	Grants  int       `json:"grants"`
+}
+
+// copyNote is the content of copy.json.
+type copyNote struct {
+	V    int   `json:"v"`
+	Last *Copy `json:"last"`
+}
+
+func copyNotePath(dir wallet.Dir) string { return walletfile.Path(dir, "copy.json") }
+
+// LastCopy returns the last copy that this device has made, or nil.
+func LastCopy(dir wallet.Dir) (*Copy, error) {
+	var note copyNote
+	err := walletfile.Read(copyNotePath(dir), &note)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return note.Last, err
+}
+
+// Age says in words how long ago a copy was made.
+func Age(made, now time.Time) string {
+	switch days := int(now.Sub(made).Hours() / 24); {
+	case days < 1:
+		return "less than a day ago"
+	case days == 1:
+		return "1 day ago"
+	default:
+		return fmt.Sprintf("%d days ago", days)
+	}
+}
+
+// Exports writes her copy (FORMAT.md, "Her copy").
+type Exports struct {
+	device   *Device
+	record   *record
+	gates    *gates
+	store    *grantStore
+	receipts *Receipts
+	grants   *Grants
+
+	// Progress is told how many bytes of a strand are copied. It may be nil.
+	Progress func(strand string, copied, total int64)
+}
+
+// source is a place that goes into a copy, and the strand's name there.
+type source struct {
+	registry.Strand
+	as string
+}
+
+// export is one copy in the making.
+type export struct {
+	*copyfile.Writer
+	path  string
+	older *copyfile.Index // of the copy that path has, or nil
+	gaps  error           // why the copy is not whole
+}
+
+// Export writes a copy of all strands to path. A dead vault or a damaged file stops none of the others. If the copy at path
+// has something that the new one lacks, it stays, and the new one gets another name. Both are errors that come with a result.
+func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
+	e, err := ex.begin(path)
+	if err != nil {
+		return nil, err
+	}
+	defer e.Close()
+	var sources []source
+	for _, d := range ex.record.strands() {
+		sources = append(sources, source{d.Strand, d.Strand.ID})
+	}
+	made, err := ex.write(ctx, e, sources)
+	if err != nil {
+		return nil, err
+	}
+	if e.gaps != nil {
+		return made, fmt.Errorf("the copy is not whole: %w", e.gaps)
+	} else if e.path != path {
+		return made, registry.Errorf(registry.Conflict, "%s is not replaced. If you no longer need it, delete it", path)
+	}
+	return made, nil
+}
+
+// begin refuses a path that has anything but a copy of her passport.
+func (ex *Exports) begin(path string) (e *export, err error) {
+	e = &export{path: path}
+	if _, err := os.Lstat(path); err == nil {
+		r, err := copyfile.Open(path)
+		if err == nil {
+			e.older, err = &r.Index, r.Close()
+		}
+		if err != nil || e.older.Passport != ex.device.Owner.Passport {
+			return nil, invalid("%s exists, and is no readable copy of your passport, so it is not written over: "+
+				"name another file", path)
+		}
+	}
+	if e.Writer, err = copyfile.Create(filepath.Dir(path), ex.device.Owner.Passport, ex.device.Wallet.Now()); err != nil {
+		return nil, invalid("%s cannot be written: %v", path, err)
+	}
+	return e, nil
+}
+
+// write fills and commits a copy. After an error, no file has changed.
+func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Copy, error) {
+	for _, from := range sources {
+		if err := ex.addStrand(ctx, e, from); err != nil {
+			return nil, err
+		}
+	}
+	if err := errors.Join(ex.addGrants(ctx, e), ctx.Err()); err != nil {
+		return nil, err
+	}
+	if e.older != nil {
+		if lacks := e.Lacks(e.older); lacks != "" {
+			ex.device.say("WARNING: %s stays as it is, since it has %s, which the new copy lacks", e.path, lacks)
+			e.path = besides(e.path, e.Made)
+		}
+	}
+	if err := e.Commit(ctx, e.path); err != nil {
+		return nil, err
+	}
+	made := &Copy{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
+	made.File, _ = filepath.Abs(e.path) // the file is there, so the working directory is too
+	for _, s := range e.Strands {
+		for _, f := range s.Files {
+			made.Files, made.Bytes = made.Files+1, made.Bytes+f.Size
+		}
+	}
+	if last, _ := LastCopy(ex.device.Wallet.Dir); made.Whole || last == nil || !last.Whole || last.File == made.File {
+		if err := walletfile.Write(copyNotePath(ex.device.Wallet.Dir), copyNote{walletfile.Version, made}); err != nil {
+			ex.device.say("WARNING: the wallet has not noted this copy: %v", err)
+		}
+	}
+	return made, nil
+}
+
+// besides returns a free name next to path.
+func besides(path string, made time.Time) string {
+	ending := filepath.Ext(path)
+	stem := strings.TrimSuffix(path, ending) + made.Format(".20060102T150405Z")
+	name := stem + ending
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return name
+		}
+		name = fmt.Sprintf("%s-%d%s", stem, n, ending)
+	}
+}
+
+// addStrand copies a place. What the vault fails at becomes a gap. The error is one of this machine.
+func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error {
+	s := &copyfile.Strand{Strand: from.Strand}
+	s.ID, e.Strands = from.as, append(e.Strands, s)
+	place, files, err := ex.list(ctx, from.Strand, s)
+	if err != nil {
+		s.Incomplete, e.gaps = err.Error(), errors.Join(e.gaps, fmt.Errorf("files of %s are left out: %w", s.ID, err))
+	}
+	var copied, total int64
+	for _, f := range files {
+		total += f.Size
+	}
+	var silent error // the vault has stopped answering
+	for _, f := range files {
+		unread := silent
+		if silent == nil {
+			if unread, err = ex.addFile(ctx, e, s, place, f); err != nil || ctx.Err() != nil {
+				return errors.Join(err, ctx.Err())
+			}
+		}
+		if unread != nil {
+			s.Missing = append(s.Missing, f.Name)
+			ex.device.say("WARNING: %s/%s is left out: %v", s.ID, f.Name, unread)
+		}
+		if silent == nil && unread != nil && !errors.Is(unread, vault.Damaged) {
+			_, _, silent = place.place(ctx)
+		}
+		if copied += f.Size; ex.Progress != nil {
+			ex.Progress(s.ID, copied, total)
+		}
+	}
+	if s.Missing != nil {
+		e.gaps = errors.Join(e.gaps, fmt.Errorf("%s lacks %s", s.ID, someOf(s.Missing)), silent)
+	}
+	return nil
+}
+
+// list returns the files of a place. With an error, they are those that the vault could list.
+func (ex *Exports) list(ctx context.Context, at registry.Strand, s *copyfile.Strand) (folder, []vault.Item, error) {
+	place, err := ex.gates.folder(ctx, at)
+	if err != nil {
+		return place, nil, err
+	}
+	files, omitted, err := place.Walk(ctx, place.path)
+	if err != nil {
+		return place, nil, err
+	}
+	all, err := ex.gates.holder(ctx, at.Provider)
+	if s.Lossy = len(all.Lost) > 0; omitted > 0 {
+		err = fmt.Errorf("%s cannot pass on the names of %d files or folders", place.vault, omitted)
+	}
+	return place, files, err
+}
+
+// addFile copies one file. unread is a failure of the vault, and err one of this machine.
+func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, from folder, f vault.Item) (unread, err error) {
+	answer, unread := from.open(ctx, f)
+	if unread != nil {
+		return unread, nil
+	}
+	defer answer.Body.Close()
+	body := &failedReader{Reader: answer.Body}
+	err = e.AddFile(s, copyfile.File{Name: f.Name, Modified: f.Modified, Type: answer.Header.Get("Content-Type")}, body)
+	if unread = body.failure(); unread != nil {
+		return unread, nil
+	}
+	return nil, err
+}
+
+// addGrants adds all grants that her vaults list or the wallet keeps, with their receipts.
+func (ex *Exports) addGrants(ctx context.Context, e *export) error {
+	if err := ex.store.open(); err != nil {
+		return err
+	}
+	grants, unreached := ex.grants.History(ctx)
+	var providers []registry.ID
+	for _, g := range grants {
+		if g.held != lifecycle.Unknown {
+			providers = append(providers, g.Provider)
+		}
+	}
+	for _, provider := range unique(providers) {
+		unreached = errors.Join(unreached, ex.receipts.fetch(ctx, provider, grants))
+	}
+	if unreached != nil {
+		e.gaps = errors.Join(e.gaps, fmt.Errorf("grants or receipts may be left out: %w", unreached))
+	}
+	for _, g := range grants {
+		if err := ex.store.loadReceipts(g); err != nil {
+			return err
+		}
+		entry := copyfile.Grant{Grant: g.Text, Company: g.Company}
+		for _, r := range g.receipts {
+			entry.Receipts = append(entry.Receipts, r.Text())
+		}
+		if err := e.AddGrant(g.Name, entry); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// someOf names the first few of a list of files.
+func someOf(names []string) string {
+	const few = 10
+	if len(names) > few {
+		names = append(slices.Clone(names[:few]), fmt.Sprintf("and %d more", len(names)-few))
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,76 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/internal/holder/copyfile"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// fill stores the copy's files at the new place, until a pass has found them all there with their digests.
+func (r rescue) fill(ctx context.Context, from *copyfile.Reader) error {
+	for stored := true; stored; {
+		if err := r.listTarget(ctx); err != nil {
+			return err
+		}
+		stored = false
+		for _, f := range r.files {
+			as, err := r.lacking(ctx, f)
+			if err == nil && as != "" {
+				stored, err = true, r.store(ctx, from, f, as)
+			}
+			if err != nil {
+				return fmt.Errorf("store %s/%s: %w", r.to.ID, f.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// lacking returns the name under which a file is yet to be stored, or "". Another file with its name stays: an interrupted
+// move may have brought a newer version than the copy has.
+func (r rescue) lacking(ctx context.Context, f copyfile.File) (as string, _ error) {
+	for _, as := range []string{f.Name, conflictName(f.Name, f.SHA256)} {
+		there, err := r.there(ctx, as)
+		switch {
+		case err != nil:
+			return "", err
+		case there == f.SHA256:
+			if as == f.Name {
+				r.copied[as] = version{there}
+			}
+			return "", nil
+		case r.sent[as] != "":
+			return "", r.errNotKept()
+		case there == "" || there == unreadable:
+			return as, nil
+		}
+	}
+	return "", registry.Errorf(registry.Conflict, "%s has other files with its name and with %s", r.target.vault,
+		conflictName(f.Name, f.SHA256))
+}
+
+func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.File, as string) error {
+	err := r.device.Persist(ctx, func() error {
+		content, err := from.Content(f)
+		if err != nil {
+			return err
+		}
+		defer content.Close()
+		return r.target.Put(ctx, r.target.path, as, vault.Upload{Body: content, Size: f.Size, Type: f.Type, SHA256: f.SHA256,
+			Modified: f.Modified, New: r.have[as] == nil, Exact: true})
+	})
+	if errors.Is(err, vault.Precondition) {
+		return r.errNotKept()
+	} else if err != nil {
+		return err
+	}
+	if r.sent[as] = f.SHA256; as != f.Name {
+		r.device.say("WARNING: %s has another %s/%s: the copy's becomes %s", r.target.vault, r.to.ID, f.Name, as)
+	}
+	r.device.say("copied %s/%s", r.to.ID, as)
+	return nil
+}
