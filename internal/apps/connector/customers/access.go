@@ -1,0 +1,178 @@
+package customers
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// Access returns the access under a permission, with a token that is good for a while. It follows and stores successors,
+// and notes an ending or a suspension that it meets.
+//
+// The error is ErrNotFound, or has a reason of company.Resume. An ended permission costs no request.
+func (s *Store) Access(ctx context.Context, application string, passport registry.ID, permission string) (*company.Access, error) {
+	c, err := s.Customer(ctx, application, passport)
+	if err != nil {
+		return nil, err
+	}
+	switch p := c.Permission(permission); {
+	case p == nil:
+		return nil, ErrNotFound
+	case p.State == Revoked:
+		return nil, grant.Errorf(grant.Revoked, "the permission was revoked at %s: ask her again", p.Ended.Format(time.RFC3339))
+	case p.State == Expired:
+		return nil, grant.Errorf(grant.Expired, "the permission expired at %s: ask her again", p.Ended.Format(time.RFC3339))
+	case p.State == Suspended:
+		return s.connect(ctx, p, nil)
+	default:
+		return s.connect(ctx, p, s.accesses.get(p.Grant))
+	}
+}
+
+// connect renews the access a, or makes one if that is nil. It stores what the vault's answer says of the permission.
+func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
+	var refusal error
+	if a == nil {
+		a, refusal = s.company.Resume(ctx, p.stub())
+	} else {
+		_, refusal = a.TokenSource(ctx).Token()
+	}
+	var note func(*account, *Permission)
+	switch why := grant.ReasonOf(refusal); {
+	case refusal == nil:
+		g := a.Grant()
+		s.accesses.put(g.Name, a)
+		if g.Name == p.Grant && p.State == Active {
+			return a, nil
+		}
+		note = func(c *account, p *Permission) { c.saw(p, g) }
+	case why == grant.Revoked:
+		note = func(c *account, p *Permission) { c.end(p, Revoked, "", c.t.now) }
+	case why == grant.Expired:
+		note = func(c *account, p *Permission) { c.end(p, Expired, "", p.Expires()) }
+	case Passing(refusal):
+		return nil, refusal
+	default:
+		note = func(c *account, p *Permission) { c.suspend(p, why) }
+	}
+	if err := s.db.update(ctx, func(t *tx) { t.editGrant(p.ref(), note) }); err != nil {
+		return nil, err
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	return a, nil
+}
+
+// Passing reports whether an error is an outage, which says nothing about a permission.
+func Passing(err error) bool {
+	why := grant.ReasonOf(err)
+	return err != nil && why != grant.Paused && (why == "" || vault.Temporary(err))
+}
+
+// GiveUp ends a permission for an application, and its grant at the vault unless another application has that too. If
+// the vault does not answer, a job goes on asking it. GiveUp can be repeated. The error may be ErrNotFound.
+func (s *Store) GiveUp(ctx context.Context, application string, passport registry.ID, permission string) error {
+	return s.release(ctx, application, passport, func(_ *person, c *account) {
+		switch p := c.Permission(permission); {
+		case p == nil:
+			c.t.fail(ErrNotFound)
+		case !p.State.Ended():
+			c.end(p, Revoked, GivenUp, c.t.now)
+		}
+	})
+}
+
+// Forget removes a customer from an application, with all events about her, also those that are not delivered yet. It
+// gives her permissions up as GiveUp does, and raises no event. The error may be ErrNotFound.
+func (s *Store) Forget(ctx context.Context, application string, passport registry.ID) error {
+	return s.release(ctx, application, passport, func(p *person, c *account) {
+		for _, r := range scan[bool](p.t, aboutKey(application, passport), "", all) {
+			p.t.dropEvent(application, passport, r.key)
+		}
+		p.t.delete(customerKey(application, passport))
+		p.accounts = slices.DeleteFunc(p.accounts, func(other *account) bool { return other == c })
+	})
+}
+
+// giveUpTime is how long GiveUp and Forget wait for vaults.
+const giveUpTime = 5 * time.Second
+
+// release lets fn change an account, and then ends the grants that no application holds any more.
+func (s *Store) release(ctx context.Context, application string, passport registry.ID, fn func(*person, *account)) error {
+	released := map[Ref]*grant.Grant{}
+	var now time.Time
+	err := s.db.update(ctx, func(t *tx) {
+		now = t.now
+		t.edit(passport, func(p *person) {
+			c := p.in(application)
+			if c == nil {
+				t.fail(ErrNotFound)
+				return
+			}
+			for _, permission := range p.live {
+				released[permission.ref()] = permission.stub()
+			}
+			fn(p, c)
+			for _, ref := range p.held() {
+				delete(released, ref)
+			}
+		})
+		for ref := range released {
+			t.schedule(grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime)))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
+	defer cancel()
+	for ref, g := range released { // unlike the job, this knows the passport, and so can follow a successor
+		s.accesses.put(g.Name, nil)
+		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
+			_ = s.Jobs().Done(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // or it ends the grant once more
+		}
+	}
+	return nil
+}
+
+// maxAccesses bounds the cache of accesses, each of which takes a few KiB.
+const maxAccesses = 4096
+
+// accesses caches tokens and verified grants.
+type accesses struct {
+	mu     sync.Mutex
+	byName map[grant.Name]*company.Access
+}
+
+func (c *accesses) get(name grant.Name) *company.Access {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.byName[name]
+}
+
+// put removes the entry if a is nil. A full cache drops one at random.
+func (c *accesses) put(name grant.Name, a *company.Access) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if delete(c.byName, name); a == nil {
+		return
+	}
+	if c.byName == nil {
+		c.byName = map[grant.Name]*company.Access{}
+	}
+	if len(c.byName) >= maxAccesses {
+		for other := range c.byName {
+			delete(c.byName, other)
+			break
+		}
+	}
+	c.byName[name] = a
+}

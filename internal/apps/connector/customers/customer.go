@@ -1,0 +1,149 @@
+package customers
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Application is a program of the company that uses the connector. It sees only its own customers and events.
+type Application struct {
+	ID           string // a label: see registry.ValidLabel
+	Secret       string // for the token endpoint and the API
+	RedirectURIs []string
+	Scopes       []string // that it may ask for
+
+	WebhookURL    string // empty for none
+	WebhookSecret string // "whsec_" and base64
+}
+
+// Customer is a passport as one application knows it.
+type Customer struct {
+	Passport    registry.ID  `json:"passport"`
+	Created     time.Time    `json:"created"`
+	SignIns     []SignIn     `json:"signIns,omitempty"`     // the latest with each key that her record still lists
+	Permissions []Permission `json:"permissions,omitempty"` // oldest first
+}
+
+// SignIn is a login with one key.
+type SignIn struct {
+	Key  jws.Multikey `json:"key"`
+	Time time.Time    `json:"time"`
+}
+
+// SignedIn reports whether she has signed in with this key, and was not signed out since.
+func (c *Customer) SignedIn(key jws.Multikey) bool {
+	return slices.ContainsFunc(c.SignIns, func(s SignIn) bool { return s.Key == key })
+}
+
+// Permission returns the permission with this id, or nil.
+func (c *Customer) Permission(id string) *Permission {
+	return c.find(func(p *Permission) bool { return p.ID == id })
+}
+
+func (c *Customer) find(match func(*Permission) bool) *Permission {
+	for i := range c.Permissions {
+		if match(&c.Permissions[i]) {
+			return &c.Permissions[i]
+		}
+	}
+	return nil
+}
+
+// State says whether a permission can be used.
+type State string
+
+// The states. A suspended permission can become active again, and a successor can revive an expired one.
+const (
+	Active    State = "active"
+	Suspended State = "suspended"
+	Revoked   State = "revoked"
+	Expired   State = "expired"
+)
+
+// Ended reports whether the state is Revoked or Expired.
+func (s State) Ended() bool { return s == Revoked || s == Expired }
+
+// GivenUp is the Reason of a permission that its application has ended.
+const GivenUp grant.Reason = "given-up"
+
+// Permission is a grant, and then each of its successors.
+type Permission struct {
+	ID     string       `json:"id"` // stays the same across successors
+	State  State        `json:"state"`
+	Reason grant.Reason `json:"reason,omitzero"` // why it is suspended, or GivenUp
+
+	Scopes []string `json:"scopes,omitempty"` // of the logins that have named it
+	Offer  string   `json:"offer,omitzero"`   // the id of the offer that it accepts
+
+	Grant   grant.Name       `json:"grant"`
+	Content grant.Content    `json:"content"`         // of the grant, without Links
+	Links   []grant.LinkKind `json:"links,omitempty"` // that the grant shows. Access.Grant has their claims
+	Signed  string           `json:"signed,omitzero"` // the grant, as evidence of her consent; empty if it shows links
+
+	Granted time.Time `json:"granted"`
+	Ended   time.Time `json:"ended,omitzero"`
+
+	Warned  bool      `json:"warned,omitzero"`  // the event "expiring" was raised for this grant
+	Recheck time.Time `json:"recheck,omitzero"` // when a job asks again whether it is still suspended
+}
+
+// Expires returns the end of the present grant's life.
+func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
+
+// DeleteBy returns when the last of what was read under an ended permission must be deleted: its end plus the promised
+// retention. It is zero for a permission that has not ended.
+func (p *Permission) DeleteBy() time.Time {
+	if !p.State.Ended() {
+		return time.Time{}
+	}
+	return p.Ended.AddDate(0, 0, int(p.Content.Retention))
+}
+
+// hold makes g the present grant.
+func (p *Permission) hold(g *grant.Grant) {
+	p.Grant, p.Content, p.Signed, p.Links = g.Name, g.Content, g.Text(), nil
+	for _, link := range g.Shown() {
+		p.Links = append(p.Links, link.Kind)
+	}
+	if len(g.Links) > 0 {
+		p.Content.Links, p.Signed = nil, ""
+	}
+	p.State, p.Reason, p.Ended, p.Warned, p.Recheck = Active, "", time.Time{}, false, time.Time{}
+}
+
+// stub returns as much of the grant as package company needs. It fetches the signed text from the vault.
+func (p *Permission) stub() *grant.Grant { return &grant.Grant{Name: p.Grant, Content: p.Content} }
+
+func (p *Permission) ref() Ref { return Ref{p.Content.Aud, p.Grant} }
+
+// Ref names a grant at its vault.
+type Ref struct {
+	Provider registry.ID
+	Grant    grant.Name
+}
+
+// precedes reports whether the verified grant g is a later successor of the present one. Grants in between may be
+// unknown, and after a move from a dead vault g may replace an earlier one. The nonce ties them all together.
+func (p *Permission) precedes(g *grant.Grant) bool {
+	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
+	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && g.Permission.Equal(p.Content.Permission)
+}
+
+// permissionOf returns the permission that has g, or had it, or that g succeeds. It is nil if there is none.
+func (c *Customer) permissionOf(g *grant.Grant) *Permission {
+	for _, match := range []func(*Permission) bool{
+		func(p *Permission) bool { return p.Grant == g.Name },
+		func(p *Permission) bool { return p.Grant == g.Replaces && p.precedes(g) },
+		func(p *Permission) bool { return p.precedes(g) },
+		func(p *Permission) bool { return p.Content.Replaces != "" && p.Content.Nonce == g.Nonce },
+	} {
+		if p := c.find(match); p != nil {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,185 @@
+package customers
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// EventType says what has happened.
+type EventType string
+
+// The types of events (docs/connector.md).
+const (
+	EventGranted   EventType = "permission.granted"
+	EventChanged   EventType = "permission.changed"
+	EventReplaced  EventType = "permission.replaced"
+	EventRevoked   EventType = "permission.revoked"
+	EventExpiring  EventType = "permission.expiring"
+	EventExpired   EventType = "permission.expired"
+	EventSuspended EventType = "permission.suspended"
+	EventResumed   EventType = "permission.resumed"
+	EventSignedOut EventType = "customer.signed-out"
+)
+
+// Event is the body of a webhook, and an entry of the API's list.
+type Event struct {
+	ID        string    `json:"id"` // ids rise in byte order, and serve as cursors
+	Type      EventType `json:"type"`
+	Timestamp time.Time `json:"timestamp"`
+	Data      EventData `json:"data"`
+}
+
+// EventData names the customer and, for all but EventSignedOut, the permission.
+type EventData struct {
+	Customer   registry.ID  `json:"customer"`
+	Permission string       `json:"permission,omitzero"`
+	Scopes     []string     `json:"scopes,omitempty"`
+	Offer      string       `json:"offer,omitzero"`
+	Expires    time.Time    `json:"expires,omitzero"`  // unless it has ended
+	Reason     grant.Reason `json:"reason,omitzero"`   // if it is suspended, or was given up
+	DeleteBy   time.Time    `json:"deleteBy,omitzero"` // if it has ended
+}
+
+// The errors of Store.Events.
+var (
+	ErrBadCursor = errors.New("after: expected the id of an event")
+	ErrOldCursor = errors.New("events after this one were removed for their age: list the customers, and go on without a cursor")
+)
+
+const idPrefix = "evt_"
+
+var idPattern = regexp.MustCompile(`^evt_[0-9a-f]{14}$`)
+
+// raise adds an event about the customer. p may be nil.
+func (c *account) raise(kind EventType, p *Permission) {
+	t := c.t
+	var last int64
+	t.get(keyLastID, &last)
+	last = max(last+1, t.options.Now().UnixMicro()) // a time, so that no id is used again after a restore
+	t.put(keyLastID, last)
+	e := Event{idPrefix + timeKey(time.UnixMicro(last)), kind, t.now, EventData{Customer: c.Passport}}
+	if p != nil {
+		e.Data = EventData{c.Passport, p.ID, p.Scopes, p.Offer, p.Expires(), p.Reason, p.DeleteBy()}
+		if p.State.Ended() {
+			e.Data.Expires = time.Time{}
+		}
+	}
+	t.put(events+c.application+"/"+e.ID, e)
+	t.put(aboutKey(c.application, c.Passport)+e.ID, true)
+	if a, _ := t.application(c.application); a.WebhookURL != "" {
+		t.put(outbox+c.application+"/"+e.ID, c.Passport)
+	}
+	t.woke = true
+}
+
+func aboutKey(application string, passport registry.ID) string {
+	return eventsAbout + application + "/" + string(passport) + "/"
+}
+
+func (t *tx) dropEvent(application string, passport registry.ID, id string) {
+	t.delete(events + application + "/" + id)
+	t.delete(outbox + application + "/" + id)
+	t.delete(aboutKey(application, passport) + id)
+}
+
+// Events returns at most limit events of an application, oldest first. after is the id of an event, or "" for all that
+// are kept.
+func (s *Store) Events(ctx context.Context, application, after string, limit int) (some []Event, _ error) {
+	if after != "" && !idPattern.MatchString(after) {
+		return nil, ErrBadCursor
+	}
+	err := s.db.view(ctx, func(t *tx) {
+		for _, r := range scan[Event](t, events+application+"/", after, limit) {
+			some = append(some, r.value)
+		}
+		if removed := ""; after != "" && t.get(pruned+application, &removed) && after < removed {
+			t.fail(ErrOldCursor)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return some, nil
+}
+
+// Outbox has the events of one application whose webhooks it has not taken yet.
+type Outbox struct {
+	db          *db
+	application string
+}
+
+// Outbox returns that of an application.
+func (s *Store) Outbox(application string) Outbox { return Outbox{s.db, application} }
+
+// Pending is an event in an Outbox.
+type Pending struct {
+	ID       string
+	Customer registry.ID
+}
+
+// Time returns when the event was raised.
+func (p Pending) Time() time.Time {
+	micros, _ := strconv.ParseInt(strings.TrimPrefix(p.ID, idPrefix), 16, 64)
+	return time.UnixMicro(micros)
+}
+
+// After returns a page of the pending events after an id, oldest first. An empty page is the end.
+func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) {
+	err := o.db.view(ctx, func(t *tx) {
+		for _, r := range scan[registry.ID](t, outbox+o.application+"/", id, page) {
+			some = append(some, Pending{r.key, r.value})
+		}
+	})
+	return some, err
+}
+
+// Event returns a pending event. The error is ErrNotFound if it was taken, or its customer forgotten.
+func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
+	err := o.db.view(ctx, func(t *tx) {
+		if key := o.application + "/" + id; !t.has(outbox+key) || !t.get(events+key, &e) {
+			t.fail(ErrNotFound)
+		}
+	})
+	return e, err
+}
+
+// Taken notes that the application has taken an event.
+func (o Outbox) Taken(ctx context.Context, id string) error {
+	return o.db.update(ctx, func(t *tx) { t.delete(outbox + o.application + "/" + id) })
+}
+
+// Prune removes the events that are older than Options.Keep, unless they wait for a webhook that is still configured.
+func (s *Store) Prune(ctx context.Context) error {
+	var applications []string
+	err := s.db.view(ctx, func(t *tx) { applications = t.folders(events) })
+	for _, application := range applications {
+		for after, more := "", true; more && err == nil; {
+			err = s.db.update(ctx, func(t *tx) { after, more = t.prune(application, after) })
+		}
+	}
+	return err
+}
+
+func (t *tx) prune(application, after string) (next string, more bool) {
+	a, _ := t.application(application)
+	var removed string
+	t.get(pruned+application, &removed)
+	some := scan[Event](t, events+application+"/", after, page)
+	for _, r := range some {
+		if t.now.Sub(r.value.Timestamp) < t.options.Keep {
+			return "", false
+		}
+		if next = r.key; a.WebhookURL == "" || !t.has(outbox+application+"/"+r.key) {
+			t.dropEvent(application, r.value.Data.Customer, r.key)
+			t.put(pruned+application, max(removed, r.key))
+		}
+	}
+	return next, len(some) == page
+}

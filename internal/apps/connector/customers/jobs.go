@@ -1,0 +1,255 @@
+package customers
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// JobKind says what a job does.
+type JobKind string
+
+// The kinds of jobs. Each can be repeated.
+const (
+	Timer         JobKind = "timer"          // applies what the clock has changed for a customer
+	CheckPassport JobKind = "check-passport" // compares the keys of her sign-ins with her record
+	CheckCountry  JobKind = "check-country"  // schedules CheckPassport for all customers, after a registry's restore
+	CheckGrant    JobKind = "check-grant"    // asks the vault about a grant that a permission has
+	CheckVault    JobKind = "check-vault"    // schedules CheckGrant for all grants at a vault
+	InspectGrant  JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or accept an offer
+	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission has any more
+)
+
+// Job is stored work. No job names a passport, so none is left of her when she is forgotten.
+type Job struct {
+	Kind     JobKind     `json:"kind"`
+	Lane     string      `json:"lane"`              // the provider or the country that it waits for
+	Due      time.Time   `json:"due"`               // in whole seconds
+	Subject  string      `json:"subject,omitzero"`  // a grant's name, a passport's subject, or where a scan goes on
+	Provider registry.ID `json:"provider,omitzero"` // of the grant
+	Tries    int         `json:"tries,omitzero"`    // that have failed
+
+	// Version tells a job from an equal one that was scheduled while it ran, and that must run too.
+	Version int64 `json:"version"`
+}
+
+// localLane is the lane of the jobs that ask no server.
+const localLane = "local"
+
+func grantJob(kind JobKind, ref Ref, due time.Time) Job {
+	return Job{Kind: kind, Lane: string(ref.Provider), Due: due, Subject: string(ref.Grant), Provider: ref.Provider}
+}
+
+func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
+	j := Job{Kind: kind, Lane: string(passport.Country()), Due: due, Subject: subjectOf(passport)}
+	if kind == Timer {
+		j.Lane = localLane
+	}
+	return j
+}
+
+// Ref returns the grant of a job that has one.
+func (j Job) Ref() Ref { return Ref{j.Provider, grant.Name(j.Subject)} }
+
+func (j Job) key() string {
+	return jobs + j.Lane + "/" + timeKey(j.Due) + "/" + string(j.Kind) + "/" + j.Subject
+}
+
+func (t *tx) schedule(j Job) {
+	var old Job
+	if j.Version = 0; t.get(j.key(), &old) {
+		j.Version = old.Version + 1
+	}
+	t.put(j.key(), j)
+	t.woke = true
+}
+
+// finish removes a job, unless it was scheduled again. It reports whether it did.
+func (t *tx) finish(j Job) bool {
+	var stored Job
+	if !t.get(j.key(), &stored) || stored.Version != j.Version {
+		return false
+	}
+	t.delete(j.key())
+	return true
+}
+
+// Jobs is the queue of jobs, and the steps of them that need the rows.
+type Jobs struct{ store *Store }
+
+// Jobs returns the queue.
+func (s *Store) Jobs() Jobs { return Jobs{s} }
+
+// Lanes returns the lanes in which a job is due.
+func (q Jobs) Lanes(ctx context.Context) (lanes []string, _ error) {
+	err := q.store.db.view(ctx, func(t *tx) {
+		lanes = slices.DeleteFunc(t.folders(jobs), func(lane string) bool { return len(t.dueJobs(lane, 1)) == 0 })
+	})
+	return lanes, err
+}
+
+// Due returns at most limit jobs of a lane that are due, oldest first.
+func (q Jobs) Due(ctx context.Context, lane string, limit int) (due []Job, _ error) {
+	err := q.store.db.view(ctx, func(t *tx) { due = t.dueJobs(lane, limit) })
+	return due, err
+}
+
+func (t *tx) dueJobs(lane string, limit int) (due []Job) {
+	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
+		if !r.value.Due.After(t.now) {
+			due = append(due, r.value)
+		}
+	}
+	return due
+}
+
+// Done removes a job.
+func (q Jobs) Done(ctx context.Context, j Job) error {
+	return q.store.db.update(ctx, func(t *tx) { t.finish(j) })
+}
+
+// Retry counts a failure of a job, and makes it due again after a while.
+func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
+	return q.store.db.update(ctx, func(t *tx) {
+		if t.finish(j) {
+			j.Due, j.Tries = t.now.Add(after).Truncate(time.Second), j.Tries+1
+			t.schedule(j)
+		}
+	})
+}
+
+// Do does a job of any kind but CheckPassport and InspectGrant. After an error, the job should be tried again.
+func (q Jobs) Do(ctx context.Context, j Job) error {
+	switch j.Kind {
+	case CheckGrant:
+		return q.checkGrant(ctx, j.Ref())
+	case GiveUpGrant:
+		return q.giveUp(ctx, j.Ref())
+	case CheckVault, CheckCountry:
+		return q.store.db.update(ctx, func(t *tx) { t.fanOut(j) })
+	case Timer:
+		return q.editSubject(ctx, j, (*account).age)
+	}
+	return errors.New("this release does not know this kind of job")
+}
+
+func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
+	return q.store.db.update(ctx, func(t *tx) {
+		var passport registry.ID
+		if !t.get(subjects+j.Subject, &passport) {
+			return
+		}
+		t.edit(passport, func(p *person) {
+			for _, c := range p.accounts {
+				fn(c)
+			}
+			if next := p.timer(); j.Kind == Timer && !next.IsZero() { // the setting Keep may have changed since
+				t.schedule(passportJob(Timer, passport, next))
+			}
+		})
+	})
+}
+
+func (q Jobs) checkGrant(ctx context.Context, ref Ref) error {
+	var held *Permission
+	err := q.store.db.view(ctx, func(t *tx) {
+		var passport registry.ID
+		if !t.get(ref.key(), &passport) {
+			return
+		}
+		for _, p := range t.load(passport).live {
+			if p.ref() == ref && (held == nil || p.State == Suspended) {
+				held = p
+			}
+		}
+	})
+	if err != nil || held == nil {
+		return err
+	}
+	if _, err := q.store.connect(ctx, held, nil); Passing(err) {
+		return err
+	}
+	return nil
+}
+
+func (q Jobs) giveUp(ctx context.Context, ref Ref) error {
+	if held, err := q.Holds(ctx, ref); held || err != nil { // she has said yes again
+		return err
+	}
+	_, err := q.store.company.GiveUp(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
+	if Passing(err) || errors.Is(err, vault.Unauthorised) {
+		return err
+	}
+	return nil
+}
+
+// Holds reports whether a permission that has not ended has this grant.
+func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
+	err := q.store.db.view(ctx, func(t *tx) { held = t.has(ref.key()) })
+	return held, err
+}
+
+// fanOut schedules one page of checks, and then itself for the next page. The pages are a few seconds apart, so that
+// newer jobs of the lane do not wait for all of them.
+func (t *tx) fanOut(j Job) {
+	prefix := subjects
+	if j.Kind == CheckVault {
+		prefix = Ref{Provider: j.Provider}.key()
+	}
+	some := scan[registry.ID](t, prefix, j.Subject, page/5)
+	for _, r := range some {
+		if j.Kind == CheckVault {
+			t.schedule(grantJob(CheckGrant, Ref{j.Provider, grant.Name(r.key)}, t.now))
+		} else {
+			t.schedule(passportJob(CheckPassport, r.value, t.now))
+		}
+	}
+	if t.finish(j) && len(some) == page/5 {
+		j.Subject, j.Due, j.Tries = strings.Clone(some[len(some)-1].key), t.now.Add(2*time.Second), 0
+		t.schedule(j)
+	}
+}
+
+// Passport returns the passport of a CheckPassport job, or ErrNotFound if she is no customer any more.
+func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ error) {
+	err := q.store.db.view(ctx, func(t *tx) {
+		if !t.get(subjects+j.Subject, &passport) {
+			t.fail(ErrNotFound)
+		}
+	})
+	return passport, err
+}
+
+// SignOut ends the sign-ins whose keys her record does not have in use. holder was proved after the time asked. A later
+// sign-in may have a key that is newer than that proof, and has a job of its own.
+func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time.Time) error {
+	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
+	return q.editSubject(ctx, j, func(c *account) {
+		before := len(c.SignIns)
+		c.SignIns = slices.DeleteFunc(c.SignIns, func(s SignIn) bool { return gone(s) && s.Time.Unix() < asked.Unix() })
+		if len(c.SignIns) < before {
+			c.raise(EventSignedOut, nil)
+		}
+		if slices.ContainsFunc(c.SignIns, gone) {
+			c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(time.Second)))
+		}
+	})
+}
+
+// Succeed stores a verified grant in each permission that it succeeds, unless that was revoked. It reports whether the
+// grant belongs to any permission.
+func (q Jobs) Succeed(ctx context.Context, g *grant.Grant) (known bool, _ error) {
+	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) {
+		if p := c.permissionOf(g); p != nil {
+			known = true
+			c.saw(p, g)
+		}
+	})
+	return known, err
+}

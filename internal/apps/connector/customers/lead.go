@@ -1,0 +1,116 @@
+package customers
+
+import (
+	"context"
+	"crypto/rand"
+	"sync"
+	"time"
+)
+
+const (
+	leaseTime = 15 * time.Second       // how long the work of a dead connector waits for another
+	glance    = 250 * time.Millisecond // how often shared rows are read for what other connectors have written
+)
+
+// signal wakes all who wait for it.
+type signal struct {
+	mu   sync.Mutex
+	next chan struct{}
+}
+
+func (s *signal) wait() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.next == nil {
+		s.next = make(chan struct{})
+	}
+	return s.next
+}
+
+func (s *signal) raise() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.next != nil {
+		close(s.next)
+		s.next = nil
+	}
+}
+
+// Watch calls fn at once, whenever an event or a job may have been added, and at least each second, until ctx ends.
+func (s *Store) Watch(ctx context.Context, fn func()) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	if s.db.shared {
+		tick.Reset(glance)
+	}
+	for ctx.Err() == nil {
+		added := s.db.commits.wait()
+		fn()
+		select {
+		case <-added:
+		case <-tick.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+type lease struct {
+	Holder string    `json:"holder"`
+	Until  time.Time `json:"until"`
+}
+
+// Lead runs work in one of the connectors that share the rows, until ctx ends. work must return once its context has
+// ended, and is called again when this connector leads again. The connectors' clocks must agree within a few seconds.
+func (s *Store) Lead(ctx context.Context, name string, work func(context.Context)) {
+	if !s.db.shared {
+		work(ctx)
+		return
+	}
+	self := rand.Text()
+	for ctx.Err() == nil {
+		if s.db.claim(ctx, name, self, leaseTime) {
+			s.db.hold(ctx, name, self, work)
+			s.db.claim(context.WithoutCancel(ctx), name, self, 0)
+		}
+		Sleep(ctx, time.Second)
+	}
+}
+
+// hold runs work until a renewal of the lease fails, which is at least a third of leaseTime before the lease ends.
+func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
+	ctx, cancel := context.WithCancel(ctx)
+	var worker sync.WaitGroup
+	worker.Go(func() { work(ctx) })
+	for Sleep(ctx, leaseTime/5) {
+		late := time.AfterFunc(leaseTime/5, cancel) // a commit does not end with its context
+		if !d.claim(ctx, name, self, leaseTime) {
+			cancel()
+		}
+		late.Stop()
+	}
+	cancel()
+	worker.Wait()
+}
+
+// claim takes or renews a lease for so long, and reports whether it did.
+func (d *db) claim(ctx context.Context, name, self string, life time.Duration) (held bool) {
+	ctx, cancel := context.WithTimeout(ctx, leaseTime/5)
+	defer cancel()
+	err := d.update(ctx, func(t *tx) {
+		var l lease
+		now := t.options.Now()
+		if held = !t.get(leases+name, &l) || l.Holder == self || !l.Until.After(now); held {
+			t.put(leases+name, lease{self, now.Add(life)})
+		}
+	})
+	return held && err == nil
+}
+
+// Sleep waits for d, and reports whether ctx has outlasted that.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,240 @@
+package customers
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// warning is how long before its end a grant is said to be expiring, or half of its life if that is less.
+const warning = 7 * 24 * time.Hour
+
+// person is one passport with her rows in all applications, during a transaction. Applications can share a grant,
+// because a wallet deposits no second one for the same permission.
+type person struct {
+	t        *tx
+	passport registry.ID
+	accounts []*account
+}
+
+// account is a Customer with her application.
+type account struct {
+	Customer
+	t           *tx
+	application string
+}
+
+func (t *tx) load(passport registry.ID) *person {
+	p := &person{t: t, passport: passport}
+	for _, a := range t.options.Applications {
+		if c := (&account{t: t, application: a.ID}); t.get(customerKey(a.ID, passport), &c.Customer) {
+			p.accounts = append(p.accounts, c)
+		}
+	}
+	return p
+}
+
+// edit is the only writer of customers. It lets fn change a person, and then keeps the indexes and her timer true.
+func (t *tx) edit(passport registry.ID, fn func(*person)) {
+	p := t.load(passport)
+	held, timer, known := p.held(), p.timer(), len(p.accounts) > 0
+	fn(p)
+	for _, c := range p.accounts {
+		t.put(customerKey(c.application, passport), &c.Customer)
+	}
+	holds := p.held()
+	for _, ref := range held {
+		if !slices.Contains(holds, ref) {
+			t.delete(ref.key())
+		}
+	}
+	for _, ref := range holds {
+		if !slices.Contains(held, ref) {
+			t.put(ref.key(), passport)
+			t.addVault(ref.Provider)
+			// Its ending may have been read, and ignored, since the caller verified it.
+			t.schedule(grantJob(CheckGrant, ref, t.now))
+		}
+	}
+	if next := p.timer(); !next.Equal(timer) {
+		if !timer.IsZero() {
+			t.delete(passportJob(Timer, passport, timer).key())
+		}
+		if !next.IsZero() {
+			t.schedule(passportJob(Timer, passport, next))
+		}
+	}
+	switch {
+	case len(p.accounts) == 0 && known:
+		t.delete(subjects + subjectOf(passport))
+	case len(p.accounts) > 0 && !known:
+		t.put(subjects+subjectOf(passport), passport)
+		t.schedule(passportJob(CheckPassport, passport, t.now))
+	}
+}
+
+// editGrant calls fn for each permission that has this grant and has not ended.
+func (t *tx) editGrant(ref Ref, fn func(*account, *Permission)) {
+	var passport registry.ID
+	if !t.get(ref.key(), &passport) {
+		return
+	}
+	t.edit(passport, func(p *person) {
+		for c, permission := range p.live {
+			if permission.ref() == ref {
+				fn(c, permission)
+			}
+		}
+	})
+}
+
+// live yields the permissions that have not ended.
+func (p *person) live(yield func(*account, *Permission) bool) {
+	for _, c := range p.accounts {
+		for i := range c.Permissions {
+			if !c.Permissions[i].State.Ended() && !yield(c, &c.Permissions[i]) {
+				return
+			}
+		}
+	}
+}
+
+// held returns the grants of the permissions that have not ended.
+func (p *person) held() (refs []Ref) {
+	for _, permission := range p.live {
+		if !slices.Contains(refs, permission.ref()) {
+			refs = append(refs, permission.ref())
+		}
+	}
+	return refs
+}
+
+// in returns her account in an application, or nil.
+func (p *person) in(application string) *account {
+	for _, c := range p.accounts {
+		if c.application == application {
+			return c
+		}
+	}
+	return nil
+}
+
+func (p *person) join(application string) *account {
+	if p.in(application) == nil {
+		p.accounts = append(p.accounts, &account{Customer{Passport: p.passport, Created: p.t.now}, p.t, application})
+	}
+	return p.in(application)
+}
+
+// timer returns when account.age next has something to do, or zero.
+func (p *person) timer() (next time.Time) {
+	for _, c := range p.accounts {
+		for i := range c.Permissions {
+			if due := c.due(&c.Permissions[i]); next.IsZero() || due.Before(next) {
+				next = due
+			}
+		}
+	}
+	return next
+}
+
+func (c *account) due(p *Permission) time.Time {
+	switch {
+	case p.State.Ended():
+		return p.DeleteBy().Add(c.t.options.Keep)
+	case p.Warned:
+		return p.Expires()
+	}
+	return p.Expires().Add(-min(warning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
+}
+
+// age warns of grants that expire soon, ends those that have expired, and drops permissions that ended long ago.
+func (c *account) age() {
+	for i := range c.Permissions {
+		switch p := &c.Permissions[i]; {
+		case p.State.Ended() || c.due(p).After(c.t.now):
+		case p.Expires().After(c.t.now):
+			p.Warned = true
+			c.raise(EventExpiring, p)
+		default:
+			c.end(p, Expired, "", p.Expires())
+		}
+	}
+	c.Permissions = slices.DeleteFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() && !c.due(&p).After(c.t.now) })
+}
+
+func (c *account) signIn(key jws.Multikey) {
+	if !c.SignedIn(key) { // the registry's event that removes it may have passed since the caller verified it
+		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
+	}
+	c.SignIns = append(slices.DeleteFunc(c.SignIns, func(s SignIn) bool { return s.Key == key }), SignIn{key, c.t.now})
+}
+
+func (c *account) admit(a Admission) (id string) {
+	p := c.permissionOf(a.Grant)
+	switch {
+	case p == nil:
+		sum := sha256.Sum256([]byte(a.Grant.Name))
+		c.Permissions = append(c.Permissions, Permission{ID: "prm_" + hex.EncodeToString(sum[:12]), Offer: a.Offer, Granted: c.t.now})
+		p = &c.Permissions[len(c.Permissions)-1]
+		fallthrough
+	case p.Reason == GivenUp && a.Key != "": // the grant has lived on for another application, and she says yes again
+		p.hold(a.Grant)
+		defer c.raise(EventGranted, p) // with the scopes
+	case p.State == Revoked:
+		c.t.fail(grant.Errorf(grant.Revoked, "the grant was revoked; only a new one from the holder helps"))
+	default:
+		c.saw(p, a.Grant)
+	}
+	p.Scopes = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Scopes, a.Scopes))))
+	return p.ID
+}
+
+// saw notes that a vault has given a token for the verified grant g.
+func (c *account) saw(p *Permission, g *grant.Grant) {
+	switch {
+	case p.State != Revoked && p.precedes(g):
+		p.hold(g)
+		c.raise(EventReplaced, p)
+	case p.State == Suspended && p.Grant == g.Name:
+		p.State, p.Reason = Active, ""
+		c.raise(EventResumed, p)
+	}
+}
+
+// suspend notes a refusal that may pass. It is checked again after an hour, and each day while the reason stays.
+func (c *account) suspend(p *Permission, why grant.Reason) {
+	wait := 24 * time.Hour
+	if p.State != Suspended || p.Reason != why {
+		p.State, p.Reason, wait = Suspended, why, time.Hour
+		c.raise(EventSuspended, p)
+	}
+	if why == grant.Paused { // she confirms at her vault, which sends no notice of that
+		wait = time.Hour
+	}
+	if !p.Recheck.After(c.t.now) {
+		p.Recheck = c.t.now.Add(wait)
+		c.t.schedule(grantJob(CheckGrant, p.ref(), p.Recheck))
+	}
+}
+
+// end ends a permission as of a time that a vault may have named.
+func (c *account) end(p *Permission, state State, why grant.Reason, at time.Time) {
+	if at.After(c.t.now) {
+		at = c.t.now
+	}
+	if at.Before(p.Granted) {
+		at = p.Granted
+	}
+	p.State, p.Reason, p.Ended = state, why, at.UTC()
+	if state == Expired {
+		c.raise(EventExpired, p)
+	} else {
+		c.raise(EventRevoked, p)
+	}
+}

@@ -1,0 +1,181 @@
+package customers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// format is the version of the rows (docs/upgrading.md).
+const format = 1
+
+// The keys. Values are JSON. A subject is the SHA-256 of a passport, and a time is in microseconds; both are hexadecimal.
+const (
+	keyFormat   = "connector"  // formatRow
+	keyLastID   = "last-event" // the time in the newest event's id
+	customers   = "customer/"  // application/passport: Customer
+	subjects    = "subject/"   // subject: the passport, while any application has her
+	grants      = "grant/"     // provider/name: the passport, while any permission with this grant has not ended
+	events      = "event/"     // application/id: Event
+	eventsAbout = "about/"     // application/passport/id: true
+	outbox      = "outbox/"    // application/id: the passport, until the application has taken the webhook
+	pruned      = "pruned/"    // application: the id of its newest event that was removed for its age
+	vaults      = "vault/"     // provider: Vault
+	feeds       = "feed/"      // country: the cursor in its registry's events
+	jobs        = "job/"       // lane/time/kind/subject: Job
+	leases      = "lease/"     // name: lease
+)
+
+type formatRow struct {
+	Format  int         `json:"format"`
+	Company registry.ID `json:"company"`
+}
+
+func customerKey(application string, passport registry.ID) string {
+	return customers + application + "/" + string(passport)
+}
+
+func (r Ref) key() string { return grants + string(r.Provider) + "/" + string(r.Grant) }
+
+func subjectOf(passport registry.ID) string { return wire.Subject(passport.Subject()).String() }
+
+func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
+
+// db is what the types of this package share.
+type db struct {
+	rows    storage.Rows
+	options Options
+	shared  bool // other processes may write the rows
+	commits signal
+}
+
+// tx reads and writes rows. After its first error it does nothing, and that error ends the transaction.
+type tx struct {
+	*db
+	r   storage.Reader
+	w   storage.Tx // nil in a view
+	now time.Time  // in whole seconds
+	err error
+
+	woke bool // it has written an event or a job
+}
+
+func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
+	return &tx{db: d, r: r, w: w, now: d.options.Now().UTC().Truncate(time.Second)}
+}
+
+func (d *db) view(ctx context.Context, fn func(*tx)) error {
+	return d.rows.View(ctx, func(r storage.Reader) error {
+		t := d.begin(r, nil)
+		fn(t)
+		return t.err
+	})
+}
+
+// update runs fn under the one lock of all writers. So the ids of events rise in the order of their commits, and a
+// reader with a cursor skips none.
+func (d *db) update(ctx context.Context, fn func(*tx)) error {
+	var t *tx
+	err := d.rows.Update(ctx, func(w storage.Tx) error {
+		if err := w.Lock(keyFormat); err != nil {
+			return err
+		}
+		t = d.begin(w, w)
+		fn(t)
+		return t.err
+	})
+	if t != nil && t.woke { // also after an error, which may hide a commit
+		d.commits.raise()
+	}
+	return err
+}
+
+func (t *tx) fail(err error) {
+	if t.err == nil {
+		t.err = err
+	}
+}
+
+// get reports whether the row exists, and decodes it into v.
+func (t *tx) get(key string, v any) bool {
+	if t.err != nil {
+		return false
+	}
+	value, err := t.r.Get(key)
+	if err != nil {
+		if !errors.Is(err, storage.ErrNotFound) {
+			t.fail(err)
+		}
+		return false
+	}
+	return t.decode(key, value, v)
+}
+
+func (t *tx) has(key string) bool { return t.get(key, new(any)) }
+
+func (t *tx) decode(key string, value []byte, v any) bool {
+	if json.Unmarshal(value, v) != nil { // neither the key nor the decoder's message: both may name a passport
+		kind, _, _ := strings.Cut(key, "/")
+		t.fail(fmt.Errorf("a row of the kind %q is damaged: restore the connector's store from a backup", kind))
+	}
+	return t.err == nil
+}
+
+func (t *tx) put(key string, v any) {
+	value, err := json.Marshal(v)
+	if t.fail(err); t.err == nil {
+		t.fail(t.w.Put(key, value))
+	}
+}
+
+func (t *tx) delete(key string) {
+	if t.err == nil {
+		t.fail(t.w.Delete(key))
+	}
+}
+
+// row is a row whose key is given without the prefix of the scan.
+type row[T any] struct {
+	key   string
+	value T
+}
+
+// scan returns at most limit rows with the prefix, after the key prefix+after.
+func scan[T any](t *tx, prefix, after string, limit int) (found []row[T]) {
+	if after != "" {
+		after = prefix + after
+	}
+	if t.err == nil {
+		t.fail(t.r.Scan(prefix, after, func(key string, value []byte) bool {
+			r := row[T]{key: key[len(prefix):]}
+			if t.decode(key, value, &r.value) {
+				found = append(found, r)
+			}
+			return t.err == nil && len(found) < limit
+		}))
+	}
+	return found
+}
+
+// folders returns the distinct first segments of the keys after the prefix. It reads one row for each.
+func (t *tx) folders(prefix string) (names []string) {
+	for after := ""; ; {
+		first := scan[any](t, prefix, after, 1)
+		if len(first) == 0 {
+			return names
+		}
+		name, _, _ := strings.Cut(first[0].key, "/")
+		names, after = append(names, name), name+"/\xff"
+	}
+}
+
+// page is how many rows one transaction of background work handles, and all stands for no limit.
+const page, all = 500, 1 << 30

@@ -1,0 +1,173 @@
+package customers
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// settle is how long a gate may still act on a record as it was before a change.
+const settle = resolver.DefaultRefresh + 30*time.Second
+
+// Sources are the vaults and registries whose news the connector reads, each with its cursor.
+type Sources struct{ db *db }
+
+// Sources returns them.
+func (s *Store) Sources() Sources { return Sources{s.db} }
+
+// Vault is what is stored about a provider.
+type Vault struct {
+	Cursor   string `json:"cursor,omitzero"`   // in the gate's news
+	Standing string `json:"standing,omitzero"` // see Sources.Stand
+}
+
+func (t *tx) addVault(provider registry.ID) {
+	if !t.has(vaults + string(provider)) {
+		t.put(vaults+string(provider), Vault{})
+	}
+}
+
+// AddVault notes an accredited provider, whose news are read from now on.
+func (s Sources) AddVault(ctx context.Context, provider registry.ID) error {
+	return s.db.update(ctx, func(t *tx) { t.addVault(provider) })
+}
+
+// Vaults returns all providers.
+func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
+	err := s.db.view(ctx, func(t *tx) {
+		for _, r := range scan[Vault](t, vaults, "", all) {
+			providers = append(providers, registry.ID(r.key))
+		}
+	})
+	return providers, err
+}
+
+// Vault returns a provider's row, or ErrNotFound. used says whether a permission that has not ended is there.
+func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used bool, _ error) {
+	err := s.db.view(ctx, func(t *tx) {
+		if !t.get(vaults+string(provider), &v) {
+			t.fail(ErrNotFound)
+		}
+		used = len(scan[any](t, Ref{Provider: provider}.key(), "", 1)) > 0
+	})
+	return v, used, err
+}
+
+// Stand stores a digest of what the registry says of a provider and of the company, as far as grants depend on it. If
+// that has changed, all grants at the vault are checked.
+func (s Sources) Stand(ctx context.Context, provider registry.ID, standing string) error {
+	return s.db.update(ctx, func(t *tx) {
+		var v Vault
+		if t.get(vaults+string(provider), &v); v.Standing != standing && v.Standing != "" {
+			t.schedule(grantJob(CheckVault, Ref{Provider: provider}, t.now.Add(settle)))
+		}
+		v.Standing = standing
+		t.put(vaults+string(provider), v)
+	})
+}
+
+// News is one page from a gate.
+type News struct {
+	After, Next string           // the cursors before and after the page
+	Receipts    []*grant.Receipt // verified
+	Changed     []grant.Name     // the grants that show something else than before
+	Reset       bool             // the gate has lost news that were read
+}
+
+// ErrOvertaken says that another connector has stored the page.
+var ErrOvertaken = errors.New("the cursor has moved")
+
+// Apply stores a page of a vault's news. What needs a request becomes a job.
+func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error {
+	return s.db.update(ctx, func(t *tx) {
+		var v Vault
+		if t.get(vaults+string(provider), &v); v.Cursor != n.After {
+			t.fail(ErrOvertaken)
+		}
+		v.Cursor = n.Next
+		t.put(vaults+string(provider), v)
+		if n.Reset {
+			t.schedule(grantJob(CheckVault, Ref{Provider: provider}, t.now))
+		}
+		for _, r := range n.Receipts {
+			t.receipt(Ref{provider, r.Grant}, r)
+		}
+		for _, name := range n.Changed {
+			t.editGrant(Ref{provider, name}, func(c *account, p *Permission) { c.raise(EventChanged, p) })
+		}
+	})
+}
+
+func (t *tx) receipt(ref Ref, r *grant.Receipt) {
+	switch r.Event {
+	case grant.EventRevoked:
+		t.editGrant(ref, func(c *account, p *Permission) { c.end(p, Revoked, "", time.Unix(r.Iat, 0)) })
+	case grant.EventGranted:
+		if !t.has(ref.key()) {
+			t.schedule(grantJob(InspectGrant, ref, t.now))
+		}
+	case grant.EventReplaced, grant.EventRestored:
+		if j := grantJob(CheckGrant, ref, t.now); t.has(ref.key()) {
+			if _, err := registry.ParseID(string(r.Provider)); err == nil {
+				j.Lane = string(r.Provider) // a slow new vault must not hold up the jobs of the old one
+			}
+			t.schedule(j)
+		}
+	}
+}
+
+// Feeds returns the cursor in the events of each country that a customer has lived in.
+func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
+	cursors := map[registry.Country]wire.Cursor{}
+	err := s.db.view(ctx, func(t *tx) {
+		for _, r := range scan[wire.Cursor](t, feeds, "", all) {
+			cursors[registry.Country(r.key)] = r.value
+		}
+	})
+	return cursors, err
+}
+
+// AddFeed makes the connector follow a country's events after a cursor, unless it does so already.
+func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wire.Cursor) error {
+	return s.db.update(ctx, func(t *tx) {
+		if !t.has(feeds + string(country)) {
+			t.put(feeds+string(country), after)
+		}
+	})
+}
+
+// DropFeed forgets a cursor that a restored registry refuses. It checks all customers, which adds the feed again.
+func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
+	return s.db.update(ctx, func(t *tx) {
+		t.delete(feeds + string(country))
+		t.schedule(Job{Kind: CheckCountry, Lane: localLane, Due: t.now})
+	})
+}
+
+// Concerns reports whether a registry's event is about a customer.
+func (s Sources) Concerns(ctx context.Context, e wire.Event) (known bool, _ error) {
+	err := s.db.view(ctx, func(t *tx) { known = t.has(subjects + e.Subject.String()) })
+	return known, err
+}
+
+// Advance stores the cursor of a registry's event. If that is about a customer, her sign-ins are checked now, and her
+// grants once their gates have seen the change.
+func (s Sources) Advance(ctx context.Context, country registry.Country, e wire.Event) error {
+	return s.db.update(ctx, func(t *tx) {
+		t.put(feeds+string(country), e.Cursor)
+		var passport registry.ID
+		if !t.get(subjects+e.Subject.String(), &passport) {
+			return
+		}
+		t.schedule(passportJob(CheckPassport, passport, t.now))
+		t.schedule(passportJob(CheckPassport, passport, t.now.Add(settle))) // the node that is asked may lag
+		for _, ref := range t.load(passport).held() {
+			t.schedule(grantJob(CheckGrant, ref, t.now.Add(settle)))
+		}
+	})
+}

@@ -1,0 +1,151 @@
+package customers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// DefaultKeep is the default of Options.Keep.
+const DefaultKeep = 30 * 24 * time.Hour
+
+// ErrNotFound says that the application has no such customer, or that she has no such permission.
+var ErrNotFound = errors.New("the application has no such customer or permission")
+
+// Options are the settings of a Store.
+type Options struct {
+	Company      registry.ID // a store belongs to one company
+	Applications []Application
+
+	// Keep is how long an event stays, and an ended permission after its DeleteBy. An event whose webhook was not taken
+	// stays longer. Default: DefaultKeep.
+	Keep time.Duration
+
+	Now func() time.Time // default: time.Now
+}
+
+// Store keeps the customers of all applications. It is safe for concurrent use.
+type Store struct {
+	db       *db
+	company  *company.Company
+	accesses accesses
+}
+
+// Open checks that the rows are this company's, or marks empty ones as that. The caller closes rows.
+func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options) (*Store, error) {
+	for i, a := range o.Applications {
+		if !registry.ValidLabel(a.ID) || slices.ContainsFunc(o.Applications[:i], func(b Application) bool { return a.ID == b.ID }) {
+			return nil, fmt.Errorf("application %.40q: expected an id of its own, of small letters, digits and hyphens", a.ID)
+		}
+	}
+	if o.Keep = cmp.Or(o.Keep, DefaultKeep); o.Now == nil {
+		o.Now = time.Now
+	}
+	_, exclusive := rows.(storage.Exclusive)
+	s := &Store{db: &db{rows: rows, options: o, shared: !exclusive}, company: c}
+	err := s.db.update(ctx, func(t *tx) {
+		var own formatRow
+		switch found := t.get(keyFormat, &own); {
+		case !found && t.err == nil && !t.empty():
+			t.fail(errors.New("the store has rows that are not a connector's: give the connector a directory or database of its own"))
+		case !found:
+			t.put(keyFormat, formatRow{format, o.Company})
+		case own.Format > format:
+			t.fail(fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
+				own.Format, format))
+		case own.Company != o.Company:
+			t.fail(fmt.Errorf("the store belongs to the company %s, not to %s: use another directory or database", own.Company, o.Company))
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (t *tx) empty() bool {
+	empty := true
+	t.fail(t.r.Scan("", "", func(string, []byte) bool { empty = false; return false }))
+	return empty
+}
+
+// Applications returns those of the options. Do not modify them.
+func (s *Store) Applications() []Application { return s.db.options.Applications }
+
+// Now returns the time by the clock of the options.
+func (s *Store) Now() time.Time { return s.db.options.Now() }
+
+// Admission is a login, or an accepted offer. The caller has verified it.
+type Admission struct {
+	Application string
+	Passport    registry.ID
+	Key         jws.Multikey // of her sign-in; empty for an offer
+	Grant       *grant.Grant // nil for a sign-in alone
+	Scopes      []string
+	Offer       string
+}
+
+// Admit makes her a customer of the application, and returns the id of the grant's permission, if there is a grant. A
+// grant that the application has already raises no event. The reason is grant.Revoked if the grant is known as revoked.
+func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ error) {
+	if a.Grant != nil && a.Grant.Iss != a.Passport {
+		return "", grant.Errorf(company.WrongAnswer, "the grant is another passport's")
+	}
+	if _, ok := s.db.application(a.Application); !ok {
+		return "", fmt.Errorf("there is no application %.40q", a.Application)
+	}
+	err := s.db.update(ctx, func(t *tx) {
+		t.edit(a.Passport, func(p *person) {
+			c := p.join(a.Application)
+			if a.Key != "" {
+				c.signIn(a.Key)
+			}
+			if a.Grant != nil {
+				permission = c.admit(a)
+			}
+		})
+	})
+	return permission, err
+}
+
+func (d *db) application(id string) (Application, bool) {
+	for _, a := range d.options.Applications {
+		if a.ID == id {
+			return a, true
+		}
+	}
+	return Application{}, false
+}
+
+// Customer returns a customer of the application, or ErrNotFound.
+func (s *Store) Customer(ctx context.Context, application string, passport registry.ID) (*Customer, error) {
+	c := new(Customer)
+	err := s.db.view(ctx, func(t *tx) {
+		if !t.get(customerKey(application, passport), c) {
+			t.fail(ErrNotFound)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// List returns at most limit customers whose passports come after the given one in byte order. A shorter list is the last.
+func (s *Store) List(ctx context.Context, application string, after registry.ID, limit int) (some []*Customer, _ error) {
+	err := s.db.view(ctx, func(t *tx) {
+		for _, r := range scan[*Customer](t, customerKey(application, ""), string(after), limit) {
+			some = append(some, r.value)
+		}
+	})
+	return some, err
+}
