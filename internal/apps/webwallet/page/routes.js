@@ -20,6 +20,7 @@ export const routes = [
   { hash: /^#\/data\/([^/]+)\/file\/(.+)$/, tab: 'data', load: () => import('./screens/file.js') },
   { hash: /^#\/deleted$/, tab: 'data', load: () => import('./screens/deleted.js') },
   { hash: /^#\/move-vault$/, tab: 'data', load: () => import('./screens/move-vault.js') },
+  { hash: /^#\/import(?:\/(.+))?$/, tab: 'data', load: () => import('./screens/import.js') },
   { hash: /^#request=/, load: () => import('./screens/request.js') },
   { hash: /^#\/request$/, tab: 'permissions', load: () => import('./screens/paste.js') },
   { hash: /^#\/permissions$/, tab: 'permissions', load: () => import('./screens/permissions.js') },

@@ -63,10 +63,10 @@ export async function earlierYes(session, request, provider) {
  * Says yes, and returns the grant. A request gets one grant, however often she answers it: then earlier is set.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {{ signer: Signer, strands: Strand[], days: number, links?: LinkChoice[] }} choice the strands are of one vault, and
- *   none for links alone
+ * @param {{ signer: Signer, strands: Strand[], days: number, since?: string, links?: LinkChoice[] }} choice the strands are of
+ *   one vault, and none for links alone
  */
-export const sayYes = (session, request, { signer, strands, days, links = [] }) =>
+export const sayYes = (session, request, { signer, strands, days, since, links = [] }) =>
   session.exclusive('grant', async () => {
     const provider = (strands[0] ?? linkStrand(session))?.provider
     if (!provider) throw new Problem('error.folder.changed')
@@ -77,7 +77,7 @@ export const sayYes = (session, request, { signer, strands, days, links = [] }) 
     for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
     const paths = strands.map((strand) => strand.path)
     session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
-    const draft = request.approve({ provider, paths, days, links, epoch: company.organisation.epoch, now: gate.now() })
+    const draft = request.approve({ provider, paths, days, since, links, epoch: company.organisation.epoch, now: gate.now() })
     return { grant: await give(session, signer, draft) }
   })
 

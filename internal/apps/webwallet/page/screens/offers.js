@@ -7,7 +7,7 @@ import { explain } from '../ui/errors.js'
 import { paged } from '../ui/lists.js'
 import { badge, empty, list, note, notice, page, row, section } from '../ui/parts.js'
 import { countryName, date, t } from '../ui/text.js'
-import { days, dotted, kindName, linkName, listOf, reward, terms } from '../ui/words.js'
+import { days, dotted, kindName, linkName, listOf, recordsIn, reward, terms } from '../ui/words.js'
 import { answerForm, isFault, linksAsked } from './request.js'
 
 /** @import { Ranked } from '../../../../../registry/client/js/matching.js' */
@@ -16,7 +16,7 @@ import { answerForm, isFault, linksAsked } from './request.js'
 /** @import { Session } from '../model/session.js' */
 
 /** @param {import('../ui/router.js').Context} context */
-export default ({ session, params: [company, id] }) => (company ? one(session, company, id) : all(session))
+export default ({ session, signal, params: [company, id] }) => (company ? one(session, company, id, signal) : all(session))
 
 /** @param {Session} session */
 async function all(session) {
@@ -34,6 +34,9 @@ async function all(session) {
     ranked.length > 0 && note(t('offers.order')))
 }
 
+/** The data that an offer asks for. @param {Offer} offer */
+const dataIn = ({ permission }) => (permission.shapes ? [recordsIn(permission)] : permission.class.map(kindName))
+
 /** The identity links that an offer asks for. @param {Offer} offer */
 const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
 
@@ -47,7 +50,7 @@ async function offerRow(session, { offer: listed, wishes, tags }, grant) {
     title: offer.title,
     detail: [
       h('div', { class: 'clamp' },
-        dotted(listed.company.record?.name, listOf([...offer.permission.class.map(kindName), ...linksIn(offer)]))),
+        dotted(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))),
       h('span', { class: 'marks' },
         offer.permission.consideration && badge(reward(offer.permission), 'good'),
         grant && badge(t('offers.accepted'), 'info'),
@@ -57,8 +60,8 @@ async function offerRow(session, { offer: listed, wishes, tags }, grant) {
   })
 }
 
-/** @param {Session} session @param {string} company @param {string} id */
-async function one(session, company, id) {
+/** @param {Session} session @param {string} company @param {string} id @param {AbortSignal} signal */
+async function one(session, company, id, signal) {
   const { ranked, grantOf, classes } = await lastOffers(session)
   const listed = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
   const refused = (/** @type {string} */ key) =>
@@ -82,17 +85,18 @@ async function one(session, company, id) {
           h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(company.split(':')[2]) }), 'good'))],
       })),
     terms(offer.permission, { company: name, classes, howLong: t('request.long', { days: days(offer.days) }) }),
-    answer(session, offer, name, grantOf(listed)))
+    answer(session, offer, name, signal, grantOf(listed)))
 }
 
 /** Her vaults are asked only after a sign from her. The company is looked up only after her yes.
- * @param {Session} session @param {Offer} offer @param {string} company @param {Permit} [grant] as last seen */
-function answer(session, offer, company, grant) {
+ * @param {Session} session @param {Offer} offer @param {string} company @param {AbortSignal} signal
+ * @param {Permit} [grant] as last seen */
+function answer(session, offer, company, signal, grant) {
   const place = h('div', { class: 'stack' })
   const choose = async () => {
     const earlier = await earlierYes(session, offer)
     const staying = Object.assign(offer, { denied: () => '#/offers' })
-    replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company))
+    replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company, signal))
     const first = /** @type {HTMLElement | null} */ (place.querySelector('h2, .notice'))
     first?.setAttribute('tabindex', '-1')
     first?.focus()

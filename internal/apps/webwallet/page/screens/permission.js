@@ -43,6 +43,7 @@ export default async function permission({ session, host, params: [name], signal
       next && link(t('grant.next'), `#/permissions/${next.name}`)),
     card(facts([
       [t('grant.folders'), listOf(content.paths.map((path) => folderAt(session, content.aud, path)))],
+      [t('grant.part'), !content.shapes && content.paths.length > 0 && content.actions.includes('read') && t('grant.part.all')],
       [t('grant.vault'), vault],
       [t('grant.given'), dateTime(line[line.length - 1].content.iat * 1000)],
     ])),

@@ -1,4 +1,5 @@
 // Her records of one shape: by month, with search. She deletes one, or all of a source.
+import { forgetImports } from '../model/import.js'
 import { changeFile, deleteFile, eachFile, keepsDeleted, listFiles, readFile, strandsOf, without } from '../model/records.js'
 import { Search } from '../model/search.js'
 import { signerOf } from '../model/signers.js'
@@ -113,6 +114,7 @@ function sourceRow(session, shape, source, all) {
     const title = t('records.deleteAll.title', { source: name, kind: t(`shapes.${shape}`) })
     if (!(await agrees(session, files, title, source === 'added-' && t('records.deleteAll.signed')))) return
     await eachFile(files, (file) => deleteFile(session, file), { onProgress: (at, of) => say(t('file.progress', { at, of })) })
+    await forgetImports(session, shape, source)
     toast(t('records.deleted', { name }))
     await redraw()
   }

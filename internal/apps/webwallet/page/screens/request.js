@@ -3,20 +3,25 @@ import { GrantRequest, Refusal } from '../../../../../registry/client/js/index.j
 import { checkRequest, earlierYes, fitting, sayYes } from '../model/answer.js'
 import { gateOf, nameOf } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
+import { ensureStrand } from '../model/records.js'
+import { demandShapes, holdings } from '../model/shared-records.js'
 import { addStrand, strandOf } from '../model/vaults.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
 import { badge, choices, field, list, note, notice, page, row, select } from '../ui/parts.js'
-import { show } from '../ui/router.js'
+import { redraw, show } from '../ui/router.js'
 import { countryName, hasText, t } from '../ui/text.js'
 import { days, dotted, folderName, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+import { shapeChoices, wholeChoices } from './record-choices.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Child } from '../ui/dom.js' */
 
 /** @param {import('../ui/router.js').Context} context */
-export default async function question({ session, host }) {
+export default async function question({ session, host, signal }) {
   const vocabulary = host.file('vocabulary.json')
   let request, company
   try {
@@ -43,7 +48,7 @@ export default async function question({ session, host }) {
     terms(request.permission, {
       company: name, classes: (await vocabulary).classes, howLong: t('request.long', { days: days(request.days) }),
     }),
-    await answerForm(session, request, name))
+    await answerForm(session, request, name, signal))
 }
 
 /** A line that names the identity links that are asked for. @param {GrantRequest} request */
@@ -53,21 +58,29 @@ export const linksAsked = ({ links }) =>
 /** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
 export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
 
-/** @param {Session} session @param {GrantRequest} request @param {string} company */
-export async function answerForm(session, request, company) {
-  const strands = fitting(session, request)
-  const wantsFolder = request.permission.class.length > 0
+/** @param {Session} session @param {GrantRequest} request @param {string} company @param {AbortSignal} signal */
+export async function answerForm(session, request, company, signal) {
   const links = request.links.length > 0 ? await (await import('./link-choices.js')).linkChoices(session, request) : undefined
+  const no = async () => {
+    const earlier = await earlierYes(session, request)
+    if (earlier) show(answered(request, company, earlier))
+    else location.replace(request.denied())
+  }
+  const decline = button(t('request.no'), no, { kind: 'primary' })
+  /** @type {(why: Child, remedy: Child) => HTMLElement} */
+  const onlyNo = (why, remedy) =>
+    h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), why, actions(remedy, decline))
+  if (links?.missing) return onlyNo(links.element, links.missing)
+  const folders = request.permission.class.length > 0 ? await folderChoices(session, request, signal) : undefined
+  if (folders?.impossible) return onlyNo(folders.impossible, button(t('again'), redraw))
   const yes = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
-    const chosen = strands.filter((strand) => data.getAll('folder').includes(strand.id))
-    const provider = strands.length > 0 ? chosen[0]?.provider : wantsFolder && chosenVault(data)
-    if (wantsFolder && !provider) throw new Problem('error.request.noFolder')
-    if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.request.twoVaults')
+    const makeStrands = await folders?.chosen(data)
     const signer = await session.grantSigner()
     say(t('request.sending'))
     try {
-      if (provider && chosen.length === 0) chosen.push(await newFolder(session, request, provider, invitationIn(data)))
-      const choice = { signer, strands: chosen, days: Number(data.get('days')), links: links?.chosen(data) }
+      const strands = (await makeStrands?.()) ?? []
+      const since = String(data.get('since') ?? '')
+      const choice = { signer, strands, since, days: Number(data.get('days')), links: links?.chosen(data) }
       const { grant, earlier } = await sayYes(session, request, choice)
       if (earlier) show(answered(request, company, grant))
       else location.replace(request.approved(grant))
@@ -76,30 +89,61 @@ export async function answerForm(session, request, company) {
       throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
     }
   }
-  const no = async () => {
-    const earlier = await earlierYes(session, request)
-    if (earlier) show(answered(request, company, earlier))
-    else location.replace(request.denied())
-  }
-  const decline = button(t('request.no'), no, { kind: 'primary' })
-  if (links?.missing)
-    return h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), links.element, actions(links.missing, decline))
-  const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
   const lives = [request.days, ...[365, 180, 90, 30, 7, 1].filter((count) => count < request.days)]
   const element = form({ text: t('request.yes'), beside: [decline] }, yes,
     h('h2', null, t('request.answer')),
     links?.element,
-    strands.length > 0
-      ? choices({ legend: t('request.folders'), name: 'folder', several: true }, strands.map((strand, i) => ({
-        value: strand.id, label: folderName(strand.id), checked: strands.length === 1,
-        detail: dotted(listOf((strand.class ?? []).map(kindName)), vaults[i]),
-      })))
-      : wantsFolder && [notice('info', t('request.newFolder')), await vaultChoice(session, t('request.vault'))],
+    folders?.element,
     field({ label: t('request.days') },
       select(lives.map((count) => ({ value: String(count), label: days(count) })), { name: 'days' })),
     note(t('request.note')))
   element.classList.add('answer')
+  element.addEventListener('change', ({ target }) =>
+    ['folder', 'since'].includes(/** @type {HTMLInputElement} */ (target).name) && folders?.update(new FormData(element)))
+  folders?.update(new FormData(element))
   return element
+}
+
+/**
+ * The part of an answer that says which folders go out. If none can, impossible says why. chosen checks the form's data, and
+ * returns a function that makes the missing strands and returns all.
+ * @param {Session} session @param {GrantRequest} request @param {AbortSignal} signal
+ */
+async function folderChoices(session, request, signal) {
+  const { permission } = request
+  const held = permission.shapes && (await holdings(session, request))
+  const { strands, homeless, errors } = held ?? { strands: fitting(session, request), homeless: [], errors: [] }
+  const warnings = [...new Set(errors.map(explain))].map((text) => notice('warning', text))
+  const records = held
+    ? shapeChoices(session, permission, held.files, signal)
+    : wholeChoices(session, permission, strands.length > 0, signal)
+  const ticked = (/** @type {FormData} */ data) => strands.filter((strand) => data.getAll('folder').includes(strand.id))
+  const vaults = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
+  const folders = strands.length > 0
+    ? choices({ legend: t('request.folders'), name: 'folder', several: true }, strands.map((strand, i) => ({
+      value: strand.id, label: folderName(strand.id),
+      checked: held ? strand.provider === strands[0].provider : strands.length === 1,
+      detail: dotted(listOf((strand.class ?? []).map(kindName)), vaults[i]),
+    })))
+    : [notice('info', t('request.newFolder')), await vaultChoice(session, t('request.vault'))]
+  return {
+    impossible: strands.length + homeless.length === 0 && warnings.length > 0 && warnings,
+    element: [warnings, strands.length > 0 ? [folders, records.element] : [records.element, folders]],
+    update: (/** @type {FormData} */ data) => records.update(ticked(data), String(data.get('since') ?? '')),
+    async chosen(/** @type {FormData} */ data) {
+      const chosen = ticked(data)
+      const provider = strands.length > 0 ? chosen[0]?.provider : chosenVault(data)
+      if (!provider) throw new Problem('error.request.noFolder')
+      if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.request.twoVaults')
+      if (held) await demandShapes(session, provider)
+      const invitation = invitationIn(data)
+      return async () => {
+        for (const shape of homeless) chosen.push(await ensureStrand(session, shape, { provider, invitation }))
+        if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.folder.changed')
+        return chosen.length > 0 ? [...new Set(chosen)] : [await newFolder(session, request, provider, invitation)]
+      }
+    },
+  }
 }
 
 /**

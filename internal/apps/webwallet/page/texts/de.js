@@ -578,6 +578,214 @@ export default {
   'reward.access': '{amount} je Zugriff',
   'reward.days': { one: '{amount} pro Tag', other: '{amount} alle {count} Tage' },
 
+  // Records in a request and in a permission
+  'terms.shapes.since': '{records} seit {month}',
+  'terms.shapes.all': '{records} aus allen Jahren',
+  'terms.shapes.only': 'Nur diese Einträge und keine Ihrer anderen Dateien.',
+  'terms.shapes.in': 'Sie dürfen in Ordnern dieser Arten liegen:',
+  'terms.shape.unknown': 'Einträge namens „{shape}“',
+  'request.since': 'Erster freigegebener Monat',
+  'request.since.hint': 'Sie können einen späteren Monat wählen als verlangt.',
+  'request.since.all': 'Alle Jahre',
+  'request.goes': 'Was das Unternehmen bekäme',
+  'request.goes.note': 'Solange die Freigabe gilt, bekommt es auch solche Einträge, die Sie später hinzufügen.',
+  'request.goes.since': '{counted} seit {month}',
+  'request.goes.all': '{counted}, aus allen Jahren',
+  'request.goes.none': 'Sie haben dazu noch nichts.',
+  'request.goes.noneSince': 'Sie haben dazu ab {month} noch nichts.',
+  'request.goes.nothing': 'Mit Ihrer Auswahl vorerst nichts.',
+  'request.goes.bad': {
+    one: 'Es bekommt auch 1 Zeile, die kein gültiger Eintrag ist.',
+    other: 'Es bekommt auch {count} Zeilen, die keine gültigen Einträge sind.',
+  },
+  'request.goes.other': {
+    one: '1 Datei, die diese Wallet nicht als Einträge zeigen kann. Sehen Sie sie im Ordner an.',
+    other: '{count} Dateien, die diese Wallet nicht als Einträge zeigen kann. Sehen Sie sie im Ordner an.',
+  },
+  'request.look': 'Ansehen',
+  'request.fillIn': 'Ausfüllen',
+  'request.whole': 'Das Unternehmen kann alles in einem freigegebenen Ordner lesen, auch was Sie später hinzufügen.',
+  'request.allYears':
+    'Ein Ja gibt Ihre Einträge aus allen Jahren frei, zurück bis {month}. Bei dieser Anfrage können Sie keinen ersten Monat ' +
+    'wählen.',
+  'grant.part': 'Welcher Teil',
+  'grant.part.all': 'Alles darin, aus allen Jahren',
+  'error.request.otherKinds':
+    'Ihre Einträge liegen in einem Ordner, der auch Datenarten hat, die diese Anfrage nicht nennt. Er lässt sich daher nicht ' +
+    'freigeben. Seine Arten können Sie unter Meine Daten ändern.',
+  'error.request.noShapes':
+    '{vault} kann eine Freigabe nicht auf bestimmte Einträge beschränken. Für diese Anfrage lässt sich dort nichts freigeben. ' +
+    'Bitten Sie um ein Update oder wechseln Sie unter Meine Daten den Tresor.',
+
+  // Import
+  'import.title': 'Export importieren',
+  'import.lead':
+    'Ihre Dateien werden auf diesem Gerät gelesen und erreichen keinen Server. Nur die Einträge daraus gehen in Ihren Tresor.',
+  'import.files': 'Dateien',
+  'import.files.hint':
+    'Wählen Sie die erhaltene ZIP-Datei oder Dateien daraus. Gespeichert wird erst, wenn Sie das Ergebnis gesehen haben.',
+  'import.read': 'Dateien lesen',
+  'import.stop': 'Anhalten',
+  'import.reading': 'Wird gelesen: {percent} %',
+  'import.comparing': 'Vergleich mit Ihren Einträgen: Datei {at} von {of} …',
+  'import.where': 'Wo Sie Ihren Export bekommen',
+  'import.where.bank':
+    'Öffnen Sie im Online-Banking die Umsätze eines Kontos und exportieren Sie sie als CSV, OFX oder CAMT.053. Ein PDF geht ' +
+    'nicht.',
+  'import.where.amazon':
+    'Wählen Sie unter Mein Konto „Meine Daten anfordern“ und dann Ihre Bestellungen. Amazon schickt Ihnen einen Link zu einer ' +
+    'ZIP-Datei.',
+  'import.where.spotify':
+    'Öffnen Sie auf Ihrer Kontoseite den Datenschutz und dort „Deine Daten herunterladen“. Der erweiterte Streamingverlauf ' +
+    'enthält alle Jahre.',
+  'import.where.netflix':
+    'Öffnen Sie unter Konto den Titelverlauf Ihres Profils und wählen Sie „Alle herunterladen“. Den ganzen Export gibt es ' +
+    'unter netflix.com/account/getmyinfo.',
+  'import.where.note': 'Ein Dienst braucht dafür manchmal Tage und hat seine Menüs vielleicht umbenannt.',
+  'import.ask': 'Prüfen Sie, wie gelesen wird',
+  'import.ask.lead':
+    'Berichtigen Sie, was falsch ist, und beantworten Sie, was offen ist. Dieser Browser merkt es sich für solche Dateien.',
+  'import.column.date': 'Datum',
+  'import.column.amount': 'Betrag',
+  'import.column.debit': 'Ausgang, in eigener Spalte',
+  'import.column.credit': 'Eingang, in eigener Spalte',
+  'import.column.direction': 'Kennzeichen für Soll oder Haben',
+  'import.column.name': 'Gegenseite',
+  'import.column.payer': 'Auftraggeber, in eigener Spalte',
+  'import.column.text': 'Verwendungszweck',
+  'import.column.currency': 'Spalte mit der Währung',
+  'import.column.valueDate': 'Wertstellung',
+  'import.column.status': 'Kennzeichen für vorgemerkte Umsätze',
+  'import.column.none': 'Keine solche Spalte',
+  'import.column.number': 'Spalte {at}',
+  'import.column.more': 'Weitere Spalten',
+  'import.column.missing': 'Wählen Sie die Spalte mit dem Datum und die mit dem Betrag oder die für Ausgang und Eingang.',
+  'import.q.example': 'In Ihrer Datei steht „{example}“.',
+  'import.q.profile': 'Welches Profil ist Ihres?',
+  'import.q.dateOrder': 'Wie ist das Datum geschrieben?',
+  'import.q.dateOrder.dmy': 'Tag, Monat, Jahr',
+  'import.q.dateOrder.mdy': 'Monat, Tag, Jahr',
+  'import.q.dateOrder.ymd': 'Jahr, Monat, Tag',
+  'import.q.decimal': 'Wie sind Zahlen geschrieben?',
+  'import.q.sign': 'Was ist ein Betrag ohne Minuszeichen?',
+  'import.q.sign.received': 'Geld, das ich erhalten habe',
+  'import.q.sign.spent': 'Geld, das ich ausgegeben habe',
+  'import.q.currency': 'Welche Währung ist es?',
+  'import.q.account': 'Name des Kontos (freiwillig)',
+  'import.q.account.hint':
+    'Er hält mehrere Konten auseinander. Nehmen Sie jedes Mal denselben. Ihr Tresor und Unternehmen mit Freigabe sehen ihn.',
+  'import.result': 'Ihre Zeilen, so gelesen',
+  'import.result.open': 'Sie erscheinen, wenn Sie alle Fragen beantwortet haben.',
+  'import.nothing': 'Es wurde kein Eintrag gefunden.',
+  'import.found': 'Was die Wallet gefunden hat',
+  'import.found.lead': 'Gespeichert wird erst, wenn Sie importieren.',
+  'import.fact.found': 'Gefunden',
+  'import.fact.months': 'Monate',
+  'import.fact.new': 'Neu',
+  'import.fact.readAs': 'Gelesen als',
+  'import.as.profile': 'Profil {profile}',
+  'import.as.received': 'Ohne Minus heißt erhalten',
+  'import.as.spent': 'Ohne Minus heißt ausgegeben',
+  'import.fact.leftOut': 'Ausgelassen',
+  'import.span': '{from} bis {to}',
+  'import.new.all': '{fresh}',
+  'import.new.some': '{fresh} ({old} haben Sie schon)',
+  'import.months': 'Anzahl je Monat',
+  'import.sample': 'Die ersten Einträge:',
+  'import.left.pending': 'Vorgemerkte Umsätze: {count}',
+  'import.left.cancelled': 'Stornierte Bestellungen: {count}',
+  'import.left.no_transaction': 'Überschriften, Salden und Summen: {count}',
+  'import.left.private_session': 'Wiedergaben in privaten Sessions: {count}',
+  'import.left.podcast': 'Podcasts und Hörbücher: {count}',
+  'import.left.trailer': 'Trailer und Vorschauen: {count}',
+  'import.left.other_profile': 'Zeilen anderer Profile: {count}',
+  'import.left.duplicate': 'Zeilen, die in zwei der Dateien stehen: {count}',
+  'import.left.other': 'Andere Zeilen: {count}',
+  'import.never.purchase': 'Spalten mit Adressen, Karten oder Geschenknachrichten werden nicht übernommen.',
+  'import.never.transaction':
+    'Spalten mit Kontonummern oder Salden werden nicht übernommen. Lange Nummern in Namen und Verwendungszwecken werden ' +
+    'entfernt.',
+  'import.never.listening': 'IP-Adressen, Geräte und Länder werden nicht übernommen.',
+  'import.never.viewing': 'Profilnamen, Geräte und Länder werden nicht übernommen.',
+  'import.ignored': { one: '1 weitere Datei wird nicht importiert', other: '{count} weitere Dateien werden nicht importiert' },
+  'import.unread': { one: '1 Zeile lässt sich nicht lesen.', other: '{count} Zeilen lassen sich nicht lesen.' },
+  'import.unread.note': 'Sie können den Rest importieren und später eine berichtigte Datei.',
+  'import.row': 'Zeile {at} in {file}',
+  'import.unread.date': 'Kein gültiges Datum',
+  'import.unread.amount': 'Kein gültiger Betrag',
+  'import.unread.currency': 'Keine gültige Währung',
+  'import.unread.direction': 'Weder Soll noch Haben',
+  'import.unread.quantity': 'Keine gültige Menge',
+  'import.unread.duration': 'Keine gültige Dauer',
+  'import.unread.name': 'Kein Name oder Titel',
+  'import.unread.columns': 'Zu viele oder zu wenige Spalten',
+  'import.unread.syntax': 'Kein gültiger Eintrag',
+  'import.change': 'Ändern, wie gelesen wird',
+  'import.other': 'Andere Dateien wählen',
+  'import.noneNew': 'Es gibt nichts Neues zu importieren.',
+  'import.readers': {
+    one: 'Mit Ihrer Freigabe kann {companies} einige oder alle neuen Einträge lesen.',
+    other: 'Mit Ihren Freigaben können {companies} einige oder alle neuen Einträge lesen.',
+  },
+  'import.vault': 'Tresor für Ihre Einträge',
+  'import.store': { one: '1 Eintrag importieren', other: '{count} Einträge importieren' },
+  'import.storing': '{at} von {of} Einträgen gespeichert …',
+  'import.stopped':
+    'Sie haben nach {at} von {of} Einträgen angehalten. Importieren Sie erneut für den Rest oder nehmen Sie es unter Frühere ' +
+    'Importe zurück.',
+  'import.done': { one: '1 Eintrag ist importiert', other: '{count} Einträge sind importiert' },
+  'import.done.lead': 'Sie können das jederzeit unter Frühere Importe zurücknehmen.',
+  'import.return': 'Zurück zur Anfrage',
+  'import.see': 'Einträge ansehen',
+  'import.more': 'Weitere Importe',
+  'import.earlier': 'Frühere Importe',
+  'import.unlisted': 'Frühere Importe lassen sich nicht auflisten.',
+  'import.undo': 'Zurücknehmen',
+  'import.undo.title': 'Diesen Import zurücknehmen?',
+  'import.undo.body':
+    'Die Einträge, die er hinzugefügt hat, werden gelöscht, auch wenn ein späterer Export sie ebenfalls enthielt. Alle ' +
+    'anderen bleiben. Unternehmen behalten, was sie schon gelesen haben.',
+  'import.undone': { one: '1 Eintrag ist gelöscht', other: '{count} Einträge sind gelöscht' },
+  'import.unfinished':
+    'Ihr letzter Import wurde nicht fertig. Wählen Sie dieselben Dateien erneut: Nur das Fehlende kommt hinzu. Oder nehmen ' +
+    'Sie ihn unten zurück.',
+  'unfinished.import': 'Ihr Import ist nicht abgeschlossen.',
+  'error.import.noFile': 'Wählen Sie zuerst eine Datei.',
+  'error.import.open': 'Beantworten Sie zuerst die offenen Fragen.',
+  'error.import.failed':
+    '{why} Bisher sind {at} von {of} Einträgen gespeichert, und nichts von vorher ist verloren. Importieren Sie erneut für ' +
+    'den Rest.',
+  'error.import.note':
+    'Diese Wallet kann nicht lesen, was dieser Import hinzugefügt hat. Löschen Sie seine Einträge stattdessen unter Meine ' +
+    'Daten.',
+  'error.import.unreadable':
+    'Der Browser kann die Datei nicht mehr lesen. Vielleicht wurde sie verschoben oder geändert. Wählen Sie sie erneut.',
+  'error.import.unknown_kind':
+    '„{file}“ ist kein Export, den die Wallet kennt. Sie liest die von Banken (CSV, OFX, CAMT.053), Amazon, Spotify und ' +
+    'Netflix.',
+  'error.import.empty': '„{file}“ ist leer. Laden Sie die Datei erneut herunter.',
+  'error.import.spreadsheet': '„{file}“ ist eine Tabellendatei. Speichern Sie sie als CSV und wählen Sie diese Datei.',
+  'error.import.no_transactions': '„{file}“ enthält keine Umsätze. Exportieren Sie einen Zeitraum mit Umsätzen.',
+  'error.import.damaged': '„{file}“ ist unvollständig oder beschädigt. Laden Sie die Datei erneut herunter.',
+  'error.import.too_large': '„{file}“ ist zu groß. Exportieren Sie einen kürzeren Zeitraum.',
+  'error.import.too_many_rows':
+    'Mit „{file}“ sind es zu viele Zeilen für einen Import. Wählen Sie weniger Dateien oder einen kürzeren Zeitraum.',
+  'error.import.too_long': '„{file}“ hat eine Zeile, die für einen Export zu lang ist. Laden Sie die Datei erneut herunter.',
+  'error.import.too_deep': '„{file}“ ist für einen Export zu tief verschachtelt. Laden Sie die Datei erneut herunter.',
+  'error.import.doctype': '„{file}“ hat einen DOCTYPE, den kein Kontoauszug hat. Exportieren Sie ihn erneut bei Ihrer Bank.',
+  'error.import.zip_nested': '„{file}“ ist ein ZIP in einem ZIP oder enthält eines. Entpacken Sie zuerst das äußere.',
+  'error.import.zip_encrypted':
+    '„{file}“ ist verschlüsselt. Entpacken Sie die Datei mit ihrem Passwort und wählen Sie die Dateien daraus.',
+  'error.import.zip_method':
+    '„{file}“ ist so gepackt, dass die Wallet es nicht lesen kann. Entpacken Sie die Datei und wählen Sie die Dateien daraus.',
+  'error.import.zip_entries':
+    '„{file}“ enthält zu viele Dateien. Entpacken Sie die Datei und wählen Sie die mit Ihren Einträgen.',
+  'error.import.zip_size':
+    '„{file}“ wird entpackt zu groß. Entpacken Sie die Datei und wählen Sie die Dateien mit Ihren Einträgen.',
+  'error.import.zip_ratio':
+    '„{file}“ wird entpackt viel größer als ein Export. Wenn Sie der Datei trauen, entpacken Sie sie und wählen Sie die ' +
+    'Dateien daraus.',
+
   // Permissions
   'permissions.lead': 'Wem Sie ja gesagt haben. Ein Widerruf wirkt sofort und ist endgültig.',
   'permissions.none': 'Kein Unternehmen hat eine Freigabe. Wenn eines fragt und Sie ja sagen, steht es hier.',

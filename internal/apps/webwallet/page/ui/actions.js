@@ -62,6 +62,34 @@ export function button(text, action, { kind = 'secondary', icon: name, label } =
 }
 
 /**
+ * A button that is shown while run runs a task, and aborts the task's signal. run returns whether the task has finished.
+ * @param {AbortSignal} signal of the screen, which aborts the task too
+ * @param {string} text
+ */
+export function stoppable(signal, text) {
+  let stop = new AbortController()
+  const control = h('button', { type: 'button', class: 'button secondary', hidden: true, onclick: () => stop.abort() }, text)
+  return {
+    button: control,
+    /** @param {(signal: AbortSignal) => Promise<unknown>} task */
+    async run(task) {
+      const both = AbortSignal.any([signal, (stop = new AbortController()).signal])
+      control.hidden = false
+      try {
+        await task(both)
+        return true
+      } catch (error) {
+        if (both.aborted) return false
+        throw error
+      } finally {
+        if (document.activeElement === control) control.parentElement?.querySelector('button')?.focus()
+        control.hidden = true
+      }
+    },
+  }
+}
+
+/**
  * A link that looks like a button.
  * @param {string} text
  * @param {string} href

@@ -11,9 +11,7 @@ import { dotted, folderName } from './words.js'
 /** @import { Entry } from '../model/records.js' */
 /** @import { Child } from './dom.js' */
 
-/** "January 2026". @param {string} month such as 2026-01 */
-export const monthName = (month) =>
-  new Date(`${month}-15T12:00`).toLocaleDateString(locale(), { month: 'long', year: 'numeric' })
+export { monthName } from './words.js'
 
 /** All that companies have appended counts as one source. @param {string} source */
 export const sourceGroup = (source) => (source.startsWith('added-') ? 'added-' : source)

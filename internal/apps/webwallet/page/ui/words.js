@@ -1,5 +1,6 @@
 // Folders, permissions and amounts in everyday words.
 import { daysOf, frequencyOf, isOpen } from '../../../../../registry/client/js/index.js'
+import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { linkStrandId } from '../model/permissions.js'
 import { h } from './dom.js'
 import { badge, card, note, points, section } from './parts.js'
@@ -60,9 +61,27 @@ export function folderAt(session, provider, path) {
 /** @param {string} kind of an identity link */
 export const linkName = (kind) => t(`link.asked.${kind}`)
 
-/** The folders and identity links of a grant. @param {Session} session @param {Pick<Permit, 'content' | 'shown'>} grant */
-export const sharedIn = (session, { content: { aud, paths }, shown = [] }) =>
-  listOf([...paths.map((path) => folderAt(session, aud, path)), ...shown.map(({ kind }) => linkName(kind))])
+/** "January 2026". @param {string} month such as 2026-01 */
+export const monthName = (month) =>
+  new Date(`${month}-15T12:00`).toLocaleDateString(locale(), { month: 'long', year: 'numeric' })
+
+/** A request may name a shape of a later release. @param {string} shape */
+export const shapeName = (shape) => (hasText(`shapes.${shape}`) ? t(`shapes.${shape}`) : t('terms.shape.unknown', { shape }))
+
+/** The records of a permission with shapes: "Purchases since January 2026". @param {Pick<Permission, 'shapes' | 'since'>} p */
+export function recordsIn({ shapes: names = [], since }) {
+  const [dated, others] = [true, false].map((wanted) => names.filter((name) => (shapes[name]?.dated ?? true) === wanted))
+  const records = listOf(dated.map(shapeName))
+  const span = since ? t('terms.shapes.since', { records, month: monthName(since) }) : t('terms.shapes.all', { records })
+  return listOf([...others.map(shapeName), ...(dated.length > 0 ? [span] : [])])
+}
+
+/** The records or folders of a grant, and its identity links.
+ * @param {Session} session @param {Pick<Permit, 'content' | 'shown'>} grant */
+export const sharedIn = (session, { content, shown = [] }) => listOf([
+  ...(content.shapes ? [recordsIn(content)] : content.paths.map((path) => folderAt(session, content.aud, path))),
+  ...shown.map(({ kind }) => linkName(kind)),
+])
 
 /** @param {number} bytes */
 export function size(bytes) {
@@ -115,10 +134,15 @@ export function terms(p, { company, howLong, classes }) {
   const often = frequencyOf(p.frequency)
   const kinds = p.class.map((iri) =>
     h('div', null, kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]))
+  // With shapes, the classes say in which folders the records may lie. Those of the shapes themselves tell her nothing new.
+  const implied = (p.shapes ?? []).map((name) => shapes[name]?.class).filter((iri) => !classes[iri]?.special)
+  const beyond = kinds.filter((_, i) => !implied.includes(p.class[i]))
+  const only = p.shapes &&
+    [h('div', null, recordsIn(p)), note(t('terms.shapes.only')), beyond.length > 0 && [note(t('terms.shapes.in')), beyond]]
   /** @type {[import('./icons.js').IconName, Child]} */
   const long = ['clock', labelled('terms.long', howLong)]
   const enforced = section(t('terms.enforced'), card(points(p.actions.length === 0 ? [long] : [
-    ['folder', labelled(`terms.${p.actions.toSorted().join('+')}`, kinds)],
+    ['folder', labelled(`terms.${p.actions.toSorted().join('+')}`, p.shapes ? only : kinds)],
     long,
     ['eye', labelled('terms.often',
       often ? t('terms.often.limit', { count: often.times, days: days(often.days) }) : t('terms.often.any'))],
