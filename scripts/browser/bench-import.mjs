@@ -1,6 +1,6 @@
 // Measures the import of a Spotify history in Chromium. Run: node bench-import.mjs [PLAYS [ROUNDS]].
 // Each measurement has a page of its own, so no code is warm. At 200,000 plays, the exit code is 1 if a median misses its target.
-// Memory is the peak resident size of the page's whole process, which only Linux tells.
+// Memory is the peak resident size of the page's process, less the browser's own files, which all pages share. It needs Linux.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,17 +26,17 @@ async function writeHistory(path, plays) {
   return Object.values(files).reduce((sum, text) => sum + Buffer.byteLength(text), 0);
 }
 
-/** The reference: only JSON.parse, of texts that are unpacked and decoded before. */
-async function parse() {
+async function unpack() {
   const { readZip } = await import('/registry/client/js/zip.js');
-  const kept = [];
-  let ms = 0;
-  for (const entry of await readZip(document.querySelector('input').files[0])) {
-    const text = await new Response(entry.stream()).text(), start = performance.now();
-    kept.push(JSON.parse(text));
-    ms += performance.now() - start;
-  }
-  return { ms, count: kept.flat().length };
+  window.texts = [];
+  for (const entry of await readZip(document.querySelector('input').files[0]))
+    window.texts.push(await new Response(entry.stream()).text());
+}
+
+/** The reference: only JSON.parse, of texts that are unpacked and decoded before. */
+function parse() {
+  const start = performance.now(), kept = window.texts.map((text) => JSON.parse(text));
+  return { ms: performance.now() - start, count: kept.reduce((sum, plays) => sum + plays.length, 0) };
 }
 
 /** stall is the longest time for which a timer had to wait. */
@@ -55,15 +55,19 @@ async function read() {
 }
 
 async function measure(url, work, path, plays) {
-  const { page } = await phone(), browser = await page.context().browser().newBrowserCDPSession();
+  const { page, cdp } = await phone(), browser = await page.context().browser().newBrowserCDPSession();
   await page.goto(url);
   await page.setInputFiles('input', path);
-  const result = await page.evaluate(work);
+  if (work === parse) await page.evaluate(unpack);
+  await cdp.send('Performance.enable', { timeDomain: 'threadTicks' });
+  const used = async () => (await cdp.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'ThreadTime').value;
+  const before = await used(), result = await page.evaluate(work), busy = 1000 * (await used() - before);
   assert.equal(result.count, plays);
   const peaks = (await browser.send('SystemInfo.getProcessInfo')).processInfo.filter(({ type }) => type === 'renderer')
-    .map(({ id }) => Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${id}/status`, 'utf8'))?.[1] ?? 0) / 1024);
+    .map(({ id }) => /VmHWM:\s*(\d+)[^]*RssFile:\s*(\d+)/.exec(readFileSync(`/proc/${id}/status`, 'utf8')))
+    .map(([, most, shared]) => (most - shared) / 1024);
   await page.close();
-  return { ...result, peak: Math.max(...peaks) };
+  return { ...result, busy, peak: Math.max(...peaks) };
 }
 
 test(`${count} plays`, async (t) => {
@@ -82,13 +86,17 @@ test(`${count} plays`, async (t) => {
   for (let i = 0; i < rounds; i++) {
     const small = await measure(url, read, tenth, few), large = await measure(url, read, whole, count);
     const reference = await measure(url, parse, whole, count);
-    results.push([reference.ms, large.ms, large.ms / reference.ms, large.ms / small.ms, large.peak, large.stall]);
+    results.push([reference.ms, large.ms, large.ms / reference.ms, large.ms / small.ms, large.peak, large.stall,
+      reference.busy, large.busy]);
   }
   console.log(`${(bytes / 1e6).toFixed(0)} MB of JSON; least, median and most of ${rounds} rounds`);
-  const missed = [['JSON.parse (the reference), ms'], ['import, ms'], ['import / JSON.parse', 5], ['import / import of a tenth', 12],
-    ['peak memory, MiB', 300], ['longest wait of a timer, ms', 200]].filter(([name, target], i) => {
+  const missed = [['JSON.parse (the reference), ms'], ['import, ms'], ['import / JSON.parse', 5],
+    ['import / import of a tenth', 12],
+    ['peak memory, MiB', 300], ['longest wait of a timer, ms', 200], ['JSON.parse, processor ms'], ['import, processor ms'],
+  ].filter(([name, target], i) => {
     const values = results.map((result) => result[i]).sort((a, b) => a - b), median = values[rounds >> 1];
-    console.log(name.padEnd(32), ...[values[0], median, values.at(-1)].map((n) => n.toFixed(1)), target ? `(at most ${target})` : '');
+    console.log(name.padEnd(32), ...[values[0], median, values.at(-1)].map((n) => n.toFixed(1)),
+      target ? `(at most ${target})` : '');
     return median > target;
   });
   if (count === 200_000) assert.deepEqual(missed, []);

@@ -100,7 +100,11 @@ function readDirectory(blob, directory, count) {
   return all
 }
 
-/** Replaces the numbers that did not fit 32 bits with those of ZIP64's extra field. @param {number[]} numbers @param {DataView} extra */
+/**
+ * Replaces the numbers that did not fit 32 bits with those of ZIP64's extra field.
+ * @param {number[]} numbers
+ * @param {DataView} extra
+ */
 function widen(numbers, extra) {
   if (!numbers.includes(inZip64)) return numbers
   let at = 0
@@ -124,13 +128,12 @@ function content(blob, { offset, method, size, packedSize, crc }) {
       const start = offset + 30 + u16(header, 26) + u16(header, 28)
       if (u32(header, 0) !== headerMark || start + packedSize > blob.size) throw damaged()
       const packed = blob.slice(start, start + packedSize)
-      const plain = method === stored ? packed.stream() : inPieces(packed).pipeThrough(new DecompressionStream('deflate-raw'))
-      reader = plain.getReader()
+      reader = (method === stored ? packed.stream() : inflate(packed, crc, size)).getReader()
     },
     async pull(controller) {
       const value = (await reader?.read().catch(() => Promise.reject(damaged())))?.value
       if (!value) {
-        if (seen !== size || sum !== crc) throw damaged()
+        if (seen !== size || (method === stored && sum !== crc)) throw damaged()
         return controller.close()
       }
       seen += value.length
@@ -138,25 +141,33 @@ function content(blob, { offset, method, size, packedSize, crc }) {
         await reader?.cancel().catch(() => {})
         throw damaged()
       }
-      sum = crc32(value, sum)
+      if (method === stored) sum = crc32(value, sum)
       controller.enqueue(value)
     },
     cancel: () => reader?.cancel().catch(() => {}),
   })
 }
 
-/** A browser inflates each chunk at once, up to a thousandfold, so the chunks are kept small. @param {Blob} blob */
-function inPieces(blob) {
-  const piece = 1 << 15, batch = 1 << 19
+/**
+ * Frames deflated data as gzip (RFC 1952), which has the same CRC. The platform checks it several times faster than JavaScript.
+ * @param {Blob} packed @param {number} crc @param {number} size
+ */
+function inflate(packed, crc, size) {
+  const trailer = new DataView(new ArrayBuffer(8))
+  trailer.setUint32(0, crc, true)
+  trailer.setUint32(4, size, true)
+  const piece = 1 << 14, batch = 1 << 19 // a browser inflates each piece at once, up to a thousandfold
   let at = 0
   return new ReadableStream({
+    start: (controller) => controller.enqueue(Uint8Array.of(0x1f, 0x8b, deflated, 0, 0, 0, 0, 0, 0, 0xff)),
     async pull(controller) {
-      const bytes = new Uint8Array(await blob.slice(at, at + batch).arrayBuffer())
-      at += batch
+      const bytes = new Uint8Array(await packed.slice(at, at + batch).arrayBuffer())
       for (let i = 0; i < bytes.length; i += piece) controller.enqueue(bytes.subarray(i, i + piece))
-      if (at >= blob.size) controller.close()
+      if ((at += batch) < packed.size) return
+      controller.enqueue(new Uint8Array(trailer.buffer))
+      controller.close()
     },
-  })
+  }).pipeThrough(new DecompressionStream('gzip'))
 }
 
 /** Four tables of 256 entries, to take four bytes in a step. */

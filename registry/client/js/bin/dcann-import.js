@@ -34,15 +34,16 @@ Exit code: 0 done; 1 some rows were not read, or writing failed; 2 a file is ref
 
 /** @type {Record<LeftOutReason, string>} */
 const leftOutWords = {
-  pending: 'pending', cancelled: 'cancelled', no_transaction: 'titles, balances or totals', private_session: 'in private sessions',
-  podcast: 'podcasts or audiobooks', trailer: 'trailers', other_profile: 'of other profiles', duplicate: 'also in another file',
+  pending: 'pending', cancelled: 'cancelled', no_transaction: 'titles, balances or totals',
+  private_session: 'in private sessions', podcast: 'podcasts or audiobooks', trailer: 'trailers',
+  other_profile: 'of other profiles', duplicate: 'also in another file',
 }
 
 /** @type {Record<UnreadReason, string>} */
 const unreadWords = {
   date: 'cannot read the date', amount: 'cannot read the amount', currency: 'unknown currency', name: 'it has no name',
-  direction: 'cannot tell whether money leaves or arrives', quantity: 'cannot read the quantity', duration: 'cannot read the duration',
-  columns: 'it has more columns than the header', syntax: 'it is no JSON object',
+  direction: 'cannot tell whether money leaves or arrives', quantity: 'cannot read the quantity',
+  duration: 'cannot read the duration', columns: 'it has more columns than the header', syntax: 'it is no JSON object',
 }
 
 /** A mistake in the command line or in a file. */
@@ -68,7 +69,8 @@ function answersOf({ columns, 'date-order': dateOrder, decimal, sign, currency, 
     if (value === undefined || allowed.includes(value)) return value
     throw new InputError(`--${flag} has "${value}": expected ${allowed.join(' or ')}`)
   }
-  if (currency !== undefined && !readCurrency(currency)) throw new InputError(`--currency is "${currency}": expected a code such as EUR`)
+  if (currency !== undefined && !readCurrency(currency))
+    throw new InputError(`--currency is "${currency}": expected a code such as EUR`)
   if (account !== undefined && !/[a-z0-9]/i.test(account)) throw new InputError('--account needs a Latin letter or a digit')
   return {
     currency, profile, account, dateOrder: oneOf('date-order', dateOrder, ['dmy', 'mdy', 'ymd']),
@@ -82,7 +84,8 @@ function answersOf({ columns, 'date-order': dateOrder, decimal, sign, currency, 
 }
 
 /** The open questions. No screen shows a doubtful guess of the columns, so that is one too. @param {Part} part */
-const openOf = ({ questions }) => [...new Set([.../** @type {const} */ (['columns']).filter(() => questions?.unsure), ...questions?.open ?? []])]
+const openOf = ({ questions }) =>
+  [...new Set([.../** @type {const} */ (['columns']).filter(() => questions?.unsure), ...questions?.open ?? []])]
 
 /** Prints a line that may have text from a file. @param {string} line */
 const say = (line, indent = '  ') => console.log(indent + oneLine(line, 2000))
@@ -105,7 +108,11 @@ function report(part) {
   if (questions) for (const question of open) say(`${questionWords(questions)[question]}`)
 }
 
-/** Appends the new records. Every line that a file has stays, and an interruption leaves it whole. @param {Part} part @param {string} out */
+/**
+ * Appends the new records. Every line that a file has stays, and an interruption leaves it whole.
+ * @param {Part} part
+ * @param {string} out
+ */
 async function store({ shape, source, months }, out) {
   let total = 0
   for (const [month, records] of months) {
@@ -120,7 +127,8 @@ async function store({ shape, source, months }, out) {
     total += added
   }
   say(`added ${total} to ${join(out, shape)}`)
-  if (total > 0) say(`store them in a strand of the class ${shapes[shape].class.split('#').at(-1)}: dcann vault put STRAND ${join(out, shape)}`)
+  const term = shapes[shape].class.split('#').at(-1)
+  if (total > 0) say(`store them in a strand of the class ${term}: dcann vault put STRAND ${join(out, shape)}`)
 }
 
 /** @param {string} path */
@@ -138,14 +146,16 @@ async function run(args) {
     options: Object.fromEntries(names.map((name) => [name, /** @type {const} */ ({ type: 'string' })])) })
   if (positionals.length === 0) throw new InputError('name at least one file; --help says more')
   const answers = answersOf(values)
-  const { parts, ignored } = await readExport(await Promise.all(positionals.map(open)), { answers: new Proxy({}, { get: () => answers }) })
+  const files = await Promise.all(positionals.map(open))
+  const { parts, ignored } = await readExport(files, { answers: new Proxy({}, { get: () => answers }) })
   const waiting = parts.some((part) => openOf(part).length > 0)
   for (const part of parts) {
     report(part)
     if (values.out !== undefined && !waiting) await store(part, values.out)
   }
   if (ignored.length > 0) say(`Other files, which were not imported: ${ignored.length}`, '')
-  if (waiting || values.out === undefined) say(`Nothing was written: ${waiting ? 'answer the questions' : 'add --out FOLDER'}.`, '')
+  if (waiting || values.out === undefined)
+    say(`Nothing was written: ${waiting ? 'answer the questions' : 'add --out FOLDER'}.`, '')
   return waiting ? 2 : Number(parts.some(({ unread }) => unread.length > 0))
 }
 

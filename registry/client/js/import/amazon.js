@@ -1,7 +1,7 @@
 // Amazon's order history, which has a row for each item: Retail.OrderHistory.N.csv, and the newer Order History.csv.
 import { markOf, moneyText, readCurrency, splitAmount, valueOf } from './amounts.js'
 import { findHeader, overflows, readTable } from './csv.js'
-import { orderOf, readDate } from './dates.js'
+import { inUTC, orderOf, readDate } from './dates.js'
 import { oneLine } from './words.js'
 
 /** @import { Row } from './csv.js' */
@@ -27,16 +27,19 @@ export function amazon(head, delimiter) {
       await tally.run.each(rows, (row) => {
         if (overflows(row, header.width)) return tally.fail(row.line, 'columns')
         if (/^cancell?ed$/i.test(cell(row, 'order status'))) return tally.leave('cancelled')
-        const orderDate = readDate(cell(row, 'order date'), order), name = oneLine(cell(row, 'product name'))
+        const written = cell(row, 'order date'), orderDate = inUTC(written, order)?.slice(0, 10) ?? readDate(written, order)
+        const name = oneLine(cell(row, 'product name'))
         const total = splitAmount(cell(row, totalColumn)), value = total?.sign === '' && valueOf(total, mark)
-        const priceCurrency = readCurrency(cell(row, 'currency')), quantity = /^([1-9]\d{0,5})([.,]00?)?$/.exec(cell(row, quantityColumn))
-        if (!orderDate) return tally.fail(row.line, 'date', cell(row, 'order date'))
+        const priceCurrency = readCurrency(cell(row, 'currency'))
+        const quantity = /^([1-9]\d{0,5})([.,]00?)?$/.exec(cell(row, quantityColumn))
+        if (!orderDate) return tally.fail(row.line, 'date', written)
         if (!name) return tally.fail(row.line, 'name')
         if (!value) return tally.fail(row.line, 'amount', header.cell(row, totalColumn))
         if (!priceCurrency) return tally.fail(row.line, 'currency', cell(row, 'currency'))
         if (!quantity) return tally.fail(row.line, 'quantity', cell(row, quantityColumn))
         const orderNumber = oneLine(cell(row, 'order id'), 64), site = oneLine(cell(row, 'website'), 64)
-        const productID = oneLine(cell(row, 'asin'), 64).replace(/^\d+$/, (isbn) => isbn.padStart(10, '0')) // spreadsheets drop zeros
+        // Spreadsheets drop the leading zeros of an ISBN.
+        const productID = oneLine(cell(row, 'asin'), 64).replace(/^\d+$/, (isbn) => isbn.padStart(10, '0'))
         tally.add({
           id: tally.id(`${orderNumber || orderDate}|${productID || name}`),
           orderDate, seller: /^amazon/i.test(site) ? site : 'Amazon', name, orderQuantity: Number(quantity[1]),

@@ -9,7 +9,8 @@
  */
 
 const codes = new Set(Intl.supportedValuesOf('currency'))
-const symbols = new Map(Object.entries({ '€': 'EUR', EURO: 'EUR', '£': 'GBP', US$: 'USD', R$: 'BRL', ZŁ: 'PLN', KČ: 'CZK', '₹': 'INR' }))
+const symbols = new Map(Object.entries({ '€': 'EUR', EURO: 'EUR', '£': 'GBP', US$: 'USD', R$: 'BRL', ZŁ: 'PLN', KČ: 'CZK',
+  '₹': 'INR' }))
 const sharedSymbol = /^([A-Z]{0,2}\$|¥|KR\.?|FR\.?|FT|\p{Sc})$/u
 
 /** The ISO 4217 code of a code or of a symbol that only one currency has. @param {string} text */
@@ -26,7 +27,8 @@ export function readDirection(text) {
 
 /** Splits an amount from its sign and currency: -£1,183.23, (12.50), 1 025,53 EUR, 12.50 CR. @param {string} text */
 export function splitAmount(text) {
-  const found = text.length <= 60 && /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
+  const found = text.length <= 60 &&
+    /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
   if (!found) return
   const [, before, digits, after] = found
   /** @type {Amount} */
@@ -69,11 +71,16 @@ export function valueOf({ digits }, mark) {
 export function markOf(amounts) {
   const example = amounts.find((amount) => amount && /^[1-9]\d{0,2}[.,]\d{3}$/.test(amount.digits))?.digits
   if (!example) return
-  const marks = /** @type {const} */ (['.', ',']).filter((mark) => amounts.every((amount) => !amount || numbers[mark].test(amount.digits)))
+  const marks = /** @type {const} */ (['.', ',']).filter((mark) =>
+    amounts.every((amount) => !amount || numbers[mark].test(amount.digits)))
   return { example, mark: marks.length === 1 ? marks[0] : undefined }
 }
 
-/** A value as records have it: with two decimals at least, unless the currency has none. @param {string} value @param {string} currency */
+/**
+ * A value as records have it: with two decimals at least, unless the currency has none.
+ * @param {string} value
+ * @param {string} currency
+ */
 export function moneyText(value, currency) {
   const [whole, fraction = ''] = value.split('.')
   return /^(JPY|KRW|CLP|ISK|VND)$/.test(currency) ? value : `${whole}.${fraction.padEnd(2, '0')}`

@@ -6,26 +6,34 @@ import { isDate } from './dates.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns } from './index.js' */
 
+/** One of these words, perhaps in the plural or with a currency. @param {string} words */
+const money = (words) => new RegExp(`^(${words})(s|o|i|en)?( amount)?( in)?( [a-z]{3})?$`)
+
 /** Patterns of plain names, the best first. A column takes the first role that wants it. */
 const names = {
   valueDate: [/^(value date|valuta(datum)?$|wertstellung|wert$|date (de )?valeur|fecha valor|data valuta|rentedatum)/],
-  date: [/^(book(ing|ed) date|post(ing|ed)? date|date (posted|processed)|completed date|buchung(stag|sdatum)?$|boekdatum|datum zauct)/,
+  date: [/^(book(ing|ed) date|post(ing|ed)? date|date (posted|processed)|completed date)/,
+    /^(buchung(stag|sdatum)?$|boekdatum|datum zauct)/,
     /^(transaction )?(date|datum|data|fecha|dato)$/, /\b(date|data|fecha|dato)\b|datum|bokforingsdag|paiva|^дата/],
-  debit: [/^(debit|debet|withdrawal|(paid|money) out|outflow|soll|belastung|ausgang|addebit|uscite|cargo)(s|o|i|en)?( amount| \w{3})?$/],
-  credit: [/^(credit|deposit|(paid|money) in|inflow|haben|gutschrift|eingang|accredit|entrate|abono)(s|o|i|en)?( amount| \w{3})?$/],
-  amount: [/^(amount|betrag|umsatz|montant|importe?|importo|bedrag|belopp|bel.b|bel.p|kwota|castka|valor|maara|сумма)( in)?( \w{3})?$/,
-    /^(billing|transaction|net) amount|zauctovana castka|^value$/, /amount|betrag|montant|import[eo]|bedrag|kwota|castka|osszeg|сумма/],
+  debit: [money('debit|debet|withdrawal|(paid|money) out|outflow|soll|belastung|ausgang|addebit|uscite|cargo')],
+  credit: [money('credit|deposit|(paid|money) in|inflow|haben|gutschrift|eingang|accredit|entrate|abono')],
+  amount: [money('amount|betrag|umsatz|montant|importe?|bedrag|belopp|bel.b|bel.p|kwota|castka|valor|maara|сумма'),
+    /^(billing|transaction|net) amount|zauctovana castka|^value$/,
+    /amount|betrag|montant|import[eo]|bedrag|kwota|castka|osszeg|сумма/],
   currency: [/^(currency|ccy|wa(e)?hrung|devise|divisa|moneda|moeda|munt|valuta|waluta|mena|валюта)( code| uctu)?$/],
   status: [/^(status|state|info|statut|estado|stato)$/],
   payer: [/^(payer( name)?|zahlungspflichtige( r|r)?|auftraggeber|debtor( name)?)$/],
-  name: [/payee|merchant( name)?$|begu(e)?nstigt|empfa(e)?nger|beneficia|nazev protiuctu|naam|counter ?party name|partner ?name|creditor name/,
-    /^(name|name zahlungsbeteiligter|kontrahent|mottagare)$/, /^counter ?party$/],
+  name: [/payee|merchant( name)?$|begu(e)?nstigt|empfa(e)?nger|beneficia|nazev protiuctu|naam/,
+    /(counter ?party|partner|creditor) ?name/, /^(name|name zahlungsbeteiligter|kontrahent|mottagare)$/,
+    /^counter ?party$/],
   text: [/verwendungszweck|remittance|mededeling|^zprava|^tytu|payment reference/,
-    /descri|beschreibung|omschrijving|libelle|concepto|causale|narrative|^opis|описание/, /details|memo|te[xk]s?t$|reference|particulars/],
+    /descri|beschreibung|omschrijving|libelle|concepto|causale|narrative|^opis|описание/,
+    /details|memo|te[xk]s?t$|reference|particulars/],
 }
 
 /** Columns that would fit a pattern, and are something else or must not be copied. */
-const unwanted = /balance|saldo|solde|original|ursprung|foreign|puvodni|iban|\bbic\b|account|konto|card|add?ress|street|city|zip|\bid\b/
+const unwanted =
+  /balance|saldo|solde|original|ursprung|foreign|puvodni|iban|\bbic\b|account|konto|card|add?ress|street|city|zip|\bid\b/
 
 /** @param {string[]} header @param {(role: string, column: number) => boolean} [fits] @returns {Columns} */
 function byName(header, fits = () => true) {

@@ -12,10 +12,10 @@ import { oneLine } from './words.js'
 /** @import { Columns, LeftOutReason, Reader } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
-const pending = /pending|authori[sz]ed|reserv|vorgemerkt|^offen$|en attente|pendiente|in attesa/i
+const pending = /\bpending|authori[sz]ed|reserv|vorgemerkt|^offen$|en attente|pendiente|in attesa/i
 const cancelled = /^(reverted|declined|failed|cancell?ed|denied|rejected|abgelehnt)$/i
-const summary = /^((opening|closing|beginning|ending|previous|new) balance|balance (brought|carried) forward|(anfangs|end|schluss)saldo|(alter|neuer) kontostand)\b/i
-const total = /^((grand |sub)?total|sum|gesamt|balance|saldo|solde|kontostand)/i
+const summary = /^((opening|closing|beginning|ending) balance|balance \w+ forward|(anfangs|end)saldo|(alter|neuer) kontostand)\b/i
+const total = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
 
 /** A file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function bankCSV(rows, delimiter) {
@@ -36,7 +36,8 @@ function reader(delimiter, header, firstLine) {
     key: `csv-${digest(header.map(plainName).join('|'))}`,
     async read(texts, tally) {
       const all = await readTable(texts, delimiter), rows = all.filter(({ line }) => line >= firstLine)
-      for (let titles = all.length - rows.length - Number(header.some(Boolean)); titles > 0; titles--) tally.leave('no_transaction')
+      const titles = all.length - rows.length - Number(header.some(Boolean))
+      for (let i = 0; i < titles; i++) tally.leave('no_transaction')
       const guess = guessColumns(header, rows), columns = tally.given.columns ?? guess.columns
       const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in header)
       tally.ask('columns', usable ? columns : undefined, null)
@@ -81,7 +82,12 @@ async function entriesOf(rows, header, columns, tally) {
   return entries
 }
 
-/** @param {Row} row @param {(role: keyof Columns) => string} cell @param {boolean} hasAmount @returns {LeftOutReason | undefined} */
+/**
+ * @param {Row} row
+ * @param {(role: keyof Columns) => string} cell
+ * @param {boolean} hasAmount
+ * @returns {LeftOutReason | undefined}
+ */
 function whyLeftOut({ cells }, cell, hasAmount) {
   if (pending.test(cell('status')) || pending.test(cell('date'))) return 'pending'
   if (cancelled.test(cell('status'))) return 'cancelled'

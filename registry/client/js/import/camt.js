@@ -19,7 +19,8 @@ const paths = new Map(Object.entries({
 }))
 
 /** @param {string} head @returns {Reader | undefined} */
-export const camt = (head) => (/^\s*</.test(head) && /[<:]BkToCstmrStmt[\s>]/.test(head) ? { kind: 'camt', key: 'camt', read } : undefined)
+export const camt = (head) =>
+  (/^\s*</.test(head) && /[<:]BkToCstmrStmt[\s>]/.test(head) ? { kind: 'camt', key: 'camt', read } : undefined)
 
 /** @param {AsyncIterable<string>} texts @param {Tally} tally */
 async function read(texts, tally) {
@@ -45,7 +46,11 @@ async function read(texts, tally) {
   await addTransactions(entries, tally, { decimal: '.' })
 }
 
-/** Calls visit with the values of each Ntry. @param {AsyncIterable<string>} texts @param {(values: Record<string, string[]>) => void} visit */
+/**
+ * Calls visit with the values of each Ntry.
+ * @param {AsyncIterable<string>} texts
+ * @param {(values: Record<string, string[]>) => void} visit
+ */
 async function eachEntry(texts, visit) {
   /** @type {{name: string, path: string}[]} the open elements; a path begins below the last Stmt or Ntry */
   const stack = []

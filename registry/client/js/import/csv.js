@@ -127,9 +127,14 @@ export function findHeader(rows, needed) {
     const columns = new Map(cells.map((name, i) => [plainName(name), i]))
     /** @param {string} names */
     const find = (names) => columns.get(names.split('|').find((name) => columns.has(name)) ?? '|') ?? -1
-    if (needed.every((names) => find(names) >= 0)) return { line, width: cells.length, cell: (row, name) => row.cells[find(name)] ?? '' }
+    if (needed.every((names) => find(names) >= 0))
+      return { line, width: cells.length, cell: (row, name) => row.cells[find(name)] ?? '' }
   }
 }
 
-/** Whether a row has values beyond the last column, as after a delimiter that lacks its quotes. @param {Row} row @param {number} width */
+/**
+ * Whether a row has values beyond the last column, as after a delimiter that lacks its quotes.
+ * @param {Row} row
+ * @param {number} width
+ */
 export const overflows = ({ cells }, width) => cells.slice(width).some(Boolean)

@@ -3,13 +3,15 @@
 /** @typedef {'dmy' | 'mdy' | 'ymd'} Order */
 
 /** How the months begin in English, German, French, Spanish, Italian, Portuguese and Dutch. */
-const months = [/^(jan|jän|ene|gen)/, /^(feb|f[eé]v)/, /^(m[aä]r|maa|mrt|mrz)/, /^(apr|avr|abr)/, /^(ma[iyg]|mei)/, /^(jun|juin|giu)/,
-  /^(jul|juil|lug)/, /^(aug|ao[uû]|ago)/, /^se[pt]/, /^(o[ckt]t|out)/, /^nov/, /^d[eéi][cz]/]
+const months = [/^(jan|jän|ene|gen)/, /^(feb|f[eé]v)/, /^(m[aä]r|maa|mrt|mrz)/, /^(apr|avr|abr)/, /^(ma[iyg]|mei)/,
+  /^(jun|juin|giu)/, /^(jul|juil|lug)/, /^(aug|ao[uû]|ago)/, /^se[pt]/, /^(o[ckt]t|out)/, /^nov/, /^d[eéi][cz]/]
 
 const weekday = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? /i
-const threeParts = /^(\d{1,4}|\p{L}{3,10})(?:st|nd|rd|th)?[-/. ]{1,2}(\d{1,2}|\p{L}{3,10})(?:st|nd|rd|th)?[-/., ']{1,3}(\d{1,4})\.?/u
+const threeParts =
+  /^(\d{1,4}|\p{L}{3,10})(?:st|nd|rd|th)?[-/. ]{1,2}(\d{1,2}|\p{L}{3,10})(?:st|nd|rd|th)?[-/., ']{1,3}(\d{1,4})\.?/u
 const compact = /^(\d{4})(\d\d)(\d\d)/
-const clock = /^(?:T|,? +)(\d\d?)[:.](\d\d)(?:[:.](\d\d)(?:[.,]\d+)?)?\s?([AP]M)?\s?(?:Z|UTC|GMT|([A-Z]{3,4}))?(?:([+-]\d\d):?(\d\d)?)?$/i
+const clock =
+  /^(?:T|,? +)(\d\d?)[:.](\d\d)(?:[:.](\d\d)(?:[.,]\d+)?)?\s?([AP]M)?\s?(?:Z|UTC|GMT|([A-Z]{3,4}))?(?:([+-]\d\d):?(\d\d)?)?$/i
 
 /** @param {string} text @param {Order} [order] @returns {{date: string, time?: RegExpExecArray} | undefined} */
 function split(text, order) {
@@ -40,7 +42,11 @@ export const readDate = (text, order) => split(text, order)?.date
 /** Whether text is a date in some order. @param {string} text */
 export const isDate = (text) => Boolean(readDate(text, 'dmy') ?? readDate(text, 'mdy'))
 
-/** Milliseconds since 1970 of a date with a time, which is in UTC unless it has an offset. @param {string} text @param {Order} [order] */
+/**
+ * Milliseconds since 1970 of a date with a time, which is in UTC unless it has an offset.
+ * @param {string} text
+ * @param {Order} [order]
+ */
 export function readTime(text, order) {
   const { date, time } = split(text, order) ?? {}
   if (!time) return
@@ -53,6 +59,19 @@ export function readTime(text, order) {
 
 /** @param {number} ms since 1970 */
 export const timeText = (ms) => new Date(ms).toISOString().slice(0, 19) + 'Z'
+
+const plainTime = /^20[0-8]\d-((0[1-9]|1[0-2])-(0[1-9]|1\d|2[0-8])|(0[13-9]|1[0-2])-(29|30))T([01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/
+
+/**
+ * A time as records have it. Most of Spotify's are already, and skip the slow way.
+ * @param {string} text
+ * @param {Order} [order]
+ */
+export function inUTC(text, order) {
+  if (plainTime.test(text)) return text
+  const ms = readTime(text, order)
+  return ms === undefined ? undefined : timeText(ms)
+}
 
 /**
  * What the dates of one column say about their order. Returns nothing if each states its own, and no order if they leave it open.

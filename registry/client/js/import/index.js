@@ -59,7 +59,8 @@ export { limits }
  *   | 'duplicate'} LeftOutReason no_transaction is a title, a balance or a total; duplicate is in another of the files too
  * @typedef {'date' | 'amount' | 'currency' | 'direction' | 'quantity' | 'duration' | 'name' | 'columns' | 'syntax'} UnreadReason
  *   The value that is missing or cannot be read. columns is a row with too many or too few; syntax is no JSON object.
- * @typedef {{file: string, row: number, reason: UnreadReason, value: string}} Unread row is the line in CSV, else the entry, from 1
+ * @typedef {{file: string, row: number, reason: UnreadReason, value: string}} Unread row is the line in CSV, else the entry,
+ * from 1
  *
  * @typedef {object} Part All files of one kind and one key.
  * @property {Kind} kind
@@ -154,7 +155,7 @@ function valid({ dateOrder, decimal, sign, currency, ...rest } = {}) {
 
 /** @param {string} head @param {boolean} loose whether she has chosen this very file @returns {Reader | undefined} */
 function recognise(head, loose) {
-  if (head.slice(0, 1024).includes('\0') || head.startsWith('%PDF')) return
+  if (head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')) return
   const reader = ofx(head) ?? camt(head) ?? spotify(head)
   if (reader || /^\s*[<{]|^\s*\[\s*[[{]/.test(head)) return reader
   const tables = previews(head)
@@ -166,7 +167,12 @@ function recognise(head, loose) {
   }
 }
 
-/** The file itself, or the exports in it if it is a ZIP. @param {Blob & {name?: string}} file @param {string[]} ignored @param {Run} run */
+/**
+ * The file itself, or the exports in it if it is a ZIP.
+ * @param {Blob & {name?: string}} file
+ * @param {string[]} ignored
+ * @param {Run} run
+ */
 async function inputsOf(file, ignored, run) {
   if (file.size > limits.size) throw refusal('too_large')
   const { bytes, text } = await headOf(file.stream())
@@ -221,7 +227,7 @@ async function partOf(kind, { run, records, leftOut, unread, files, questions, g
 
 /**
  * Adds the records whose id is new. Existing records stay as they are.
- * @template {{id: string}} T
+ * @template {Record<string, any>} T
  * @param {T[]} existing
  * @param {T[]} records
  * @returns {{records: T[], added: number}}

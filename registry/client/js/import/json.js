@@ -1,39 +1,9 @@
 // Reads a JSON array piece by piece, so that a long history neither fills the memory nor blocks the page.
 import { limits, refusal } from './refusals.js'
 
-const quote = 34, comma = 44, backslash = 92, openArray = 91, closeArray = 93, openObject = 123, closeObject = 125
+/** @typedef {{elements: unknown[], rest: string, inArray: boolean}} Taken rest begins between two elements */
 
-/** Finds the commas between the elements of the outer array, or of several arrays in a row. */
-class Scanner {
-  depth = 0
-  #inString = false
-  #skip = 0 // 1 if the last piece has ended in a backslash
-
-  /** Returns the places in text of the outer array's brackets and commas. @param {string} text */
-  marks(text) {
-    const marks = []
-    let { depth } = this, inString = this.#inString, i = this.#skip
-    for (; i < text.length; i++) {
-      const c = text.charCodeAt(i)
-      if (inString) {
-        if (c === quote) inString = false
-        else if (c === backslash) i++
-      } else if (c <= 32) continue
-      else if (depth === 0 && c !== openArray) throw refusal('damaged')
-      else if (c === quote) inString = true
-      else if (c === openArray || c === openObject) {
-        if (++depth > limits.depth) throw refusal('too_deep')
-        if (depth === 1) marks.push(i)
-      } else if (c === closeArray || c === closeObject ? --depth === 0 : c === comma && depth === 1) marks.push(i)
-    }
-    this.depth = depth
-    this.#inString = inString
-    this.#skip = i - text.length
-    return marks
-  }
-}
-
-/** @param {string} text @returns {unknown} undefined if it is no JSON */
+/** @param {string} text @returns {any} undefined if it is no JSON */
 function parse(text) {
   try {
     return JSON.parse(text)
@@ -42,22 +12,57 @@ function parse(text) {
   }
 }
 
-/** Yields the elements of the array, some at a time. One that is no JSON comes as undefined. @param {AsyncIterable<string>} texts */
-export async function* elementsOf(texts) {
-  const scanner = new Scanner()
-  let rest = ''
-  for await (const text of texts) {
-    const elements = []
-    let from = 0
-    for (const mark of scanner.marks(text)) {
-      const element = rest + text.slice(from, mark)
+/**
+ * The quick way: all up to the last "}," in one call. If that is within an element or a string, the text before it is no JSON.
+ * @param {string} rest @param {string} text @returns {Taken | undefined}
+ */
+function takeAtOnce(rest, text) {
+  const cut = text.lastIndexOf('},'), elements = cut >= 0 && parse(`[${rest}${text.slice(0, cut + 1)}]`)
+  return elements ? { elements, rest: text.slice(cut + 2), inArray: true } : undefined
+}
+
+/**
+ * Finds the ends of the elements, in one array or in several in a row.
+ * @param {string} text
+ * @param {boolean} inArray
+ * @returns {Taken}
+ */
+function takeOneByOne(text, inArray) {
+  const elements = []
+  let depth = Number(inArray), inString = false, from = 0
+  for (let i = 0; i < text.length; i++) {
+    const c = text[i]
+    if (inString) {
+      if (c === '"') inString = false
+      else if (c === '\\') i++
+    } else if (depth === 0) {
+      if (c === '[') depth = 1
+      else if (c > ' ') throw refusal('damaged')
+      from = i + 1
+    } else if (c === '"') inString = true
+    else if (c === '[' || c === '{') depth++
+    else if (c === ']' || c === '}' ? --depth === 0 : c === ',' && depth === 1) {
+      const element = text.slice(from, i)
       if (/\S/.test(element)) elements.push(parse(element))
-      rest = ''
-      from = mark + 1
+      from = i + 1
     }
-    rest += text.slice(from)
-    if (rest.length > limits.length) throw refusal('too_long')
-    yield elements
   }
-  if (scanner.depth > 0) throw refusal('damaged')
+  return { elements, rest: text.slice(from), inArray: depth > 0 }
+}
+
+/**
+ * Yields the elements of the array, some at a time. One that is no JSON comes as undefined.
+ * @param {AsyncIterable<string>} texts
+ */
+export async function* elementsOf(texts) {
+  /** @type {Taken} */
+  let taken = { elements: [], rest: '', inArray: false }
+  for await (const text of texts) {
+    taken = (taken.inArray && takeAtOnce(taken.rest, text)) || takeOneByOne(taken.rest + text, taken.inArray)
+    if (taken.rest.length > limits.length) throw refusal('too_long')
+    yield taken.elements
+  }
+  taken = takeOneByOne(taken.rest, taken.inArray)
+  if (taken.inArray) throw refusal('damaged')
+  yield taken.elements
 }

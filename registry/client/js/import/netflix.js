@@ -1,6 +1,7 @@
 // Netflix's ViewingActivity.csv, which has the whole household, and the short list of one profile.
 import { findHeader, overflows, readTable } from './csv.js'
 import { orderOf, readDate, readTime, timeText } from './dates.js'
+import { refusal } from './refusals.js'
 import { oneLine } from './words.js'
 
 /** @import { Row } from './csv.js' */
@@ -8,9 +9,12 @@ import { oneLine } from './words.js'
 /** @import { Tally } from './tally.js' */
 /** @typedef {NonNullable<ReturnType<typeof findHeader>>} Header */
 
+const maxProfiles = 100 // an account has five at a time
+
 /** @param {Row[]} head @param {string} delimiter @returns {Reader | undefined} */
 export function netflix(head, delimiter) {
-  const long = findHeader(head, ['profile name', 'start time', 'duration', 'title']), header = long ?? findHeader(head, ['title', 'date'])
+  const long = findHeader(head, ['profile name', 'start time', 'duration', 'title'])
+  const header = long ?? findHeader(head, ['title', 'date'])
   if (!header || (!long && head.find(({ line }) => line === header.line)?.cells.filter(Boolean).length !== 2)) return
   return {
     kind: 'netflix',
@@ -22,7 +26,12 @@ export function netflix(head, delimiter) {
   }
 }
 
-/** The day and the title make a viewing the same in both layouts. @param {Tally} tally @param {string} date @param {string} name */
+/**
+ * The day and the title make a viewing the same in both layouts.
+ * @param {Tally} tally
+ * @param {string} date
+ * @param {string} name
+ */
 const idOf = (tally, date, name) => tally.id(`${date}|${name}`)
 
 /** @param {Row[]} rows @param {Header} header @param {Tally} tally */
@@ -45,8 +54,10 @@ async function addActivity(rows, { cell, width }, tally) {
   const { questions, given } = tally
   const named = rows.filter((row) => /^\d/.test(cell(row, 'start time'))).map(profileOf)
   const profiles = questions.profiles = [...new Set([...questions.profiles ?? [], ...named])]
+  if (profiles.length > maxProfiles) throw refusal('damaged')
   // A remembered profile that this file lacks is asked for again, even if the file has only one: it is someone else's.
-  const hers = given.profile === undefined ? profiles.length === 1 && profiles[0] : profiles.includes(given.profile) && given.profile
+  const hers = given.profile === undefined ? profiles.length === 1 && profiles[0]
+    : profiles.includes(given.profile) && given.profile
   if (profiles.length > 0) tally.ask('profile', hers === false ? undefined : hers, null)
   const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'start time'))))
   if (tally.waiting) return
@@ -66,6 +77,7 @@ async function addActivity(rows, { cell, width }, tally) {
   })
   // Netflix lists the newest first. Numbered from the oldest, a viewing keeps its id when a later one of that day is added.
   await tally.run.each(viewings.sort((a, b) => a.start - b.start), ({ start, seconds, name }) => tally.add({
-    id: idOf(tally, timeText(start).slice(0, 10), name), endTime: timeText(start + seconds * 1000), name, duration: `PT${seconds}S`,
+    id: idOf(tally, timeText(start).slice(0, 10), name), endTime: timeText(start + seconds * 1000), name,
+    duration: `PT${seconds}S`,
   }))
 }

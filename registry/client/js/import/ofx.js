@@ -13,7 +13,8 @@ const members = new Set(['TRNTYPE', 'DTPOSTED', 'DTAVAIL', 'TRNAMT', 'FITID', 'N
 const debitTypes = /^(DEBIT|POS|ATM|CHECK|FEE|SRVCHG|DIRECTDEBIT|CASH)$/i, creditTypes = /^(CREDIT|DEP|DIRECTDEP|DIV)$/i
 
 /** @param {string} head @returns {Reader | undefined} */
-export const ofx = (head) => (/^\s*(<|OFXHEADER)/i.test(head) && /<OFX[\s>]/i.test(head) ? { kind: 'ofx', key: 'ofx', read } : undefined)
+export const ofx = (head) =>
+  (/^\s*(<|OFXHEADER)/i.test(head) && /<OFX[\s>]/i.test(head) ? { kind: 'ofx', key: 'ofx', read } : undefined)
 
 /** @param {AsyncIterable<string>} texts @param {Tally} tally */
 async function read(texts, tally) {
@@ -21,7 +22,8 @@ async function read(texts, tally) {
   if (transactions.length + pending === 0) throw refusal('no_transactions')
   for (let i = 0; i < pending; i++) tally.leave('pending')
   // The standard wants signed amounts. If debits have no minus, she is asked.
-  const unsigned = !transactions.some((t) => t.TRNAMT?.includes('-')) && transactions.some((t) => debitTypes.test(t.TRNTYPE?.trim()))
+  const unsigned = !transactions.some((t) => t.TRNAMT?.includes('-')) &&
+    transactions.some((t) => debitTypes.test(t.TRNTYPE?.trim()))
   /** @type {Entry[]} */
   const entries = []
   await tally.run.each(transactions, (t) => {
@@ -31,7 +33,8 @@ async function read(texts, tally) {
     if (amount && unsigned && creditTypes.test(value('TRNTYPE'))) amount.direction = 'credit'
     entries.push({
       row: entries.length + 1, date: value('DTPOSTED').slice(0, 8), valueDate: value('DTAVAIL').slice(0, 8),
-      written: value('TRNAMT'), amount, payee: t.NAME, payer: t.NAME, text: t.MEMO, account: value('ACCTID'), reference: value('FITID'),
+      written: value('TRNAMT'), amount, payee: t.NAME, payer: t.NAME, text: t.MEMO, account: value('ACCTID'),
+      reference: value('FITID'),
       // Under ORIGCURRENCY the amount has been converted to the statement's currency. Under CURRENCY it has not.
       currency: (t.ORIGCURRENCY === undefined && value('CURSYM')) || value('CURDEF'),
     })

@@ -13,7 +13,7 @@ export const limits = {
   /** characters of a row, a tag or a text between tags */
   length: MiB,
   columns: 500,
-  /** levels of XML or JSON */
+  /** levels of XML */
   depth: 64,
   zip: { entries: 10_000, size: 1024 * MiB, ratio: 200 },
 }
@@ -32,5 +32,5 @@ const messages = {
   zip_nested: 'the ZIP holds another ZIP: unpack the outer one first',
 }
 
-/** @param {keyof messages} reason */
+/** @param {keyof typeof messages} reason */
 export const refusal = (reason) => new Refusal(reason, messages[reason])

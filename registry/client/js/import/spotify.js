@@ -1,5 +1,5 @@
 // Spotify's streaming history: that of the last year, and the extended one.
-import { readTime, timeText } from './dates.js'
+import { inUTC } from './dates.js'
 import { elementsOf } from './json.js'
 import { oneLine } from './words.js'
 
@@ -23,16 +23,16 @@ function addPlay(play, row, tally) {
   if (typeof play !== 'object' || !play) return tally.fail(row, 'syntax')
   const name = oneLine(play.master_metadata_track_name ?? play.trackName)
   const byArtist = oneLine(play.master_metadata_album_artist_name ?? play.artistName)
-  const written = play.ts ?? play.endTime, time = typeof written === 'string' ? readTime(written) : undefined
+  const written = play.ts ?? play.endTime, endTime = typeof written === 'string' ? inUTC(written) : undefined
   const ms = play.ms_played ?? play.msPlayed, known = Number.isInteger(ms) && ms >= 0 && ms < 1e9
   // The short layout has no seconds, so the minute makes a play the same in both.
-  const id = time !== undefined && known ? tally.id(`${Math.floor(time / 60_000)}|${ms}|${byArtist}|${name}`) : undefined
+  const id = endTime && known ? tally.id(`${endTime.slice(0, 16)}|${ms}|${byArtist}|${name}`) : undefined
   if (play.incognito_mode) return tally.leave('private_session', id)
   if (!name && (play.episode_name || play.episodeName || play.podcastName || play.audiobook_title || play.audiobookName))
     return tally.leave('podcast')
-  if (time === undefined) return tally.fail(row, 'date', written)
+  if (!endTime) return tally.fail(row, 'date', written)
   if (!id) return tally.fail(row, 'duration', ms)
   if (!name) return tally.fail(row, 'name')
   const inAlbum = oneLine(play.master_metadata_album_album_name)
-  tally.add({ id, endTime: timeText(time), name, byArtist, inAlbum, duration: `PT${Math.round(ms / 1000)}S` })
+  tally.add({ id, endTime, name, byArtist, inAlbum, duration: `PT${Math.round(ms / 1000)}S` })
 }

@@ -4,9 +4,13 @@ import { withoutNumbers } from './words.js'
 
 /** @import { Answers, DataRecord, LeftOutReason, Questions, Unread, UnreadReason } from './index.js' */
 
+/** @param {number} bits @param {number} shift */
+const letter = (bits, shift) =>
+  'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'.charCodeAt((bits >>> shift) & 63)
+
 /**
- * 64 bits of a text, as 14 letters and digits. Stored ids depend on this function and on the importers' keys: after a change,
- * the next import would add every record again.
+ * 64 bits of a text, as 12 characters of base64url. Stored ids depend on this function and on the importers' keys.
+ * After a change, the next import would add every record again.
  * @param {string} text
  */
 export function digest(text) {
@@ -17,7 +21,16 @@ export function digest(text) {
     b = Math.imul(b + a, 0xc2b2ae35)
     b ^= b >>> 16
   }
-  return (a >>> 0).toString(36).padStart(7, '0') + (b >>> 0).toString(36).padStart(7, '0')
+  return String.fromCharCode(letter(a, 30), letter(a, 24), letter(a, 18), letter(a, 12), letter(a, 6), letter(a, 0),
+    letter(b, 30), letter(b, 24), letter(b, 18), letter(b, 12), letter(b, 6), letter(b, 0))
+}
+
+/** @param {DataRecord} record */
+function withoutEmpty(record) {
+  for (const member in record)
+    if (!record[member])
+      return /** @type {DataRecord} */ (Object.fromEntries(Object.entries(record).filter(([, value]) => value)))
+  return record
 }
 
 /** The state of one import: it counts the rows, and lets the page run in between. */
@@ -87,7 +100,10 @@ export class Tally {
     this.#seen.clear()
   }
 
-  /** Rows of one file that have the same key are numbered, so two equal payments stay two, in every export. @param {string} key */
+  /**
+   * Rows of one file that have the same key are numbered, so two equal payments stay two, in every export.
+   * @param {string} key
+   */
   id(key) {
     const id = digest(key), n = (this.#seen.get(id) ?? 0) + 1
     this.#seen.set(id, n)
@@ -96,8 +112,7 @@ export class Tally {
 
   /** Of two records with one id, the one with more members stays. @param {DataRecord} record Empty members are dropped. */
   add(record) {
-    if (Object.values(record).some((value) => !value))
-      record = /** @type {DataRecord} */ (Object.fromEntries(Object.entries(record).filter(([, value]) => value)))
+    record = withoutEmpty(record)
     if (this.records.has(record.id)) {
       this.leave('duplicate')
       const earlier = this.records.get(record.id)
@@ -125,7 +140,8 @@ export class Tally {
   /**
    * Returns her answer, or else what the file suggests. With neither, the question is open.
    * @template {keyof Answers} Q
-   * @param {Q} question @param {Answers[Q]} [suggested] @param {Answers[Q] | null} [given] null if the caller has weighed her answer
+   * @param {Q} question @param {Answers[Q]} [suggested]
+   * @param {Answers[Q] | null} [given] null if the caller has weighed her answer
    */
   ask(question, suggested, given = this.given[question]) {
     const { open, answers } = this.questions, answer = given ?? suggested

@@ -20,7 +20,10 @@ function stated(b) {
   if ((b[0] === 0xfe && b[1] === 0xff) || (b[1] && b[0] === 0 && b[2] === 0)) return 'utf-16be'
 }
 
-/** The likeliest encoding of a sample that is not ASCII. Declarations in XML and OFX are too often wrong. @param {Uint8Array} sample */
+/**
+ * The likeliest encoding of a sample that is not ASCII. Declarations in XML and OFX are too often wrong.
+ * @param {Uint8Array} sample
+ */
 function likeliest(sample) {
   /** @param {string} encoding */
   const beyondASCII = (encoding) => new TextDecoder(encoding).decode(sample, stream).replace(/[\0-\x7f]+/g, '').toLowerCase()
@@ -32,7 +35,8 @@ function likeliest(sample) {
   let best = { encoding: '', fit: -1 }
   for (const [encoding, languages] of Object.entries(alphabets)) {
     const letters = [...beyondASCII(encoding)]
-    const fit = Math.max(...languages.map((known) => letters.filter((c) => known.includes(c) || '€£–’“”„°\xa0'.includes(c)).length))
+    const fit = Math.max(...languages.map((known) =>
+      letters.filter((c) => known.includes(c) || '€£–’“”„°\xa0'.includes(c)).length))
     if (fit > best.fit) best = { encoding, fit }
   }
   return best.encoding

@@ -13,7 +13,8 @@ export function oneLine(text, length = maxLength) {
 
 const iban = /[A-Z]{2}\d\d(?:[A-Z\d]{10,29}\d|[ -][A-Z\d]{4}(?:[ -](?=[A-Z]{0,3}\d)[A-Z\d]{1,4}){2,7})/gi
 const starred = /(?:\d[\d -]{0,8})?(?:[*•#X][ -]?){2,16}\d{2,}/gi
-const named = /(\b(?:acc(?:oun)?t|a\/c|card|ending(?: in)?|chk|sav|konto|kto|karte|compte|carte)(?:[ .:#*x-]|n[or]|number|nummer){0,8})\d{3,}/gi
+const named =
+  /(\b(?:acc(?:oun)?t|a\/c|card|ending(?: in)?|chk|sav|konto|kto|karte|carte)(?:[ .:#*x-]|n[or]|number|nummer){0,8})\d{3,}/gi
 const digitGroups = /(?<!\d)(?:(\d\d[./-]\d\d[./-](?:19|20)\d\d|(?:19|20)\d\d-[01]\d-[0-3]\d)(?![\d-])|\d+(?:[ ./-]\d+)*)/g
 
 /**

@@ -14,7 +14,8 @@ export const csv = (rows, delimiter = ',', end = '\r\n') =>
 export const bankRows = [
   ['Auftragskonto', 'Buchungstag', 'Valutadatum', 'Empfänger', 'Verwendungszweck', 'Adresse', 'Betrag', 'Währung', 'Status'],
   ...[
-    ['28.02.2026', '02.03.2026', 'Müller & Söhne', 'Miete; IBAN DE89 3704 0044 0532 0130 00', 'Rosenweg 4', '-1.250,00', 'EUR', 'gebucht'],
+    ['28.02.2026', '02.03.2026', 'Müller & Söhne', 'Miete; IBAN DE89 3704 0044 0532 0130 00', 'Rosenweg 4', '-1.250,00', 'EUR',
+      'gebucht'],
     ['14.03.2026', '14.03.2026', 'Café "Größe"', 'Karte 4111 1111 1111 1111, 3 €', '', '-3,20', 'EUR', 'gebucht'],
     ['14.03.2026', '14.03.2026', 'Café "Größe"', 'Karte 4111 1111 1111 1111, 3 €', '', '-3,20', 'EUR', 'gebucht'],
     ['30.03.2026', '30.03.2026', 'Werft AG', 'Gehalt März', '', '2.400,50', 'EUR', 'gebucht'],
@@ -27,7 +28,8 @@ DATA:OFXSGML
 VERSION:102
 
 <OFX><BANKMSGSRSV1><STMTTRNRS><STMTRS><CURDEF>USD<BANKACCTFROM><ACCTID>87654321</BANKACCTFROM><BANKTRANLIST>
-<STMTTRN><TRNTYPE>POS<DTPOSTED>20260314233000.000[-5:EST]<TRNAMT>-12.5<FITID>1<NAME>Salt &amp; Vine<MEMO>to acct 87654321</STMTTRN>
+<STMTTRN><TRNTYPE>POS<DTPOSTED>20260314233000.000[-5:EST]<TRNAMT>-12.5<FITID>1
+<NAME>Salt &amp; Vine<MEMO>to acct 87654321</STMTTRN>
 <STMTTRN><TRNTYPE>CREDIT<DTPOSTED>20260401<TRNAMT>1,025.53<FITID>2<NAME>B&B < Inn<BANKACCTTO><ACCTID>3704</BANKACCTTO></STMTTRN>
 <STMTTRN><TRNTYPE>DEBIT<DTPOSTED>20260402<TRNAMT>-8,00<FITID>3<PAYEE><NAME>Tram<ADDR1>Rosenweg 4</PAYEE>
 <CURRENCY><CURRATE>1.1<CURSYM>CHF</CURRENCY></STMTTRN>
@@ -40,8 +42,10 @@ export function camt(version) {
   const wrap = (tag, text) => (version === 8 ? `<${tag}>${text}</${tag}>` : text)
   const payment = (to, from, text) => `<TxDtls><Amt Ccy="SEK">1</Amt><RltdPties><Dbtr>${wrap('Pty', party(from))}</Dbtr>
     <Cdtr>${wrap('Pty', party(to))}</Cdtr></RltdPties><RmtInf><Ustrd>${text}</Ustrd></RmtInf></TxDtls>`
-  const entry = (amount, direction, status, ...payments) => `<Ntry><Amt Ccy="EUR">${amount}</Amt><CdtDbtInd>${direction}</CdtDbtInd>
-    <Sts>${wrap('Cd', status)}</Sts><BookgDt><DtTm>2026-03-31T23:30:00-02:00</DtTm></BookgDt><NtryDtls>${payments.join('')}</NtryDtls></Ntry>`
+  const entry = (amount, direction, status, ...payments) =>
+    `<Ntry><Amt Ccy="EUR">${amount}</Amt><CdtDbtInd>${direction}</CdtDbtInd>
+    <Sts>${wrap('Cd', status)}</Sts><BookgDt><DtTm>2026-03-31T23:30:00-02:00</DtTm></BookgDt>
+    <NtryDtls>${payments.join('')}</NtryDtls></Ntry>`
   const statement = (...entries) => `<Stmt><Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>
     <Bal><Amt Ccy="EUR">99</Amt><CdtDbtInd>CRDT</CdtDbtInd></Bal>${entries.join('\n')}</Stmt>`
   return `<?xml version="1.0" encoding="UTF-8"?>\n<!-- <Ntry> -->
@@ -56,7 +60,7 @@ ${statement(entry('30', 'CRDT', 'BOOK', payment('Ana', 'Ben', 'Kino'), payment('
 export const orders = [
   ['302-1-1', '2026-01-31T23:10:00Z', 'B000000001', 'Coffee, 1 kg', 2, '25.8', 'Closed'],
   ['302-1-1', '2026-01-31T23:10:00Z', '0140449132', 'A "long" novel', 1, '9', 'Closed'],
-  ['302-1-2', '2026-02-14T08:00:00.123Z', 'B000000003', 'Télévision', 1, '1,199.00', 'Closed'],
+  ['302-1-2', '2026-02-15T01:00:00.123+05:30', 'B000000003', 'Télévision', 1, '1,199.00', 'Closed'],
   ['302-1-3', '2026-02-15T08:00:00Z', 'B000000004', 'Kettle', 0, 'Not Available', 'Cancelled'],
 ]
 
@@ -82,9 +86,12 @@ export const plays = [
 export const spotify = (all = plays) => JSON.stringify(all.map(([ts, artist, track, ms, more]) => ({
   ts, platform: 'Android OS 14 API 34 (Example, Phone 8)', ms_played: ms, conn_country: 'DE', ip_addr: '198.51.100.7',
   master_metadata_track_name: track, master_metadata_album_artist_name: artist, master_metadata_album_album_name: track && 'Live',
-  spotify_track_uri: 'spotify:track:0000000000000000000000', episode_name: null, episode_show_name: null, spotify_episode_uri: null,
-  audiobook_title: null, audiobook_uri: null, audiobook_chapter_uri: null, audiobook_chapter_title: null, reason_start: 'trackdone',
-  reason_end: 'trackdone', shuffle: false, skipped: false, offline: false, offline_timestamp: null, incognito_mode: false, ...more,
+  spotify_track_uri: 'spotify:track:0000000000000000000000', episode_name: null, episode_show_name: null,
+    spotify_episode_uri: null,
+  audiobook_title: null, audiobook_uri: null, audiobook_chapter_uri: null, audiobook_chapter_title: null,
+    reason_start: 'trackdone',
+  reason_end: 'trackdone', shuffle: false, skipped: false, offline: false, offline_timestamp: null, incognito_mode: false,
+    ...more,
 })), null, 2)
 
 export const spotifyShort = (all = plays.slice(0, 3)) => JSON.stringify(all.map(([ts, artistName, trackName, msPlayed]) =>
@@ -99,7 +106,8 @@ export const viewings = [
   ['Ana', '2026-02-02 23:30:00', '01:40:00', 'North, by night', ''],
 ]
 
-export const netflix = (all = viewings) => csv([['Profile Name', 'Start Time', 'Duration', 'Title', 'Supplemental Video Type', 'Country'],
+export const netflix = (all = viewings) =>
+  csv([['Profile Name', 'Start Time', 'Duration', 'Title', 'Supplemental Video Type', 'Country'],
   ...all.map((row) => [...row, 'DE (Germany)'])])
 
 export const netflixShort = 'Title,Date\n"Tides: Season 1: Ebb","3/14/26"\n"North, by night","2/2/26"\n'

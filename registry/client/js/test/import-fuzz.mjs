@@ -9,19 +9,22 @@ import { checkRecord } from '../shapes.js'
 import { samples, seeded, zip } from './exports.js'
 
 const rounds = Number(process.argv[2] ?? 60), below = seeded(Number(process.argv[3] ?? 1))
-const pieces = [...'"\',;<>/&[]{}\\\r\n\0-.:09ä', '""', '<!--', '<![CDATA[', '&#xd800;', '&#9999999;', 'null', '1e99', '__proto__', '<Ntry>']
+const pieces = [...'"\',;<>/&[]{}\\\r\n\0-.:09ä', '""', '<!--', '<![CDATA[', '&#xd800;', '&#9999999;', 'null', '1e99',
+  '__proto__', '<Ntry>']
 
 function damage(content) {
   let bytes = Buffer.from(content)
   for (let n = 1 + below(3); n > 0; n--) {
     const at = below(bytes.length + 1), other = below(bytes.length + 1), kind = below(4)
-    const put = [Buffer.from([below(256)]), Buffer.from(pieces[below(pieces.length)]), bytes.subarray(other, other + 40), Buffer.alloc(0)][kind]
+    const put = [Buffer.from([below(256)]), Buffer.from(pieces[below(pieces.length)]), bytes.subarray(other, other + 40),
+      Buffer.alloc(0)][kind]
     bytes = Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + [1, below(2), 0, below(20)][kind])])
   }
   return bytes
 }
 
-const answers = new Proxy({}, { get: () => ({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' }) })
+const answers = new Proxy({},
+  { get: () => ({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' }) })
 
 for (const [name, content] of Object.entries({ ...samples, zip: await zip({ a: samples.bank, b: samples.ofx1 }) })) {
   test(`${name} gives valid records or a refusal`, async () => {

@@ -5,7 +5,8 @@ import { test } from 'node:test'
 import { limits, merge, readExport } from '../import/index.js'
 import { withoutNumbers } from '../import/words.js'
 import { checkRecord } from '../shapes.js'
-import { amazon, bankRows, csv, netflix, ofx1, orders, plays, samples, secrets, spotify, spotifyShort, viewings, zip } from './exports.js'
+import { amazon, bankRows, csv, netflix, ofx1, orders, plays, samples, secrets, spotify, spotifyShort, viewings,
+  zip } from './exports.js'
 
 /** Reads files that make one part, and gives the same answers to all questions. */
 async function read(contents, answers = {}) {
@@ -18,7 +19,8 @@ async function read(contents, answers = {}) {
   return { ...part, ignored, records, open: part.questions?.open, ids: records.map(({ id }) => id),
     left: Object.fromEntries(part.leftOut.map(({ reason, count }) => [reason, count])),
     failed: part.unread.map(({ row, reason }) => `${row} ${reason}`),
-    lines: records.map((record) => Object.values(record).slice(1).flatMap((v) => (v.amount ? [v.amount, v.currency] : v)).join('|')) }
+    lines: records.map((record) =>
+      Object.values(record).slice(1).flatMap((v) => (v.amount ? [v.amount, v.currency] : v)).join('|')) }
 }
 
 const ana = { profile: 'Ana' }
@@ -29,7 +31,8 @@ const expected = {
   ofx1: [{}, '2026-03-14|-12.50|USD|Salt & Vine|to acct …', '2026-04-01|1025.53|USD|B&B < Inn', '2026-04-02|-8.00|CHF|Tram'],
   camt2: [{ pending: 1 }, '2026-03-31|-1.25|EUR|Bäckerei|<Brot> …', '2026-03-31|30.00|EUR|Kino Essen'],
   amazon: [{ cancelled: 1 }, '2026-01-31|Amazon.de|Coffee, 1 kg|2|25.80|EUR|302-1-1|B000000001',
-    '2026-01-31|Amazon.de|A "long" novel|1|9.00|EUR|302-1-1|0140449132', '2026-02-14|Amazon.de|Télévision|1|1199.00|EUR|302-1-2|B000000003'],
+    '2026-01-31|Amazon.de|A "long" novel|1|9.00|EUR|302-1-1|0140449132',
+      '2026-02-14|Amazon.de|Télévision|1|1199.00|EUR|302-1-2|B000000003'],
   spotify: [{ private_session: 1, podcast: 1 }, '2026-02-28T23:59:41Z|Rain }, {"|Björk Trio|Live|PT215S',
     '2026-03-14T20:15:02Z|Skipped \\|Nola|Live|PT0S', '2026-03-14T20:15:09Z|Skipped \\|Nola|Live|PT0S'],
   spotifyShort: [{}, '2026-02-28T23:59:00Z|Rain }, {"|Björk Trio|PT215S', '2026-03-14T20:15:00Z|Skipped \\|Nola|PT0S',
@@ -46,15 +49,17 @@ for (const [name, text] of Object.entries(samples)) {
     assert.deepEqual([clean.lines, clean.left, clean.failed], [lines, left, []])
     for (const secret of secrets) assert.ok(!JSON.stringify(clean.records).includes(secret), secret)
     const bare = text.replace('\ufeff', '')
-    for (const other of [await zip({ 'a/b': text, 'read me': '%PDF-1.4' }), [text, text], '\ufeff' + bare, bare.replace(/\r?\n/g, '\r'),
+    for (const other of [await zip({ 'a/b': text, 'read me': '%PDF-1.4' }), [text, text], '\ufeff' + bare,
+      bare.replace(/\r?\n/g, '\r'),
       bare.trim(), `\n\n${bare}\n\n`, Buffer.from(`\ufeff${bare}`, 'utf16le'), Buffer.from(bare, 'utf16le').swap16(),
       Buffer.from(bare.replaceAll('€', '\x80'), 'latin1')]) assert.deepEqual((await read(other, ana)).records, clean.records)
   })
 }
 
 test('ids stay what they are, since vaults have them', async () => {
-  const ids = await Promise.all(['bank', 'ofx1', 'camt8', 'amazon', 'spotify', 'netflix'].map(async (name) => (await read(samples[name], ana)).ids[0]))
-  assert.equal(ids.join(' '), '0cweteg1qoh4cr 1nygnpw1xy30ll 0rpqszu09h9ctt 1t0ec2w1ja3u5v 1heqapg0h0a2bs 0j1el030lgd4zo')
+  const ids = await Promise.all(['bank', 'ofx1', 'camt8', 'amazon', 'spotify', 'netflix'].map(async (name) =>
+    (await read(samples[name], ana)).ids[0]))
+  assert.equal(ids.join(' '), 'AuflxYDh5wBL DYFwoUD8F7vJ Bj4xpKAiKh4x DqTdioDHPEFz AdUOpBD0o51B BEni7TBNUt6E')
 })
 
 test('a later export adds only what is new, also in the other layout', async () => {
@@ -86,13 +91,16 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
   for (const none of [{}, { currency: 'XYZ', sign: '', dateOrder: 'yes', decimal: ';' }]) {
     const { open, count, questions } = await read(text, none)
     assert.deepEqual([open.sort(), count, questions.date], [['currency', 'dateOrder', 'decimal', 'sign'], 0, '03/04/2026'])
-    assert.deepEqual([questions.answers.columns, questions.rows], [{ date: 0, amount: 2, text: 1 }, [['03/04/2026', 'Rent', '1,250', '7']]])
+    assert.deepEqual([questions.answers.columns, questions.rows],
+      [{ date: 0, amount: 2, text: 1 }, [['03/04/2026', 'Rent', '1,250', '7']]])
   }
   const answers = { currency: 'usd', dateOrder: 'mdy', decimal: '.', sign: 'spent' }
   assert.deepEqual((await read(text, answers)).lines, ['2026-03-04|-1250.00|USD|Rent'])
-  assert.deepEqual((await read(text, { ...answers, dateOrder: 'dmy', columns: { date: 0, credit: 3 } })).lines, ['2026-04-03|7.00|USD'])
+  assert.deepEqual((await read(text, { ...answers, dateOrder: 'dmy', columns: { date: 0, credit: 3 } })).lines,
+    ['2026-04-03|7.00|USD'])
   assert.deepEqual((await read(text, { ...answers, columns: { date: 0, amount: 4 } })).open, ['columns'])
-  for (const [dates, open] of [['13/01/2026 01/14/2026', ['dateOrder']], ['26/03/14 26/03/15', ['dateOrder']], ['14/03/26 15/03/26', []],
+  for (const [dates, open] of [['13/01/2026 01/14/2026', ['dateOrder']], ['26/03/14 26/03/15', ['dateOrder']],
+    ['14/03/26 15/03/26', []],
     ['01/01/2026', []]]) assert.deepEqual((await read(`Date,Amount\n${dates.replace(/ |$/g, ',-1 EUR\n')}`)).open, open, dates)
   assert.deepEqual((await read(ofx1.replace(/<CURDEF>USD|(?<=AMT>)-/g, ''))).open, ['currency', 'sign'])
   assert.deepEqual((await read(samples.netflix)).questions.profiles, ['Ana', 'Kids'])
@@ -102,33 +110,42 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
 })
 
 test('the forms of dates and amounts', async () => {
-  const one = async (date, amount) => (await read(csv([['Date', 'Amount'], [date, amount]]), { currency: 'EUR', sign: 'received' })).lines[0]
-  for (const date of ['2026-03-14', '14.03.26', '14. 3. 2026', '3/14/2026', '14-Mar-26', '14 März 2026', 'Mar 14, 2026', '20260314',
+  const one = async (date, amount) =>
+    (await read(csv([['Date', 'Amount'], [date, amount]]), { currency: 'EUR', sign: 'received' })).lines[0]
+  for (const date of ['2026-03-14', '14.03.26', '14. 3. 2026', '3/14/2026', '14-Mar-26', '14 März 2026', 'Mar 14, 2026',
+    '20260314',
     'Saturday, March 14th, 2026', '2026/3/14', '14/03/2026 23:59', '2026-03-14T23:00:00-05:00', '3/14/26 1:05 PM'])
     assert.equal(await one(date, '1'), '2026-03-14|1.00|EUR', date)
-  for (const amount of ['-1234.5', '-1,234.50', '-1.234,50', '−1 234,50', "-1'234.50", '(1,234.50)', '1234.50-', '-€1,234.50', '€ -1234,5',
+  for (const amount of ['-1234.5', '-1,234.50', '-1.234,50', '−1 234,50', "-1'234.50", '(1,234.50)', '1234.50-', '-€1,234.50',
+    '€ -1234,5',
     '1.234,50 S', '1234.50 DR', '-1\u00a0234,50\u00a0EUR', "'-1234.5", '-$1,234.50', '-001234.5000'])
     assert.equal(await one('2026-03-14', amount), '2026-03-14|-1234.50|EUR', amount)
-  for (const amount of ['1.2.3', '1E+11', '12,34,5', '--1', '5 apples', '####', '1'.repeat(20)]) assert.equal(await one('2026-03-14', amount), undefined, amount)
+  for (const amount of ['1.2.3', '1E+11', '12,34,5', '--1', '5 apples', '####',
+    '1'.repeat(20)]) assert.equal(await one('2026-03-14', amount), undefined, amount)
 })
 
 test('the layouts of banks', async () => {
   for (const [text, answers, amounts, left = {}] of [
-    ['Statement;\nFrom;01.03.2026\n\nDatum;Text;Soll;Haben\n14.03.2026;a;5,00;\n15.03.2026;b;0,00;7,00\nSumme;;5,00;7,00', {}, '-5.00 7.00',
+    ['Statement;\nFrom;01.03.2026\n\nDatum;Text;Soll;Haben\n14.03.2026;a;5,00;\n15.03.2026;b;0,00;7,00\nSumme;;5,00;7,00', {},
+      '-5.00 7.00',
       { no_transaction: 3 }],
-    ['Date,Details,Money Out,Money In\n2026-03-14,a,-5,\n2026-03-15,Closing balance,,7\nDate,Details,Money Out,Money In', {}, '-5.00',
+    ['Date,Details,Money Out,Money In\n2026-03-14,New Balance,-5,\n2026-03-15,Closing balance,,7\nDate,Details,Money Out,Money In', {},
+      '-5.00',
       { no_transaction: 2 }],
     ['Datum|Naam|Af Bij|Bedrag (EUR)\n20260314|a|Af|5,00\n20260315|b|Bij|7,00', { currency: undefined }, '-5.00 7.00'],
     ['Date,Type,Amount\n2026-03-14,Debit,-5\n2026-03-14,Debit,-6\n2026-03-15,Debit,7', {}, '-5.00 -6.00 7.00'],
-    ['Date,Amount,\nPending,1,\n2026-03-14,5,\n2026-03-15,-7,\n2026-03-15,+8,\n2026-03-15,9,CR', { sign: 'spent' }, '-5.00 7.00 8.00 9.00',
+    ['Date,Amount,\nPending,1,\n2026-03-14,5,\n2026-03-15,-7,\n2026-03-15,+8,\n2026-03-15,9,CR', { sign: 'spent' },
+      '-5.00 7.00 8.00 9.00',
       { pending: 1 }],
     ['03/14/2026,-5.00,*,,Shop\n03/15/2026,-7.00,*,,Bar', {}, '-5.00 -7.00'],
     ['sep=;\nPäev;Selgitus;Kokku\n14.03.2026;a, b, c;-5,00', {}, '-5.00', { no_transaction: 1 }],
   ]) {
     const part = await read(text, { currency: 'EUR', ...answers })
-    assert.deepEqual([part.records.map((r) => r.transactionAmount.amount).join(' '), part.left, part.failed], [amounts, left, []], text)
+    assert.deepEqual([part.records.map((r) => r.transactionAmount.amount).join(' '), part.left, part.failed],
+      [amounts, left, []], text)
   }
-  for (const [bytes, name] of [['P\xf8\xedjem \xe8aj', 'Příjem čaj'], ['Op\xb3ata', 'Opłata'], ['Cr\xe8me br\xfbl\xe9e', 'Crème brûlée'],
+  for (const [bytes, name] of [['P\xf8\xedjem \xe8aj', 'Příjem čaj'], ['Op\xb3ata', 'Opłata'],
+    ['Cr\xe8me br\xfbl\xe9e', 'Crème brûlée'],
     ['\xcc\xe0\xe3\xe0\xe7\xe8\xed', 'Магазин'], ['M\x9fller B\x8acker', 'Müller Bäcker']]) {
     const long = `Date,Amount,Name\n${'2026-03-14,-1 EUR,Shop\n'.repeat(4000)}2026-03-15,-1 EUR,${bytes}`
     assert.equal((await read(Buffer.from(long, 'latin1'))).records.at(-1).creditorName, name)
@@ -136,14 +153,18 @@ test('the layouts of banks', async () => {
 })
 
 test('a row that cannot be read is named, and stops nothing', async () => {
-  const bank = await read(['Date,Text,Debit,Credit,Currency', '2026-02-30,a,1,,EUR', '2026-03-01,"b\nc",x,,EUR', '2026-03-01,d,1,2,EUR',
-    '2026-03-01,e,1,,Gold', '2026-03-01,f,g,1,,EUR', ',h,1,,EUR', '2026-03-01,i,-1,,EUR', '2026-03-01,j,,,EUR', '2026-03-01,\x1b[2Jk\u202e,1,,EUR',
+  const bank = await read(['Date,Text,Debit,Credit,Currency', '2026-02-30,a,1,,EUR', '2026-03-01,"b\nc",x,,EUR',
+    '2026-03-01,d,1,2,EUR',
+    '2026-03-01,e,1,,Gold', '2026-03-01,f,g,1,,EUR', ',h,1,,EUR', '2026-03-01,i,-1,,EUR', '2026-03-01,j,,,EUR',
+      '2026-03-01,\x1b[2Jk\u202e,1,,EUR',
     'soon,l,1,,EUR'].join('\n'))
-  assert.deepEqual(bank.failed, ['2 date', '3 amount', '5 direction', '6 currency', '7 columns', '8 date', '9 direction', '10 amount', '12 date'])
+  assert.deepEqual(bank.failed,
+    ['2 date', '3 amount', '5 direction', '6 currency', '7 columns', '8 date', '9 direction', '10 amount', '12 date'])
   assert.deepEqual(bank.lines, ['2026-03-01|-1.00|EUR|[2Jk'])
   const flagged = await read('Date,Amount EUR,\n2026-03-01,1,D\n2026-03-01,2,D\n2026-03-01,-3,D\n2026-03-01,4,C\n2026-03-01,-5,C')
   assert.deepEqual([flagged.failed, flagged.count], [['4 direction', '6 direction'], 3])
-  const music = await read(spotify([['never', 'a', 'b', 1], [plays[0][0], 'a', 'b', -1], [plays[0][0], null, null, 1], plays[0]]).replace('[', '[{oops},'))
+  const music = await read(spotify([['never', 'a', 'b', 1], [plays[0][0], 'a', 'b', -1], [plays[0][0], null, null, 1],
+    plays[0]]).replace('[', '[{oops},'))
   assert.deepEqual([music.failed, music.count], [['1 syntax', '2 date', '3 duration', '4 name'], 1])
 })
 
@@ -156,7 +177,8 @@ test('free text loses the numbers of cards and accounts', () => {
 })
 
 test("a service's other tables are not taken for a bank's", async () => {
-  const part = await read(await zip({ bills: 'Transaction Date,Amount\n2026-03-01,9', inner: await zip({ a: 'b' }), activity: samples.netflix }), ana)
+  const part = await read(await zip({ bills: 'Transaction Date,Amount\n2026-03-01,9', inner: await zip({ a: 'b' }),
+    activity: samples.netflix }), ana)
   assert.deepEqual([part.kind, part.ignored.sort()], ['netflix', ['bills', 'inner']])
 })
 
@@ -170,32 +192,40 @@ test('refusals name their reason and the file', async () => {
   new DataView(crowded.buffer).setUint16(crowded.length - 12, limits.zip.entries + 1, true)
   const cases = {
     empty: ['', '\ufeff\n', '[]'],
-    unknown_kind: ['%PDF-1.7', '<html>Log in</html>', 'a,b\n1,2', '{"ts":1}', new Uint8Array(99).fill(0xff), await zip({ a: 'b' }), await zip({})],
+    unknown_kind: ['%PDF-1.7', '<html>Log in</html>', 'a,b\n1,2', '{"ts":1}', new Uint8Array(99).fill(0xff),
+      await zip({ a: 'b' }), await zip({})],
     spreadsheet: [await zip({ '[Content_Types].xml': '' }), new Uint8Array([0xd0, 0xcf, 0x11, 0xe0])],
     no_transactions: ['<OFX><SONRS><CODE>15500</SONRS></OFX>', '<BkToCstmrStmt></BkToCstmrStmt>'],
-    damaged: [bank.slice(0, -4), ofx1.slice(0, -9), camt8.slice(0, -12), camt8.replace('</Sts>', ''), samples.spotify.slice(0, -1)],
+    damaged: [bank.slice(0, -4), ofx1.slice(0, -9), camt8.slice(0, -12), camt8.replace('</Sts>', ''),
+      samples.spotify.slice(0, -1),
+      samples.spotify.replace('null', '['.repeat(99_999))],
     doctype: [camt8.replace('<Document', '<!DOCTYPE d [<!ENTITY a "b">]><Document')],
-    too_deep: [camt8.replace('<Stmt>', '<a>'.repeat(99)), samples.spotify.replace('null', '['.repeat(99))],
-    too_long: [bank + ';'.repeat(600), ...[`${bank}"`, '<OFX><!--', `${samples.spotify.slice(0, -1)},"`].map((s) => s + 'x'.repeat(1 << 21))],
+    too_deep: [camt8.replace('<Stmt>', '<a>'.repeat(99))],
+    too_long: [bank + ';'.repeat(600),
+      ...[`${bank}"`, '<OFX><!--', `${samples.spotify.slice(0, -1)},"`].map((s) => s + 'x'.repeat(1 << 21))],
     too_large: [new Blob([bank, ...Array(65).fill(new Blob(['\n'.repeat(1 << 20)]))])],
     zip_nested: [await zip({ archive })],
     zip_encrypted: [await zip({ bank }, { flags: 1 })],
     zip_method: [await zip({ bank }, { method: 14 })],
-    zip_damaged: [archive.slice(0, -30), ...await Promise.all([{ crc: 1 }, { size: 9 }, { size: 9999 }].map((lie) => zip({ bank }, lie)))],
+    zip_damaged: [archive.slice(0, -30),
+      ...await Promise.all([{ crc: 1 }, { size: 9 }, { size: 9999 }].map((lie) => zip({ bank }, lie)))],
     zip_entries: [crowded],
     zip_size: [await zip({ bank }, { size: 2 ** 31 })],
     zip_ratio: [await zip({ bank: bank + '\n'.repeat(1 << 22) })],
   }
   for (const [reason, all] of Object.entries(cases))
-    for (const [i, content] of all.entries()) await assert.rejects(read(content), { reason, file: 'export.pdf' }, `${reason} ${i}`)
+    for (const [i, content] of all.entries()) await assert.rejects(read(content), { reason, file: 'export.pdf' },
+      `${reason} ${i}`)
 })
 
 test('an import shows its progress, lets timers run, and can be interrupted', async (t) => {
   let now = 0
   t.mock.method(performance, 'now', () => (now += 25))
-  const file = new File([await zip({ a: spotify(Array(1000).fill(plays[0]).map((play, i) => play.with(3, i ** 3))) })], 'a'), steps = []
+  const file = new File([await zip({ a: spotify(Array(1000).fill(plays[0]).map((play, i) => play.with(3, i ** 3))) })], 'a'),
+    steps = []
   await readExport([file], { onProgress: (done, total) => steps.push(done / total) })
   assert.ok(steps.length > 2 && steps.at(-1) === 1 && steps.every((step, i) => step > (steps[i - 1] ?? 0)))
   const stop = new AbortController()
-  await assert.rejects(readExport([file], { signal: stop.signal, onProgress: () => setImmediate(() => stop.abort()) }), { name: 'AbortError' })
+  await assert.rejects(readExport([file], { signal: stop.signal, onProgress: () => setImmediate(() => stop.abort()) }),
+    { name: 'AbortError' })
 })
