@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/keycmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/passportcmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/shapecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/verifycmd"
 )
 
@@ -64,6 +65,7 @@ person's data lives and which keys sign the person's permissions.
 		keycmd.NewCommand(s),
 		companycmd.NewVocabularyCommand(s),
 		passportGroup,
+		shapecmd.NewCommand(s),
 		strandGroup,
 		passportcmd.NewSignCommand(s),
 		passportcmd.NewSubmitCommand(s),

@@ -72,7 +72,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	if err := s.Put(ctx, path, compare.AnswerFile, upload); err != nil || given != nil {
 		return given, err
 	}
-	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, Showing{})
+	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", Showing{})
 	if err == nil && answer.Grant == nil {
 		co.device.say("%v", fact.AnswerUngranted.Of(errors.New("your answer stays in your vault, where the coalition "+
 			"cannot read it")))

@@ -1,6 +1,7 @@
 package holder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,18 +57,16 @@ func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
 }
 
 // Approve shows a request, and grants it if she says yes; the answer has no Grant if she says no. Without names, it
-// picks all strands that the request covers. A life of 0 is the one that was asked for.
-func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string, life registry.Days,
+// picks all strands that the request covers. A life of 0 and an empty since are those that were asked for.
+func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string, life registry.Days, since string,
 	showing Showing) (Answer, error) {
 	company, err := cs.check(ctx, r)
 	if err != nil {
 		return Answer{}, err
 	}
-	ask := r.Ask
-	if life > ask.Life {
-		return Answer{}, invalid("%s asks for %d days: you can give fewer, not %d", company.Record.Name, ask.Life, life)
-	} else if life > 0 {
-		ask.Life = life
+	ask, err := narrowed(r.Ask, company.Record.Name, life, since)
+	if err != nil {
+		return Answer{}, err
 	}
 	links, err := cs.links.show(ctx, r.Links, showing)
 	if err != nil {
@@ -81,19 +80,45 @@ func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string
 	if err != nil {
 		return Answer{}, err
 	}
+	gives, err := cs.preview(ctx, s, p, ask.Permission)
+	if err != nil {
+		return Answer{}, err
+	}
 	head := fmt.Sprintf("%s (%s, accredited in country %s) asks", company.Record.Name, company.Record.Domain, r.Company.Country())
-	lines := append(inWords(head, p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
-		cs.parties.shownLines(&grant.Content{Links: links})...)
+	lines := slices.Concat(inWords(head, p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
+		cs.parties.shownLines(&grant.Content{Links: links}), gives)
 	if yes, err := cs.device.Confirm(lines, "Do you grant this?"); err != nil || !yes {
 		return Answer{Link: r.Denied()}, err
 	}
 	c := r.Approve(p.provider, p.paths, company.Epoch, life, s.Gate.Now())
-	c.Links = links
+	c.Links, c.Since = links, ask.Since
 	g, err := cs.deposit(ctx, c)
 	if err != nil {
 		return Answer{}, err
 	}
 	return Answer{r.Approved(g.grant), g}, nil
+}
+
+// narrowed returns what is left of an ask with her shorter life and her later month.
+func narrowed(ask grant.Ask, company string, life registry.Days, since string) (grant.Ask, error) {
+	switch {
+	case life > ask.Life:
+		return ask, invalid("%s asks for %d days: you can give fewer, not %d", company, ask.Life, life)
+	case since != "" && len(ask.Shapes) == 0:
+		return ask, invalid("%s asks for no records of a shape, so you cannot choose a first month", company)
+	case since != "" && since < ask.Since:
+		return ask, invalid("%s asks for records since %s: you can choose a later month, not %s", company, ask.Since, since)
+	}
+	ask.Life, ask.Since = cmp.Or(life, ask.Life), cmp.Or(since, ask.Since)
+	return ask, nil
+}
+
+// preview checks that the vault can enforce a permission's shapes, and says what they would give.
+func (cs *Consent) preview(ctx context.Context, s *vault.Session, strands picked, p grant.Permission) ([]string, error) {
+	if err := cs.gates.requireShapes(ctx, strands.provider, p); err != nil {
+		return nil, err
+	}
+	return wouldGive(ctx, s, strands.paths, p)
 }
 
 // picked are strands of one vault.
@@ -144,9 +169,10 @@ func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err err
 	return out, nil
 }
 
-// Publish lets anyone read public strands under a licence, if she confirms that.
-func (cs *Consent) Publish(ctx context.Context, names []string, licence string, life registry.Days) (*Grant, error) {
-	p := grant.Permission{Actions: []grant.Action{grant.Read}, Terms: &grant.Terms{URI: licence}}
+// Publish lets anyone read public strands under a licence, if she confirms that. shapes and since may be empty.
+func (cs *Consent) Publish(ctx context.Context, names []string, licence string, life registry.Days, shapes []string,
+	since string) (*Grant, error) {
+	p := grant.Permission{Actions: []grant.Action{grant.Read}, Terms: &grant.Terms{URI: licence}, Shapes: shapes, Since: since}
 	for _, name := range names {
 		d, err := cs.record.strand(name)
 		if err != nil {
@@ -171,8 +197,12 @@ func (cs *Consent) Publish(ctx context.Context, names []string, licence string, 
 	if _, err := cs.sign(c); err != nil { // a wrong licence shows before the question
 		return nil, err
 	}
-	if err := cs.device.agree(inWords("An open grant", strands.names, cs.parties.nameOf(ctx, c.Aud), c.Words(), false),
-		"Do you grant this?"); err != nil {
+	gives, err := cs.preview(ctx, s, strands, p)
+	if err != nil {
+		return nil, err
+	}
+	lines := inWords("An open grant", strands.names, cs.parties.nameOf(ctx, c.Aud), c.Words(), false)
+	if err := cs.device.agree(append(lines, gives...), "Do you grant this?"); err != nil {
 		return nil, err
 	}
 	return cs.deposit(ctx, c)
@@ -226,7 +256,8 @@ func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
 
 // AcceptOffer is Approve for an offer. If she says no, there is nothing to tell the company, and the error is ErrDeclined.
 // If a grant in force accepts the offer already, the answer has that one.
-func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []string, life registry.Days) (Answer, error) {
+func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []string, life registry.Days,
+	since string) (Answer, error) {
 	r := o.Request()
 	given, _ := cs.grants.List(ctx) // those of a silent vault are known from the wallet directory
 	for _, g := range given {
@@ -234,11 +265,15 @@ func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []stri
 			if _, err := cs.check(ctx, r); err != nil {
 				return Answer{}, err
 			}
+			if since > g.Since {
+				return Answer{}, registry.Errorf(registry.Conflict,
+					"you have accepted this offer already, with earlier months: revoke grant %s first", g.Name)
+			}
 			cs.device.say("you have accepted this offer already")
 			return Answer{r.Approved(g.grant), g}, nil
 		}
 	}
-	answer, err := cs.Approve(ctx, r, names, life, Showing{})
+	answer, err := cs.Approve(ctx, r, names, life, since, Showing{})
 	if err == nil && answer.Grant == nil {
 		return Answer{}, ErrDeclined
 	}

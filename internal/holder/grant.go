@@ -26,6 +26,8 @@ type Grant struct {
 	Issued   time.Time   `json:"issued"`
 	Expires  time.Time   `json:"expires"`
 	Replaces grant.Name  `json:"replaces,omitzero"`
+	Shapes   []string    `json:"shapes,omitempty"`
+	Since    string      `json:"since,omitzero"`
 	grant.Words
 	Shows []string `json:"shows,omitempty"` // its links, in words
 	Text  string   `json:"grant"`

@@ -77,7 +77,7 @@ func (st *grantStore) parse(text string) (*Grant, error) {
 		if key, err := g.Verify(record); err == nil && g.Iss == st.device.Owner.Passport {
 			return &Grant{Name: g.Name, Grantee: g.Grantee.ID, Provider: g.Aud, Issued: time.Unix(g.Iat, 0).UTC(),
 				Expires: time.Unix(g.Exp, 0).UTC(), Replaces: g.Replaces, Words: g.Words(), Text: text, grant: g, key: key.Key,
-				held: lifecycle.Unknown}, nil
+				Shapes: g.Shapes, Since: g.Since, held: lifecycle.Unknown}, nil
 		}
 	}
 	return nil, registry.Errorf(registry.BadSignature, "no key of your passport has signed grant %s", g.Name)

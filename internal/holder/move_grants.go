@@ -45,9 +45,13 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			if err != nil {
 				return nil, err
 			}
-			if yes {
-				keep = append(keep, g)
+			if !yes {
+				continue
 			}
+			if err := ms.gates.requireShapes(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
+				return nil, fmt.Errorf("grant %s to %s cannot go on at the new vault, so revoke it or stay: %w", g.Name, g.Company, err)
+			}
+			keep = append(keep, g)
 		}
 	}
 	return keep, nil

@@ -2,6 +2,7 @@ package grant
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // Words is a request or a grant in English sentences for its holder. The company's name is not in them: show
-// the one that the registry has. Of the company's own text they have only the address of its terms.
+// the one that the registry has. Of the company's own text they have only the address of its terms and the names of shapes.
 type Words struct {
 	Enforced []string `json:"enforced"`           // by the vault
 	Promised []string `json:"promised,omitempty"` // by the company; no vault can enforce it
@@ -30,7 +31,7 @@ func (c *Content) Words() Words {
 		return c.words("They", until).with(links)
 	}
 	w := c.words("Anyone", until)
-	return Words{Enforced: []string{w.Enforced[0], w.Enforced[1], "You do not see who reads, and copies that were made stay."},
+	return Words{Enforced: append(w.Enforced[:len(w.Enforced)-1], "You do not see who reads, and copies that were made stay."),
 		Promised: []string{"Readers are told that the licence is " + c.Terms.URI}}
 }
 
@@ -70,8 +71,31 @@ func (p Permission) words(who, howLong string) (w Words) {
 		"That holds " + howLong + ", unless you revoke it earlier.",
 		"They may come " + howOften + ", and you get a receipt each time.",
 	}
+	if len(p.Shapes) > 0 {
+		w.Enforced = slices.Insert(w.Enforced, 1, p.shapesInWords())
+	}
 	w.Promised = p.promises()
 	return w
+}
+
+func (p Permission) shapesInWords() string {
+	shapes, months := strings.Join(p.Shapes, ", "), ""
+	if last := strings.LastIndex(shapes, ", "); last >= 0 {
+		shapes = shapes[:last] + " and " + shapes[last+2:]
+	}
+	if p.Since != "" {
+		months = ", none from before " + MonthInWords(p.Since)
+	}
+	return "That covers only your " + shapes + " records" + months + ", and none of your other files."
+}
+
+// MonthInWords returns a month such as "2026-01" as "January 2026". Any other text stays as it is.
+func MonthInWords(month string) string {
+	t, err := time.Parse("2006-01", month)
+	if err != nil {
+		return month
+	}
+	return t.Format("January 2006")
 }
 
 func (p Permission) promises() []string {

@@ -26,6 +26,7 @@ type schema struct {
 	Title       string             `json:"title"`
 	Description string             `json:"description"` // of a member: what is expected
 	Properties  map[string]*schema `json:"properties"`
+	Required    []string           `json:"required"`
 	Examples    []json.RawMessage  `json:"examples"`
 	validator   *jsonschema.Schema
 }

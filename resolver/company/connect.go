@@ -179,7 +179,9 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 	if err := conn.grant.Succeeds(last, &old.Content); err != nil {
 		return nil, grant.Errorf(FalseSuccessor, "%v", err)
 	}
-	if !conn.grant.Permission.Equal(old.Permission) {
+	before := old.Permission
+	before.Since = conn.grant.Since // Succeeds has refused an earlier month
+	if !conn.grant.Permission.Equal(before) {
 		return nil, grant.Errorf(FalseSuccessor, "the successor of %s has other actions, classes, purpose or terms", old.Name)
 	}
 	return conn, nil

@@ -23,6 +23,7 @@ type Reader struct {
 	source io.Reader
 	text   io.Reader // nil before the first Read
 	lines  lines
+	wide   bool
 }
 
 // NewReader returns a Reader of r.
@@ -47,6 +48,20 @@ func (r *Reader) Read(p []byte) (int, error) {
 // has wrong letters from there on.
 func (r *Reader) Guessed() int { return r.lines.guessed }
 
+// Form says how the text so far differs from UTF-8 whose lines end with LF or CRLF, such as "is saved as UTF-16 or
+// UTF-32". It returns "" if it does not.
+func (r *Reader) Form() string {
+	switch {
+	case r.wide:
+		return "is saved as UTF-16 or UTF-32"
+	case r.lines.guessed > 0:
+		return fmt.Sprintf("is not UTF-8 in line %d", r.lines.guessed)
+	case r.lines.loneCR:
+		return "has lines that end with CR alone"
+	}
+	return ""
+}
+
 func (r *Reader) begin() error {
 	source := bufio.NewReader(r.source)
 	r.source = source
@@ -62,7 +77,7 @@ func (r *Reader) begin() error {
 		}
 	}
 	if wide := wideEncoding(start); wide != nil {
-		r.source = transform.NewReader(r.source, wide.NewDecoder())
+		r.source, r.wide = transform.NewReader(r.source, wide.NewDecoder()), true
 	}
 	r.text = transform.NewReader(r.source, &r.lines)
 	return nil
@@ -110,6 +125,7 @@ type lines struct {
 	ended   int  // number of line ends so far
 	within  bool // the line has a character
 	afterCR bool
+	loneCR  bool
 	guessed int
 }
 
@@ -140,6 +156,7 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 			written += utf8.EncodeRune(dst[written:], r)
 			l.within = true
 		}
+		l.loneCR = l.loneCR || l.afterCR && r != '\n' && r != '\r'
 		read, l.afterCR = read+size, r == '\r'
 	}
 	return written, read, nil

@@ -73,6 +73,13 @@ export class Gate {
     return this.json(answer)
   }
 
+  /** Throws a Refusal with the reason no-shapes unless the gate enforces shapes and since. */
+  async requireShapes() {
+    const { dcann_features: features } = await this.metadata()
+    if (!Array.isArray(features) || !features.includes('shapes'))
+      throw new Refusal('no-shapes', `the vault at ${this.issuer} cannot limit a grant to certain records and months`)
+  }
+
   /** The time at the gate, in seconds. Sign grants with it, since people's clocks are often wrong. It is at most a day from
    * ours: otherwise a gate could have a grant signed that lasts for years. */
   now() {

@@ -114,7 +114,8 @@ export class GateSession {
 
   /** Hands a grant to the gate, and returns the receipt. It can be repeated, and that confirms a paused grant.
    * @param {Grant} grant */
-  async deposit({ name, text }) {
+  async deposit({ name, text, content }) {
+    if (content?.shapes) await this.gate.requireShapes()
     const answer = await this.json('dcann/grants', { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: text })
     return this.#receiptIn(answer, name, (event) => event === 'granted')
   }

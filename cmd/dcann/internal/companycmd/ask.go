@@ -3,6 +3,7 @@ package companycmd
 import (
 	"crypto/sha256"
 	"encoding"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -18,6 +19,7 @@ import (
 type askFlags struct {
 	flags *pflag.FlagSet
 	grant.Ask
+	shapes                     cli.ShapeFlags
 	actions, links             []string
 	assurance                  string
 	life, frequency, retention string
@@ -29,6 +31,7 @@ func (r *askFlags) add(f *pflag.FlagSet) {
 	r.flags = f
 	f.StringVar(&r.Purpose, "purpose", "", "what the data is wanted for, such as ServicePersonalisation")
 	f.StringSliceVar(&r.Class, "class", nil, "classes of the data, such as PurchasesAndSpendingHabit")
+	r.shapes.Add(f, "only the records of these shapes, such as purchase; adds their classes to --class")
 	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both")
 	f.StringArrayVar(&r.links, "link", nil, "`KIND[:CLAIM,…]`: an identity link, such as mobile:phone_number; once for each kind")
 	f.StringVar(&r.assurance, "assurance", "", "the lowest level of a link that you take: low, substantial or high (default: any)")
@@ -47,16 +50,21 @@ func (r *askFlags) add(f *pflag.FlagSet) {
 func (r *askFlags) ask() (grant.Ask, error) {
 	ask, f := r.Ask, r.flags
 	ask.Purpose, ask.Class = cli.Expand(dpv.PurposePrefix, []string{r.Purpose})[0], cli.Expand(dpv.PersonalDataPrefix, r.Class)
-	var err error
+	shapes, classes, since, err := r.shapes.Read()
+	if err != nil {
+		return ask, err
+	}
+	ask.Shapes, ask.Since = shapes, since
+	ask.Class = append(ask.Class, slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(ask.Class, c) })...)
 	switch ask.Links, err = readLinkAsks(r.links, r.assurance); {
 	case err != nil:
 		return ask, err
-	case len(r.Class) > 0:
+	case len(ask.Class) > 0:
 		for _, action := range r.actions {
 			ask.Actions = append(ask.Actions, grant.Action(action))
 		}
 	case ask.Links == nil || f.Changed("action") || f.Changed("frequency"):
-		return ask, cli.Usagef("this needs --class, unless you ask for links alone: see --help")
+		return ask, cli.Usagef("this needs --class or --shape, unless you ask for links alone: see --help")
 	}
 	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency,
 		"retention": &ask.Retention} {

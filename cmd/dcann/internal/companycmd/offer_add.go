@@ -50,7 +50,8 @@ the languages of your customers.`,
 		opts.company = args[0]
 		return runOfferAdd(c.Context(), opts)
 	}
-	cli.Required(c, "key", "id", "title", "tag", "purpose", "class", "life", "redirect-uri")
+	cli.Required(c, "key", "id", "title", "tag", "purpose", "life", "redirect-uri")
+	cli.Choices(c, "shape", cli.ShapeNames()...)
 	cli.Choices(c, "action", string(grant.Read), string(grant.Append))
 	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
 	return c
@@ -61,6 +62,9 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 	id, err := cli.ParseID(opts.company)
 	if err != nil {
 		return err
+	}
+	if !opts.flags.Changed("class") && !opts.flags.Changed("shape") {
+		return cli.Usagef("this needs --class or --shape: see --help")
 	}
 	if l.Ask, err = opts.ask(); err != nil {
 		return err

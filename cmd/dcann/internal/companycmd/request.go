@@ -33,11 +33,16 @@ and the answer must go to the accredited domain.
 
 Make a request for each person, and keep it: dcann fetch grant compares her answer with it.
 
+--shape asks only for records of a known form, which dcann shape list has, and --since only for
+those from a month on. She may choose a later month. A wallet of an earlier release refuses both.
+
 --link asks for an identity that an attestor has confirmed: a kind, and after a colon the claims
 that you need. With ? at its end, she may withhold a claim. Without --class, you ask for links
 alone. Your accredited use needs the class of each claim.`,
 		Example: `  dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
       --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…
+  dcann request --key sign.pem --purpose ServicePersonalisation --shape purchase --since 2026-01 \
+      --life P90D --redirect-uri https://shop.example/back did:dcann:xz:b…
   dcann request --key sign.pem --purpose AgeVerification --link 'passport:age_over_18,given_name?' \
       --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
@@ -54,6 +59,7 @@ alone. Your accredited use needs the class of each claim.`,
 		return runRequest(c.Context(), opts)
 	}
 	cli.Required(c, "key", "purpose", "life", "redirect-uri")
+	cli.Choices(c, "shape", cli.ShapeNames()...)
 	cli.Choices(c, "action", string(grant.Read), string(grant.Append))
 	cli.Choices(c, "assurance", cli.AssuranceLevels...)
 	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)

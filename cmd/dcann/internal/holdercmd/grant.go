@@ -27,6 +27,8 @@ identifier of a company stands for all grants to it that have not ended.`,
 		newGrantRenewCommand(s), newGrantRevokeCommand(s), newGrantConfirmCommand(s), newGrantOpenCommand(s))
 }
 
+const sinceUsage = "give records only from this month on, such as 2026-06; no earlier than the company asks for"
+
 // lifeFlag is --days.
 type lifeFlag struct {
 	days int
@@ -67,6 +69,7 @@ type grantApproveOptions struct {
 	strands []string
 	showing holder.Showing
 	days    lifeFlag
+	since   cli.MonthFlag
 	link    []string
 }
 
@@ -79,6 +82,9 @@ func newGrantApproveCommand(s *cli.Session) *cobra.Command {
 it is accredited for, and sends the answer to its own domain. It then shows the request in
 words, with the name that the registry has, and asks you. If you say yes, it signs the grant
 and hands it to your vault.
+
+If the request asks for records, such as purchases since January, you see how many you would give.
+With --since you give fewer months.
 
 If the request asks for one of your identity links, you see the values that it would show. A
 claim that the company calls optional is left out, unless you agree to it or name it with --show.
@@ -100,6 +106,7 @@ says so, and the exit code is 1. LINK may be - for standard input.`,
 		"the identity links to show, as dcann link list names them (default: those that last longest)")
 	c.Flags().StringSliceVar(&opts.showing.Claims, "show", nil, "optional claims that you agree to show, such as given_name")
 	opts.days.add(c, 0, "a shorter life than the company asks for")
+	c.Flags().Var(&opts.since, "since", sinceUsage)
 	return c
 }
 
@@ -113,7 +120,7 @@ func runGrantApprove(ctx context.Context, opts *grantApproveOptions, p *holder.P
 		return err
 	}
 	opts.showing.Ask = opts.prompt.Asks()
-	answer, err := p.Consent.Approve(ctx, r, opts.strands, life, opts.showing)
+	answer, err := p.Consent.Approve(ctx, r, opts.strands, life, string(opts.since), opts.showing)
 	if err != nil {
 		return err
 	}
@@ -169,6 +176,7 @@ func runGrantDeny(ctx context.Context, opts *grantDenyOptions, p *holder.Passpor
 type grantOpenOptions struct {
 	Access
 	licence string
+	shapes  cli.ShapeFlags
 	days    lifeFlag
 	strands []string
 }
@@ -189,6 +197,7 @@ and writes no receipts of reads. Copies that were made stay when you revoke it.`
 	}
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.licence, "licence", "", "`URI` of the licence")
+	opts.shapes.Add(c.Flags(), "only the records of these shapes, such as listening (default: all files)")
 	opts.days.add(c, 365, "life of the grant")
 	cli.Required(c, "licence")
 	return c
@@ -199,7 +208,11 @@ func runGrantOpen(ctx context.Context, opts *grantOpenOptions, p *holder.Passpor
 	if err != nil {
 		return err
 	}
-	g, err := p.Consent.Publish(ctx, opts.strands, opts.licence, life)
+	shapes, _, since, err := opts.shapes.Read()
+	if err != nil {
+		return err
+	}
+	g, err := p.Consent.Publish(ctx, opts.strands, opts.licence, life, shapes, since)
 	if err != nil {
 		return err
 	}

@@ -76,7 +76,11 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 
 func showGrants(s *cli.Session, list []*holder.Grant) error {
 	return render.ShowTable(s, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
-		return []string{short(g), g.Status, g.Expires.Format(time.DateOnly), g.Company, strings.Join(g.Strands, ","), g.Vault}
+		strands := strings.Join(g.Strands, ",")
+		if len(g.Shapes) > 0 {
+			strands += " (only " + strings.Join(g.Shapes, ",") + render.After(" since ", g.Since) + ")"
+		}
+		return []string{short(g), g.Status, g.Expires.Format(time.DateOnly), g.Company, strands, g.Vault}
 	})
 }
 

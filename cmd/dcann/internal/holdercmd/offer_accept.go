@@ -111,6 +111,7 @@ type offerAcceptOptions struct {
 	Access
 	strands []string
 	days    lifeFlag
+	since   cli.MonthFlag
 	offer   string
 }
 
@@ -137,6 +138,7 @@ OFFER is ID@DOMAIN, as dcann offer find lists it.`,
 	c.Flags().StringSliceVar(&opts.strands, "strand", nil,
 		"the strands to grant, all in one vault (default: all that have only such data)")
 	opts.days.add(c, 0, "a shorter life than the company asks for")
+	c.Flags().Var(&opts.since, "since", sinceUsage)
 	return c
 }
 
@@ -149,7 +151,7 @@ func runOfferAccept(ctx context.Context, opts *offerAcceptOptions, p *holder.Pas
 	if err != nil {
 		return err
 	}
-	answer, err := p.Consent.AcceptOffer(ctx, listed.Offer, opts.strands, life)
+	answer, err := p.Consent.AcceptOffer(ctx, listed.Offer, opts.strands, life, string(opts.since))
 	if err != nil {
 		return err
 	}

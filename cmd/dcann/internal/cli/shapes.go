@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+// ShapeNames returns the names of all shapes.
+func ShapeNames() (names []string) {
+	for _, s := range shape.All() {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+// ParseShape returns the shape with a typed name. The error is a usage error.
+func ParseShape(typed string) (shape.Shape, error) {
+	name, err := input.OneOf(typed, ShapeNames()...)
+	if err != nil {
+		return shape.Shape{}, Usagef("shape %.40q: %v", typed, err)
+	}
+	s, _ := shape.Find(name)
+	return s, nil
+}
+
+// MonthFlag is the value of a flag such as --since: a month such as 2026-01, or empty.
+type MonthFlag string
+
+func (m *MonthFlag) String() string { return string(*m) }
+
+// Type implements pflag.Value.
+func (*MonthFlag) Type() string { return "month" }
+
+// Set implements pflag.Value.
+func (m *MonthFlag) Set(typed string) error {
+	month, err := input.Month(typed)
+	*m = MonthFlag(month)
+	return err
+}
+
+// ShapeFlags are --shape and --since, which limit a permission.
+type ShapeFlags struct {
+	typed []string
+	since MonthFlag
+}
+
+// Add adds the flags. usage is that of --shape.
+func (f *ShapeFlags) Add(to *pflag.FlagSet, usage string) {
+	to.StringSliceVar(&f.typed, "shape", nil, usage)
+	to.Var(&f.since, "since", "with --shape: only the records from this month on, such as 2026-01 (default: all)")
+}
+
+// Read returns the names of the shapes, their classes and the first month. The error is a usage error.
+func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
+	dated := false
+	for _, typed := range f.typed {
+		s, err := ParseShape(typed)
+		if err != nil {
+			return nil, nil, "", err
+		}
+		if !slices.Contains(names, s.Name) {
+			names, classes, dated = append(names, s.Name), append(classes, s.Class), dated || s.Dated
+		}
+	}
+	if f.since != "" && !dated {
+		return nil, nil, "", Usagef("--since needs --shape with a shape whose records have dates, such as purchase")
+	}
+	return names, classes, string(f.since), nil
+}

@@ -1,0 +1,127 @@
+package shapecmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+// maxProblems is how many bad lines of a file are shown.
+const maxProblems = 20
+
+type checkedFile struct {
+	File     string    `json:"file"`
+	Shape    string    `json:"shape"`
+	Month    string    `json:"month,omitzero"`
+	Records  int       `json:"records"`
+	Bad      int       `json:"bad"`
+	Problems []problem `json:"problems"` // the first maxProblems
+}
+
+type problem struct {
+	Line   int    `json:"line"`
+	Reason string `json:"reason"`
+}
+
+func newCheckCommand(s *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "check FILE…",
+		Short: "check that each line of a file is a valid record",
+		Long: `Counts the valid records of each FILE, and says what is wrong with its first 20 bad lines. If a
+line is bad, the exit code is 1. A signature in the file is skipped, and not verified.
+
+A path such as purchase/2026-03.amazon.ndjson names the shape, and the month in which each record
+must lie. For any other FILE, and for - as standard input, give --shape.`,
+		Example: `  dcann shape check purchase/2026-03.amazon.ndjson
+  dcann shape check --shape purchase orders.ndjson`,
+		Args: cli.AtLeast("FILE"),
+	}
+	named := c.Flags().String("shape", "", "the `shape` of the records, such as purchase (default: from the path)")
+	cli.Choices(c, "shape", cli.ShapeNames()...)
+	c.RunE = func(_ *cobra.Command, files []string) error { return runCheck(s, *named, files) }
+	return c
+}
+
+func runCheck(s *cli.Session, named string, files []string) error {
+	var all []checkedFile
+	var unread error
+	bad := 0
+	for _, file := range files {
+		checked, err := checkFile(s, named, file)
+		if unread = errors.Join(unread, err); err == nil {
+			all, bad = append(all, checked), bad+checked.Bad
+		}
+	}
+	if err := errors.Join(s.Show(all, func(w io.Writer) { printChecked(w, all) }), unread); err != nil || bad == 0 {
+		return err
+	}
+	return fmt.Errorf("readers would skip %s: dcann shape show has an example of each shape",
+		render.Counted(bad, "bad line", "bad lines"))
+}
+
+// shapeOf returns the shape of a file, and the month that its name gives.
+func shapeOf(named, file string) (sh shape.Shape, month string, err error) {
+	folder := filepath.Base(filepath.Dir(cli.Absolute(file)))
+	if named != "" {
+		if sh, err = cli.ParseShape(named); err != nil {
+			return sh, "", err
+		}
+		folder = sh.Name
+	}
+	name, ok := shape.ParseName(folder + "/" + filepath.Base(file))
+	if !ok && named == "" {
+		return sh, "", cli.Usagef("%s is not named like purchase/2026-03.amazon.ndjson or name/current.ndjson: give --shape", file)
+	}
+	sh, _ = shape.Find(folder)
+	return sh, name.Month, nil
+}
+
+func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
+	saved := s.Stdin
+	if file != "-" {
+		f, err := os.Open(file)
+		if err != nil {
+			return checkedFile{}, cli.Usage(err)
+		}
+		defer f.Close()
+		saved = f
+	}
+	sh, month, err := shapeOf(named, file)
+	if err != nil {
+		return checkedFile{}, err
+	}
+	c, text := checkedFile{File: file, Shape: sh.Name, Month: month}, input.NewReader(saved)
+	for line, err := range sh.Lines(text, month) {
+		if err != nil {
+			return c, cli.Usagef("%s: %v", file, err)
+		}
+		if line.Bad == nil {
+			c.Records++
+		} else if c.Bad++; c.Bad <= maxProblems {
+			c.Problems = append(c.Problems, problem{line.Number, line.Bad.Error()})
+		}
+	}
+	if form := text.Form(); form != "" {
+		s.Say("WARNING: %s %s. Readers of a vault take only UTF-8 with LF or CRLF: save it so before you store it", file, form)
+	}
+	return c, nil
+}
+
+func printChecked(w io.Writer, all []checkedFile) {
+	for _, c := range all {
+		for _, p := range c.Problems {
+			_ = cli.PrintLine(w, "%s:%d: %s", c.File, p.Line, p.Reason)
+		}
+		_ = cli.PrintLine(w, "%s: %s of %s, %s", c.File, render.Counted(c.Records, "valid record", "valid records"), c.Shape,
+			render.Counted(c.Bad, "bad line", "bad lines"))
+	}
+}

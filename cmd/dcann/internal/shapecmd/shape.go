@@ -1,0 +1,86 @@
+// Package shapecmd has dcann shape, which shows the shapes of records and checks files against them. It needs no network.
+package shapecmd
+
+import (
+	"io"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+// NewCommand returns dcann shape.
+func NewCommand(s *cli.Session) *cobra.Command {
+	return cli.Group("shape", "see what records look like, and check files of them",
+		`A shape says what one record looks like, such as a purchase. A file has one record on each line,
+as JSON. A company asks for shapes with dcann request --shape, and then knows what it will read.`,
+		newListCommand(s), newShowCommand(s), newCheckCommand(s))
+}
+
+type shapeView struct {
+	Name  string `json:"name"`
+	Title string `json:"title"`
+	Class string `json:"class"`
+	Dated bool   `json:"dated"`
+	Files string `json:"files"`
+}
+
+func viewOf(sh shape.Shape) shapeView {
+	name := shape.Name{Shape: sh.Name}
+	if sh.Dated {
+		name.Month, name.Source = "YYYY-MM", "SOURCE"
+	}
+	return shapeView{sh.Name, sh.Title(), sh.Class, sh.Dated, name.String()}
+}
+
+func newListCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "list the shapes",
+		Example: "  dcann shape list",
+		Args:    cli.Exactly(),
+		RunE: func(*cobra.Command, []string) error {
+			var all []shapeView
+			for _, sh := range shape.All() {
+				all = append(all, viewOf(sh))
+			}
+			return render.ShowTable(s, all, "SHAPE\tCLASS\tRECORD", func(v shapeView) []string {
+				return []string{v.Name, input.Name(v.Class), v.Title}
+			})
+		},
+	}
+}
+
+func newShowCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "show SHAPE",
+		Short: "show the members of a shape and an example, or its JSON Schema",
+		Long:  "Shows the members of a record, and an example. With -o json it prints the shape's JSON Schema.",
+		Example: `  dcann shape show purchase
+  dcann shape show purchase -o json > purchase.schema.json`,
+		Args:      cli.Exactly("SHAPE"),
+		ValidArgs: cli.ShapeNames(),
+		RunE: func(_ *cobra.Command, args []string) error {
+			sh, err := cli.ParseShape(args[0])
+			if err != nil {
+				return err
+			}
+			return s.Show(jsontext.Value(sh.Schema()), func(w io.Writer) { printShape(w, sh) })
+		},
+	}
+}
+
+func printShape(w io.Writer, sh shape.Shape) {
+	v := viewOf(sh)
+	_ = cli.PrintLine(w, "%s. Its files are %s, in a strand of the class %s.", v.Title, v.Files, input.Name(v.Class))
+	_ = cli.PrintLine(w, "")
+	render.WriteTable(w, sh.Members(), "MEMBER\tNEEDED\tMEANING\tFORM", func(m shape.Member) []string {
+		return []string{m.Name, map[bool]string{true: "yes", false: "no"}[m.Required], m.Meaning, m.Form}
+	})
+	_ = cli.PrintLine(w, "")
+	_ = cli.PrintLine(w, "%s", sh.Example())
+}

@@ -1,0 +1,115 @@
+package holder
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// requireShapes fails if a permission has shapes, and the provider's gate does not enforce them.
+func (gs *gates) requireShapes(ctx context.Context, provider registry.ID, p grant.Permission) error {
+	if len(p.Shapes) == 0 {
+		return nil
+	}
+	s, err := gs.session(ctx, provider)
+	if err != nil || s.Gate.Has(vault.FeatureShapes) {
+		return err
+	}
+	return registry.Errorf(registry.Conflict, "%s cannot limit a grant to certain records and months: "+
+		"ask that provider to upgrade its vault, or use another", gs.parties.nameOf(ctx, provider))
+}
+
+// nouns has the words for one record and for several.
+var nouns = map[string][2]string{
+	"name": {"name", "names"}, "email": {"e-mail address", "e-mail addresses"}, "address": {"postal address", "postal addresses"},
+	"purchase": {"purchase", "purchases"}, "transaction": {"bank transaction", "bank transactions"},
+	"listening": {"play of music", "plays of music"}, "viewing": {"viewing", "viewings"},
+}
+
+func counted(n int, noun [2]string) string {
+	if n == 1 {
+		return "1 " + noun[0]
+	}
+	return fmt.Sprintf("%d %s", n, noun[1])
+}
+
+// tally is what a permission shows of one shape.
+type tally struct {
+	records, bad int
+	unread       int    // files
+	first        string // the earliest month with a record
+}
+
+// wouldGive says in words what could be read now under a permission with shapes, in the strands at these paths.
+func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Permission) ([]string, error) {
+	if len(p.Shapes) == 0 || !p.Allows(grant.Read) {
+		return nil, nil
+	}
+	lines := []string{"This gives now, and more as you add records:"}
+	for _, name := range p.Shapes {
+		var t tally
+		for _, path := range paths {
+			files, err := s.FilesWithPrefix(ctx, path, name+"/")
+			if err != nil {
+				return nil, err
+			}
+			for _, f := range slices.DeleteFunc(files, func(f vault.Item) bool { return !p.Shows(f.Name) }) {
+				if !t.add(ctx, s, path, f.Name) {
+					t.unread++
+				}
+			}
+		}
+		lines = append(lines, "  "+t.words(name))
+	}
+	return lines, ctx.Err()
+}
+
+// add counts the lines of a file, and reports whether it could read all of them. A damaged file stops no grant.
+func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bool {
+	name, month, _, _ := grant.SplitFileName(file)
+	sh, known := shape.Find(name)
+	if !known {
+		return false
+	}
+	answer, err := s.Get(ctx, path, file)
+	if err != nil {
+		return false
+	}
+	defer answer.Body.Close()
+	for line, err := range sh.Lines(answer.Body, month) {
+		switch {
+		case err != nil:
+			return false
+		case line.Bad != nil:
+			t.bad++
+		default:
+			t.records++
+			t.first = min(cmp.Or(t.first, month), cmp.Or(month, t.first))
+		}
+	}
+	return true
+}
+
+func (t tally) words(name string) string {
+	noun, known := nouns[name]
+	if !known {
+		return fmt.Sprintf("%s of %s, a shape that this wallet does not know", counted(t.unread, [2]string{"file", "files"}), name)
+	}
+	text := counted(t.records, noun)
+	if t.first != "" {
+		text += " since " + grant.MonthInWords(t.first)
+	}
+	if t.bad > 0 {
+		text += ", and " + counted(t.bad, [2]string{"line that is no valid record", "lines that are no valid records"})
+	}
+	if t.unread > 0 {
+		text += ", and " + counted(t.unread, [2]string{"file", "files"}) + " that the wallet could not read"
+	}
+	return text
+}

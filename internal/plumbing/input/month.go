@@ -1,0 +1,16 @@
+package input
+
+import (
+	"errors"
+	"time"
+)
+
+// Month returns a typed month in the form 2026-01. It refuses a whole date, which could mean less than its month.
+func Month(typed string) (string, error) {
+	for _, layout := range []string{"2006-1", "2006/1", "2006.1", "1-2006", "1/2006", "1.2006", "January 2006", "Jan 2006"} {
+		if t, err := time.Parse(layout, spaced(typed)); err == nil {
+			return t.Format("2006-01"), nil
+		}
+	}
+	return "", errors.New("expected a year and a month, such as 2026-01")
+}

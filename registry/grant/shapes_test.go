@@ -1,0 +1,68 @@
+package grant_test
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func TestFormOfShapesAndSince(t *testing.T) {
+	var vectors struct {
+		Permissions []struct {
+			Members map[string]any
+			Valid   bool
+		}
+	}
+	if err := json.Unmarshal(must(os.ReadFile("../shape/testdata/vectors.json")), &vectors); err != nil || vectors.Permissions == nil {
+		t.Fatal("no vectors:", err)
+	}
+	for _, v := range vectors.Permissions {
+		var content map[string]any
+		if err := json.Unmarshal(must(jws.Parse([]byte(given().Text()), grant.MaxText)).Payload(), &content); err != nil {
+			t.Fatal(err)
+		}
+		maps.Copy(content, v.Members)
+		signed := must(jws.Sign(alice.Key, string(alice.ID)+"#"+alice.KeyID, grant.TypGrant, must(json.Marshal(content))))
+		if _, err := grant.Parse(signed.Compact()); (err == nil) != v.Valid {
+			t.Errorf("%v: %v", v.Members, err)
+		}
+	}
+}
+
+func TestAGrantMayHaveALaterMonth(t *testing.T) {
+	ask := request().Ask
+	ask.Shapes = []string{"purchase", "name"}
+	for _, c := range []struct {
+		asked, given string
+		shapes       []string
+		answers      bool
+	}{
+		{"2026-01", "2026-01", ask.Shapes, true}, {"2026-01", "2026-06", []string{"name", "purchase"}, true},
+		{"", "2026-06", ask.Shapes, true}, {"2026-01", "2025-12", ask.Shapes, false}, {"2026-01", "", ask.Shapes, false},
+		{"", "", nil, false}, {"", "", ask.Shapes[:1], false},
+	} {
+		g := given().Content
+		ask.Since, g.Since, g.Shapes = c.asked, c.given, c.shapes
+		if err := ask.AnsweredBy(&g, shop.ID); (err == nil) != c.answers {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestShapesInWords(t *testing.T) {
+	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
+	g := given().Content
+	g.Shapes, g.Since = []string{"purchase", "name", "email"}, "2026-01"
+	open := g
+	open.Grantee, open.Terms = grant.Grantee{ID: grant.Anyone}, &grant.Terms{URI: "https://licence.example/"}
+	for _, w := range []grant.Words{g.Words(), open.Words()} {
+		if !slices.Contains(w.Enforced, want) || len(w.Enforced) != 4 {
+			t.Errorf("%q", w.Enforced)
+		}
+	}
+}

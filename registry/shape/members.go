@@ -1,0 +1,32 @@
+package shape
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// Member describes a member of a record.
+type Member struct {
+	Name     string // one in an object has that object's name and a dot before it
+	Required bool
+	Meaning  string
+	Form     string // such as: a date such as "2026-03-14"
+}
+
+// Members returns the members of a record, in the order of its schema. An object is followed by its own members.
+func (s Shape) Members() []Member {
+	c := compiled()[s.Name]
+	return c.members("", s.Schema())
+}
+
+func (c *schema) members(prefix string, text []byte) (all []Member) {
+	at := func(name string) int { return bytes.Index(text, []byte(`"`+name+`": {`)) }
+	for _, name := range slices.SortedFunc(maps.Keys(c.Properties), func(a, b string) int { return cmp.Compare(at(a), at(b)) }) {
+		m := c.Properties[name]
+		all = append(all, Member{prefix + name, slices.Contains(c.Required, name), m.Title, m.Description})
+		all = append(all, m.members(name+".", text)...)
+	}
+	return all
+}

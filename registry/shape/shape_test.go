@@ -1,0 +1,137 @@
+package shape_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/dcann/dcann/registry/dpv"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+// shapeVectors are also run by the JavaScript client and by ajv. Package grant runs their permissions.
+type shapeVectors struct {
+	Records []struct {
+		Shape, Month, Reason string
+		Record               json.RawMessage
+	}
+	Files []struct {
+		About, Shape, Month, Text string
+		Records, Bad              int
+	}
+	Permission grant.Permission
+	Names      []struct {
+		Name  string
+		Shown bool
+		Parts shape.Name
+	}
+}
+
+func readShapeVectors(t testing.TB) (v shapeVectors) {
+	text, err := os.ReadFile("testdata/vectors.json")
+	if err := errors.Join(err, json.Unmarshal(text, &v)); err != nil || len(v.Records) == 0 {
+		t.Fatal("no vectors:", err)
+	}
+	return v
+}
+
+func countLines(name, month string, r io.Reader) (records int, bad []shape.Line, _ error) {
+	s, _ := shape.Find(name)
+	for line, err := range s.Lines(r, month) {
+		switch {
+		case err != nil:
+			return records, bad, err
+		case line.Bad != nil:
+			bad = append(bad, line)
+		default:
+			records++
+		}
+	}
+	return records, bad, nil
+}
+
+func TestShapeVectors(t *testing.T) {
+	v := readShapeVectors(t)
+	for _, r := range v.Records {
+		s, _ := shape.Find(r.Shape)
+		month, err := s.Month(r.Record)
+		if month != r.Month || (err == nil) != (r.Reason == "") || err != nil && err.Error() != r.Reason {
+			t.Errorf("%s: got %q, %v: expected %q, %q", r.Record, month, err, r.Month, r.Reason)
+		}
+	}
+	for _, f := range v.Files {
+		if records, bad, err := countLines(f.Shape, f.Month, strings.NewReader(f.Text)); records != f.Records || len(bad) != f.Bad {
+			t.Errorf("%s: %d records, bad %v, %v", f.About, records, bad, err)
+		}
+	}
+	for _, n := range v.Names {
+		parts, ok := shape.ParseName(n.Name)
+		if parts != n.Parts || ok && parts.String() != n.Name || v.Permission.Shows(n.Name) != n.Shown {
+			t.Errorf("%q: parts %#v, shown %v", n.Name, parts, v.Permission.Shows(n.Name))
+		}
+	}
+}
+
+func TestEachShapeIsWholeAndInTheManual(t *testing.T) {
+	manual, err := os.ReadFile("../../docs/records.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range shape.All() {
+		if _, known := dpv.PersonalData(s.Class); !known || s.Check(s.Example()) != nil || s.Members()[0].Name != "id" {
+			t.Errorf("%s: class %s, example %v, members %v", s.Name, s.Class, s.Check(s.Example()), s.Members())
+		}
+		_, row, _ := strings.Cut(string(manual), "\n| `"+s.Name+"` |")
+		row, _, _ = strings.Cut(row, "\n")
+		for _, m := range s.Members()[1:] {
+			if !strings.Contains(row, "`"+m.Name[strings.Index(m.Name, ".")+1:]+"`") {
+				t.Errorf("the manual's row of %s lacks %s", s.Name, m.Name)
+			}
+		}
+	}
+	if (shape.Shape{Name: "later"}).Check([]byte("{}")) == nil {
+		t.Error("an unknown shape takes a record")
+	}
+}
+
+func TestLongLinesAndBrokenReads(t *testing.T) {
+	padded := func(n int) string {
+		const begin = `{"id":"a","endTime":"2026-03-14","name":"x","pad":"`
+		return begin + strings.Repeat("p", n-len(begin)-2) + "\"}\r\n"
+	}
+	text := "\ufeff" + padded(shape.MaxLine) + padded(shape.MaxLine+1) + padded(3<<20) + "{\"name\":\"\xe9\"}\n" + padded(99)
+	records, bad, err := countLines("viewing", "", strings.NewReader(text))
+	if records != 2 || len(bad) != 3 || err != nil {
+		t.Fatalf("%d records, bad %v, %v", records, bad, err)
+	}
+	for i, want := range []string{"longer than", "longer than", "not UTF-8"} {
+		if bad[i].Number != i+2 || !strings.Contains(bad[i].Bad.Error(), want) {
+			t.Errorf("line %d: %v: expected %q", bad[i].Number, bad[i].Bad, want)
+		}
+	}
+	cut := io.MultiReader(strings.NewReader(padded(99)+`{"id"`), iotest.ErrReader(io.ErrUnexpectedEOF))
+	if records, bad, err := countLines("viewing", "", cut); records != 1 || bad != nil || err != io.ErrUnexpectedEOF {
+		t.Errorf("a broken read: %d records, bad %v, %v", records, bad, err)
+	}
+}
+
+func FuzzLines(f *testing.F) {
+	for _, file := range readShapeVectors(f).Files {
+		f.Add([]byte(file.Text))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		for _, s := range shape.All() {
+			for line, err := range s.Lines(bytes.NewReader(text), "") {
+				if err != nil || (line.Bad == nil) != (s.Check(line.Record) == nil) {
+					t.Fatalf("%s, line %d: %v, %v", s.Name, line.Number, line.Bad, err)
+				}
+			}
+		}
+	})
+}
