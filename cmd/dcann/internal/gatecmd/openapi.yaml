@@ -218,17 +218,29 @@ paths:
     get:
       operationId: list
       summary: A page of a folder, in the order of names
-      description: An open grant needs no token.
+      description: >-
+        An open grant needs no token. Under a grant with `shapes`, it has only the files of those shapes from the month
+        `since` on, and their folders.
       security: [{token: [holder]}, {token: ["grant:<name>"]}, {}]
-      parameters: [{$ref: "#/components/parameters/after"}]
+      parameters:
+        - {$ref: "#/components/parameters/after"}
+        - name: prefix
+          in: query
+          description: Only the names in this folder that begin so, such as `2026-03.`
+          schema: {type: string, maxLength: 255, pattern: "^[^/]*$"}
       responses:
         "200": {description: Files and folders, content: {application/json: {schema: {$ref: "#/components/schemas/Listing"}}}}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: append
       summary: Add a file to a place, under a grant with the action `append`
-      description: The gate chooses the file's name.
+      description: >-
+        The gate chooses the file's name. With `shape` and `month`, that is `SHAPE/MONTH.added-RANDOM.ndjson`. A grant with
+        `shapes` needs both, and allows only its shapes, and the months from its `since` on.
       security: [{token: ["grant:<name>"]}]
+      parameters:
+        - {name: shape, in: query, schema: {type: string, pattern: "^[a-z][a-z0-9-]{0,31}$"}}
+        - {name: month, in: query, schema: {type: string, pattern: "^[0-9]{4}-(0[1-9]|1[0-2])$"}}
       requestBody: {$ref: "#/components/requestBodies/File"}
       responses:
         "201": {$ref: "#/components/responses/Receipted"}
@@ -245,7 +257,8 @@ paths:
       summary: Read a file
       description: >-
         Ranges and conditions are as in RFC 9110. Under a grant, the receipt is stored before the first byte leaves.
-        An open grant needs no token, and has no receipts of reads.
+        An open grant needs no token, and has no receipts of reads. A file that a grant with `shapes` does not show is
+        `not-found`.
       security: [{token: [holder]}, {token: ["grant:<name>"]}, {}]
       responses:
         "200": {$ref: "#/components/responses/File"}
@@ -362,6 +375,10 @@ components:
               type: {const: "urn:dcann:strand"}
               actions: {type: array, items: {enum: [read, append]}}
               locations: {type: array, items: {type: string, format: uri, pattern: /$}}
+              dcann_classes:
+                description: Under a grant with `shapes`, the classes of the strand at each location
+                type: object
+                additionalProperties: {$ref: "#/components/schemas/Texts"}
     Place:
       type: object
       required: [id, path, state]
