@@ -49,7 +49,8 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 				continue
 			}
 			if err := ms.gates.requireShapes(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
-				return nil, fmt.Errorf("grant %s to %s cannot go on at the new vault, so revoke it or stay: %w", g.Name, g.Company, err)
+				return nil, fmt.Errorf("grant %s to %s cannot go on at the new vault, so revoke it or stay: %w",
+					g.Name, g.Company, err)
 			}
 			keep = append(keep, g)
 		}

@@ -96,6 +96,20 @@ for (const session of [holder, new GateSession(earlier, auth), new GateSession(g
   assert.equal(events.join(' '), `revoked read replaced granted ${'appended '.repeat(55)}read granted`)
 }
 
+// Shapes, with a later month than was asked for.
+const choice = { provider: gate.provider, paths: [place.path], epoch: 1, now: gate.now() }
+Object.assign(request.permission, { shapes: ['purchase'], since: '2026-01' })
+assert.equal(request.approve({ ...choice, since: '2025-01' }).since, '2026-01')
+const shaped = await signGrant(grantKey, request.approve({ ...choice, since: '2026-03' }))
+const featureless = async (url, init) => Response.json({ ...(await (await fetch(url, init)).json()), dcann_features: undefined })
+await refused('no-shapes', new GateSession(await Gate.discover(scene.vault, { fetch: featureless }), auth).deposit(shaped))
+await holder.deposit(shaped)
+for (const month of ['02', '04']) await files.put(`purchase/2026-${month}.a.ndjson`, new Blob(['{}']))
+const added = await under(shaped).append(new Blob(['{}']), { shape: 'purchase', month: '2026-03' })
+const listed = async (prefix) => (await under(shaped).list(prefix)).files.map((f) => f.name)
+assert.deepEqual(await listed(), [added.name, 'purchase/2026-04.a.ndjson'])
+assert.deepEqual(await listed('purchase/2026-03.'), [added.name])
+
 // Gates that are silent, or send their client elsewhere.
 const at = (path) => ({ ...scene.vault, record: { endpoints: [{ url: `${scene.faulty}/${path}/` }] } })
 await refused('unreachable', Gate.discover(at('silent'), { patience: 50 }))
