@@ -146,6 +146,17 @@ func TestSheRevokesAfterAMoveFromACopy(t *testing.T) {
 	d.laptop.hasGrants("revoked", "revoked")
 }
 
+func TestAReturnToTheOldVaultRevivesNoGrant(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	path := d.export()
+	d.old.disturb(silent)
+	d.laptop.must(d.fromCopy(path)...)
+	d.old.disturb(nil)
+	d.laptop.must("strand", "move", "purchases", "--to", d.old.id, "--yes")
+	d.reads(d.grant, "revoked")
+}
+
 func TestABadCopyChangesNothing(t *testing.T) {
 	t.Parallel()
 	d := newTwoDevices(t)

@@ -97,6 +97,26 @@ func (gr *Grants) endLeft(ctx context.Context) {
 	}
 }
 
+// beforeReturn ends the grants of left places at a provider that a strand is to move to. The strand would get its old path
+// there, and bring them back.
+func (gr *Grants) beforeReturn(ctx context.Context, provider registry.ID) error {
+	err := gr.former.open()
+	if err != nil || !slices.ContainsFunc(gr.former.left, func(s registry.Strand) bool { return s.Provider == provider }) {
+		return err
+	}
+	if err := gr.merge(ctx, provider); err != nil {
+		return err
+	}
+	gr.endLeft(ctx)
+	for _, g := range onlyAt(provider, gr.store.list) {
+		if gr.former.toEnd(g) && g.atGate() {
+			return registry.Errorf(registry.Unavailable, "grant %s to %s must end before a strand returns to its vault",
+				g.Name, g.Company)
+		}
+	}
+	return nil
+}
+
 // heirOf returns the successor of a grant that she has not revoked, or nil.
 func (gr *Grants) heirOf(g *Grant) *Grant {
 	for _, next := range gr.store.successors[g.Name] {

@@ -15,6 +15,9 @@ import (
 // oldGrants returns the grants of the old places: those of the copy, and those that the wallet keeps. It also lists the new
 // vault, which may have successors from an earlier attempt.
 func (rs *Rescues) oldGrants(ctx context.Context, from *copyfile.Reader, moves []*move, o RescueOptions) ([]*Grant, error) {
+	if err := rs.grants.beforeReturn(ctx, o.To); err != nil {
+		return nil, err
+	}
 	if err := rs.grants.merge(ctx, o.To); err != nil {
 		return nil, err
 	}
@@ -59,9 +62,7 @@ func (rs *Rescues) take(ctx context.Context, g *Grant, receipts []string) (void 
 
 // choose returns the grants that go along: those that she names, and those that have a successor at the new vault already.
 func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o RescueOptions) (along []*Grant, _ error) {
-	carried := func(g *Grant) bool {
-		return slices.ContainsFunc(onlyAt(o.To, rs.store.successors[g.Name]), func(next *Grant) bool { return !next.revoked() })
-	}
+	carried := func(g *Grant) bool { return rs.successorAt(ctx, g, o.To) != nil }
 	named, err := find(old, nil, o.Grants, func(g *Grant) bool { return !g.Ended() || carried(g) })
 	if err != nil {
 		return nil, err
@@ -87,6 +88,16 @@ func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o Re
 	return along, nil
 }
 
+// successorAt returns the successor that a grant has in force at a provider, or nil.
+func (rs *Rescues) successorAt(ctx context.Context, g *Grant, provider registry.ID) *Grant {
+	for _, next := range rs.grants.describe(ctx, onlyAt(provider, rs.store.successors[g.Name])) {
+		if !next.Ended() {
+			return next
+		}
+	}
+	return nil
+}
+
 // obstacle says why a grant can have no successor, or returns "".
 func (rs *Rescues) obstacle(g *Grant, moves []*move) string {
 	switch {
@@ -106,8 +117,8 @@ func (rs *Rescues) obstacle(g *Grant, moves []*move) string {
 func (rs *Rescues) carry(ctx context.Context, grants []*Grant, moves []*move,
 	to registry.ID) (successors []*Grant, failed error) {
 	for _, old := range grants {
-		if next := rs.grants.heirOf(old); next != nil {
-			successors = append(successors, rs.grants.describe(ctx, []*Grant{next})...)
+		if next := rs.successorAt(ctx, old, to); next != nil {
+			successors = append(successors, next)
 			continue
 		}
 		next, err := rs.successors.deposit(ctx, old, to, newPaths(old, moves))
