@@ -44,8 +44,9 @@ func (c *Customer) Permission(id string) *Permission {
 	return c.find(func(p *Permission) bool { return p.ID == id })
 }
 
+// find returns the newest permission that matches, or nil.
 func (c *Customer) find(match func(*Permission) bool) *Permission {
-	for i := range c.Permissions {
+	for i := range slices.Backward(c.Permissions) {
 		if match(&c.Permissions[i]) {
 			return &c.Permissions[i]
 		}
@@ -139,7 +140,9 @@ func (c *Customer) permissionOf(g *grant.Grant) *Permission {
 		func(p *Permission) bool { return p.Grant == g.Name },
 		func(p *Permission) bool { return p.Grant == g.Replaces && p.precedes(g) },
 		func(p *Permission) bool { return p.precedes(g) },
-		func(p *Permission) bool { return p.Content.Replaces != "" && p.Content.Nonce == g.Nonce },
+		func(p *Permission) bool {
+			return p.Content.Replaces != "" && p.Content.Nonce == g.Nonce && g.Permission.Equal(p.Content.Permission)
+		},
 	} {
 		if p := c.find(match); p != nil {
 			return p

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -57,26 +56,27 @@ func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
 // Ref returns the grant of a job that has one.
 func (j Job) Ref() Ref { return Ref{j.Provider, grant.Name(j.Subject)} }
 
-func (j Job) key() string {
+// Key identifies a job.
+func (j Job) Key() string {
 	return jobs + j.Lane + "/" + timeKey(j.Due) + "/" + string(j.Kind) + "/" + j.Subject
 }
 
 func (t *tx) schedule(j Job) {
 	var old Job
-	if j.Version = 0; t.get(j.key(), &old) {
+	if j.Version = 0; t.get(j.Key(), &old) {
 		j.Version = old.Version + 1
 	}
-	t.put(j.key(), j)
+	t.put(j.Key(), j)
 	t.woke = true
 }
 
 // finish removes a job, unless it was scheduled again. It reports whether it did.
 func (t *tx) finish(j Job) bool {
 	var stored Job
-	if !t.get(j.key(), &stored) || stored.Version != j.Version {
+	if !t.get(j.Key(), &stored) || stored.Version != j.Version {
 		return false
 	}
-	t.delete(j.key())
+	t.delete(j.Key())
 	return true
 }
 
@@ -107,6 +107,12 @@ func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 		}
 	}
 	return due
+}
+
+// Waits reports whether a job is still in the queue.
+func (q Jobs) Waits(ctx context.Context, j Job) (waits bool, _ error) {
+	err := q.store.db.view(ctx, func(t *tx) { waits = t.has(j.Key()) })
+	return waits, err
 }
 
 // Done removes a job.
@@ -211,7 +217,7 @@ func (t *tx) fanOut(j Job) {
 		}
 	}
 	if t.finish(j) && len(some) == page/5 {
-		j.Subject, j.Due, j.Tries = strings.Clone(some[len(some)-1].key), t.now.Add(2*time.Second), 0
+		j.Subject, j.Due, j.Tries = some[len(some)-1].key, t.now.Add(2*time.Second), 0
 		t.schedule(j)
 	}
 }

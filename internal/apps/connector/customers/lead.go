@@ -36,7 +36,7 @@ func (s *signal) raise() {
 	}
 }
 
-// Watch calls fn at once, whenever an event or a job may have been added, and at least each second, until ctx ends.
+// Watch calls fn at once, whenever an event, a job or a source may have been added, and at least each second, until ctx ends.
 func (s *Store) Watch(ctx context.Context, fn func()) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()

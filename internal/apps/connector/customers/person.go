@@ -63,7 +63,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	}
 	if next := p.timer(); !next.Equal(timer) {
 		if !timer.IsZero() {
-			t.delete(passportJob(Timer, passport, timer).key())
+			t.delete(passportJob(Timer, passport, timer).Key())
 		}
 		if !next.IsZero() {
 			t.schedule(passportJob(Timer, passport, next))
@@ -178,7 +178,7 @@ func (c *account) signIn(key jws.Multikey) {
 func (c *account) admit(a Admission) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
-	case p == nil:
+	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // at a login she consents anew
 		sum := sha256.Sum256([]byte(a.Grant.Name))
 		c.Permissions = append(c.Permissions, Permission{ID: "prm_" + hex.EncodeToString(sum[:12]), Offer: a.Offer, Granted: c.t.now})
 		p = &c.Permissions[len(c.Permissions)-1]

@@ -65,7 +65,7 @@ type tx struct {
 	now time.Time  // in whole seconds
 	err error
 
-	woke bool // it has written an event or a job
+	woke bool // it has written what Watch waits for
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {

@@ -29,6 +29,7 @@ type Vault struct {
 func (t *tx) addVault(provider registry.ID) {
 	if !t.has(vaults + string(provider)) {
 		t.put(vaults+string(provider), Vault{})
+		t.woke = true
 	}
 }
 
@@ -61,6 +62,9 @@ func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used
 // Stand stores a digest of what the registry says of a provider and of the company, as far as grants depend on it. If
 // that has changed, all grants at the vault are checked.
 func (s Sources) Stand(ctx context.Context, provider registry.ID, standing string) error {
+	if v, _, err := s.Vault(ctx, provider); err != nil || v.Standing == standing {
+		return err
+	}
 	return s.db.update(ctx, func(t *tx) {
 		var v Vault
 		if t.get(vaults+string(provider), &v); v.Standing != standing && v.Standing != "" {
@@ -137,6 +141,7 @@ func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wi
 	return s.db.update(ctx, func(t *tx) {
 		if !t.has(feeds + string(country)) {
 			t.put(feeds+string(country), after)
+			t.woke = true
 		}
 	})
 }

@@ -1,0 +1,131 @@
+package news
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// feeds follows the events of each country in which a customer lives: one stream for all of them. An event proves
+// nothing. It makes the connector fetch the proof of her record.
+type feeds struct {
+	config  Config
+	failing failures
+}
+
+func (f *feeds) run(ctx context.Context) {
+	if f.config.Trust == nil {
+		return
+	}
+	var all sync.WaitGroup
+	defer all.Wait()
+	defer f.failing.names.Clear()
+	followed := map[registry.Country]bool{}
+	f.config.Store.Watch(ctx, func() {
+		cursors, _ := f.config.Store.Sources().Feeds(ctx) // the runner of jobs logs a store that fails
+		for country := range cursors {
+			if !followed[country] {
+				followed[country] = true
+				all.Go(func() { f.follow(ctx, country) })
+			}
+		}
+	})
+}
+
+func (f *feeds) follow(ctx context.Context, country registry.Country) {
+	for pause := time.Duration(0); customers.Sleep(ctx, pause); {
+		hour, cancel := context.WithTimeout(ctx, time.Hour) // the root zone may name other nodes by then
+		err := f.stream(hour, country)
+		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions
+			err = f.config.Store.Sources().DropFeed(ctx, country)
+		}
+		if pause = min(2*pause+time.Second, f.config.Poll); err == nil || hour.Err() != nil {
+			pause = time.Second
+		} else {
+			f.fail(country, err)
+		}
+		cancel()
+	}
+}
+
+func (f *feeds) fail(country registry.Country, err error) {
+	if f.failing.set(string(country), true) {
+		f.config.Log.Warn("cannot follow the events of a registry", "country", country, "error", err)
+	}
+}
+
+func (f *feeds) stream(ctx context.Context, country registry.Country) error {
+	sources := f.config.Store.Sources()
+	cursors, err := sources.Feeds(ctx)
+	after, ok := cursors[country]
+	if !ok {
+		return err
+	}
+	home, err := f.config.Trust.Registry(ctx, country)
+	if err != nil {
+		return err
+	}
+	nodes, err := client.New(strings.Join(home.Nodes, ","), client.Options{Transport: cmp.Or(home.Transport, f.config.Transport)})
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	var stored time.Time
+	// An idle registry seals each minute, which shows that the stream works.
+	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
+	return nodes.Events(ctx, follow, func(e wire.Event) error {
+		f.failing.set(string(country), false)
+		concerns, err := sources.Concerns(ctx, e)
+		if err != nil || !concerns && time.Since(stored) < time.Minute {
+			return err
+		}
+		stored = time.Now()
+		return sources.Advance(ctx, country, e)
+	})
+}
+
+// checkPassport ends the sign-ins whose keys have left a customer's record, and makes sure that her country is followed.
+func checkPassport(ctx context.Context, c Config, j customers.Job) error {
+	passport, err := c.Store.Jobs().Passport(ctx, j)
+	if errors.Is(err, customers.ErrNotFound) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	for {
+		followed, err := c.Store.Sources().Feeds(ctx)
+		if err != nil {
+			return err
+		}
+		asked := c.Store.Now()
+		result, err := c.Resolver.Find(ctx, string(passport), resolver.Query{RecordOnly: true, Fresh: true})
+		holder := resolver.Party(result, err)
+		switch {
+		case holder.Unproved != nil:
+			return holder.Unproved
+		case holder.Moving:
+			return grant.PassportMoving
+		case err == nil:
+			home, _ := proof.SplitOrigin(result.Proof.Origin)
+			if _, ok := followed[home]; !ok {
+				// Another job may add the feed first, at a later position than this proof. So her record is fetched again.
+				if err := c.Store.Sources().AddFeed(ctx, home, wire.Cursor{Next: uint64(result.Proof.Size)}); err != nil {
+					return err
+				}
+				continue
+			}
+		}
+		return c.Store.Jobs().SignOut(ctx, j, holder, asked)
+	}
+}

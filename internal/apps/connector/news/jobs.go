@@ -1,0 +1,136 @@
+package news
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+const (
+	laneWidth = 8 // jobs that wait for one vault or registry at a time
+	jobTime   = time.Minute
+
+	// A failed job waits for 1, 2, 4… seconds, and at most an hour. So it is dropped after about a month of outage, or
+	// after a day of refusals.
+	maxOutages, maxRefusals = 750, 36
+)
+
+// runner runs the jobs that are due, while this connector leads.
+type runner struct {
+	config Config
+	offers *offers
+	counts *counts
+	all    sync.WaitGroup
+
+	mu      sync.Mutex
+	running map[string]map[string]bool // by lane and key
+}
+
+func (r *runner) run(ctx context.Context) {
+	defer r.all.Wait()
+	r.running = map[string]map[string]bool{}
+	var store failures
+	r.config.Store.Watch(ctx, func() {
+		lanes, err := r.config.Store.Jobs().Lanes(ctx)
+		if store.set("", err != nil) && err != nil && ctx.Err() == nil {
+			r.config.Log.Error("cannot read the store", why(err))
+		}
+		for _, lane := range lanes {
+			r.fill(ctx, lane)
+		}
+	})
+}
+
+// fill starts as many due jobs as the lane has room for.
+func (r *runner) fill(ctx context.Context, lane string) {
+	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // run reports a store that fails
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, j := range due {
+		if r.running[lane] == nil {
+			r.running[lane] = map[string]bool{}
+		}
+		if r.running[lane][j.Key()] || len(r.running[lane]) == laneWidth {
+			continue
+		}
+		r.running[lane][j.Key()] = true
+		r.all.Go(func() {
+			if r.attempt(ctx, j) != nil {
+				customers.Sleep(ctx, time.Second) // the store fails, so the job is still due
+			}
+			r.mu.Lock()
+			if delete(r.running[lane], j.Key()); len(r.running[lane]) == 0 {
+				delete(r.running, lane)
+			}
+			r.mu.Unlock()
+			r.fill(ctx, lane)
+		})
+	}
+}
+
+// attempt does a job, and stores the outcome. The error is that of the store.
+func (r *runner) attempt(ctx context.Context, j customers.Job) error {
+	queue := r.config.Store.Jobs()
+	if waits, err := queue.Waits(ctx, j); !waits { // it has ended since fill read it
+		return err
+	}
+	err := r.do(ctx, j)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err == nil {
+		return queue.Done(ctx, j)
+	}
+	r.counts.jobFailures.Add(1)
+	if j.Tries >= maxOutages || j.Tries >= maxRefusals && !customers.Passing(err) {
+		r.config.Log.Warn("a job has failed too often, and is dropped", "kind", j.Kind, "lane", j.Lane, why(err))
+		return queue.Done(ctx, j)
+	}
+	r.config.Log.Debug("a job has failed", "kind", j.Kind, "lane", j.Lane, why(err))
+	wait := time.Second << min(j.Tries, 12)
+	if refusal, ok := errors.AsType[*grant.Error](err); ok {
+		wait = max(wait, refusal.RetryAfter)
+	}
+	return queue.Retry(ctx, j, min(wait, time.Hour))
+}
+
+func (r *runner) do(ctx context.Context, j customers.Job) error {
+	ctx, cancel := context.WithTimeout(ctx, jobTime)
+	defer cancel()
+	switch j.Kind {
+	case customers.InspectGrant:
+		err := r.inspect(ctx, j.Ref())
+		switch grant.ReasonOf(err) {
+		case grant.Revoked, grant.Expired, grant.EpochChanged, company.OfferEnded, company.WrongAnswer:
+			return nil
+		case grant.Replaced, company.FalseSuccessor: // its successor has a receipt of its own
+			return nil
+		}
+		return err
+	case customers.CheckPassport:
+		return checkPassport(ctx, r.config, j)
+	}
+	return r.config.Store.Jobs().Do(ctx, j)
+}
+
+// inspect takes a grant that succeeds a known one, or accepts an offer. It ignores any other: one that answers a request
+// counts only with its login.
+func (r *runner) inspect(ctx context.Context, ref customers.Ref) error {
+	queue := r.config.Store.Jobs()
+	if held, err := queue.Holds(ctx, ref); held || err != nil {
+		return err
+	}
+	access, err := r.config.Company.Resume(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
+	if err != nil {
+		return err
+	}
+	if known, err := queue.Succeed(ctx, access.Grant()); known || err != nil {
+		return err
+	}
+	return r.offers.accept(ctx, access.Grant())
+}

@@ -1,0 +1,148 @@
+// Package news keeps a connector's customers up to date. It reads each vault's receipts and changes when a notice comes
+// and at a slow interval (vaults.go), follows the registries for the customers' keys (feeds.go), and runs the stored
+// jobs that these leave (jobs.go). It also publishes the company's offers (offers.go).
+//
+// Each vault and each country is read by its own goroutines, so none waits for another. Every connector answers
+// notices. Of several on one store, only the leader polls, follows and runs jobs.
+package news
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// DefaultPoll is the default of Config.Poll.
+const DefaultPoll = 5 * time.Minute
+
+// Config has the settings of News.
+type Config struct {
+	Store    *customers.Store
+	Company  *company.Company
+	ID       registry.ID // the company's
+	Resolver *resolver.Resolver
+
+	// Trust is the resolver's. It names the nodes whose events are followed. If it is nil, none are.
+	Trust resolver.Trust
+	// Transport reaches those nodes, like resolver.Options.Transport. It may be nil.
+	Transport http.RoundTripper
+
+	Poll    time.Duration  // how often each vault is read without a notice; default DefaultPoll
+	Clients *limit.Clients // tells who has sent a notice; default: no proxy is trusted
+
+	Offers []Offer
+	URL    string // the connector's public address; needed for offers
+
+	Log *slog.Logger // default: none
+}
+
+// News is the connector's background work, and the handlers that start it early.
+type News struct {
+	config  Config
+	vaults  *vaults
+	feeds   *feeds
+	offers  *offers
+	notices *notices
+	counts  counts
+}
+
+type counts struct{ notices, noticesRefused, fetches, fetchFailures, jobFailures atomic.Uint64 }
+
+// New checks the offers. It does no I/O.
+func New(c Config) (*News, error) {
+	c.Poll, c.Clients = cmp.Or(c.Poll, DefaultPoll), cmp.Or(c.Clients, new(limit.Clients))
+	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	n := &News{config: c}
+	n.vaults, n.feeds = newVaults(c, &n.counts), &feeds{config: c}
+	n.notices = newNotices(c, n.vaults, &n.counts)
+	var err error
+	if n.offers, err = newOffers(c, n.notices); err != nil {
+		return nil, err
+	}
+	return n, nil
+}
+
+// Mount adds the public routes: that of notices, and those of offers if there are any.
+func (n *News) Mount(mux *http.ServeMux) {
+	mux.Handle("POST "+pathNotices, n.notices)
+	n.offers.mount(mux)
+}
+
+// Run works until ctx ends.
+func (n *News) Run(ctx context.Context) {
+	var all sync.WaitGroup
+	defer all.Wait()
+	all.Go(func() { n.vaults.run(ctx) })
+	n.config.Store.Lead(ctx, "news", func(ctx context.Context) {
+		var leading sync.WaitGroup
+		defer leading.Wait()
+		leading.Go(func() { n.vaults.poll(ctx) })
+		leading.Go(func() { n.feeds.run(ctx) })
+		leading.Go(func() { n.prune(ctx) })
+		(&runner{config: n.config, offers: n.offers, counts: &n.counts}).run(ctx)
+	})
+}
+
+func (n *News) prune(ctx context.Context) {
+	for again := true; again; again = customers.Sleep(ctx, time.Hour) {
+		if err := n.config.Store.Prune(ctx); err != nil && ctx.Err() == nil {
+			n.config.Log.Warn("cannot remove old events", why(err))
+		}
+	}
+}
+
+// Stats are numbers for metrics. The counters run from the start of the process.
+type Stats struct {
+	Notices, NoticesRefused uint64 // all that came, and those of them that must be sent again
+	Fetches, FetchFailures  uint64 // pages of news
+	JobFailures             uint64
+
+	VaultsFailing int // vaults with permissions whose last fetch has failed
+	FeedsFailing  int // registries whose events cannot be followed now
+}
+
+// Stats returns the present numbers.
+func (n *News) Stats() Stats {
+	c := &n.counts
+	return Stats{c.notices.Load(), c.noticesRefused.Load(), c.fetches.Load(), c.fetchFailures.Load(), c.jobFailures.Load(),
+		n.vaults.failing.count(), n.feeds.failing.count()}
+}
+
+// why is an error for the log. Of a refusal it has only the reason, because the text may name a passport or a file.
+func why(err error) slog.Attr {
+	if reason := grant.ReasonOf(err); reason != "" {
+		return slog.String("reason", string(reason))
+	}
+	return slog.Any("error", err)
+}
+
+// failures is the set of the servers that fail now.
+type failures struct{ names sync.Map }
+
+// set reports whether that is a change.
+func (f *failures) set(name string, failing bool) bool {
+	if failing {
+		_, was := f.names.LoadOrStore(name, true)
+		return !was
+	}
+	_, was := f.names.LoadAndDelete(name)
+	return was
+}
+
+func (f *failures) count() (n int) {
+	for range f.names.Range {
+		n++
+	}
+	return n
+}

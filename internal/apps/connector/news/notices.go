@@ -1,0 +1,86 @@
+package news
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+const pathNotices = "/.well-known/dcann-notices"
+
+// notices is the handler of notices. A notice proves nothing, and names no address: it only makes the connector read the news of a
+// provider that its registry proves to be accredited.
+type notices struct {
+	config Config
+	vaults *vaults
+	counts *counts
+
+	// A notice of an unknown provider costs a request to a registry. One sender cannot use up the total.
+	bySender *limit.Rates
+	total    *limit.Buckets[struct{}]
+}
+
+func newNotices(c Config, v *vaults, n *counts) *notices {
+	return &notices{c, v, n, limit.NewRates(1, 10), limit.NewBuckets[struct{}](10, 50)}
+}
+
+func (n *notices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var notice struct {
+		Provider string `json:"provider"`
+	}
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(10 * time.Second)) // not every server has deadlines
+	err := json.UnmarshalRead(io.LimitReader(r.Body, 1024), &notice)
+	provider, badID := registry.ParseID(notice.Provider)
+	if err != nil || badID != nil {
+		http.Error(w, `expected {"provider":"<DID>"}`, http.StatusBadRequest)
+		return
+	}
+	status, wait := n.take(r, provider)
+	if wait > 0 {
+		w.Header().Set("Retry-After", strconv.Itoa(int(wait/time.Second)+1))
+	}
+	w.WriteHeader(status)
+}
+
+// take returns the status of the answer to a notice, and when to send it again if that is needed.
+func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait time.Duration) {
+	n.counts.notices.Add(1)
+	if n.vaults.wake(provider) {
+		return http.StatusAccepted, 0
+	}
+	now := time.Now()
+	if wait = n.bySender.Take(n.config.Clients.Source(r), 1, now); wait == 0 {
+		wait = n.total.Take(struct{}{}, 1, now)
+	}
+	switch {
+	case wait > 0:
+		status = http.StatusTooManyRequests
+	case n.meet(r.Context(), provider) != nil:
+		status, wait = http.StatusServiceUnavailable, time.Minute
+	default:
+		return http.StatusAccepted, 0
+	}
+	n.counts.noticesRefused.Add(1)
+	return status, wait
+}
+
+// meet stores a provider if it is accredited, which starts the reading of its news. It ignores a stranger.
+func (n *notices) meet(ctx context.Context, provider registry.ID) error {
+	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
+	switch {
+	case p.ActiveProvider():
+		return n.config.Store.Sources().AddVault(ctx, provider)
+	case p.Unproved != nil && p.Unproved.Reason != grant.CountrySuspended:
+		return p.Unproved
+	}
+	return nil
+}

@@ -1,0 +1,96 @@
+package news
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// Offer is an offer that the connector publishes. Whoever accepts it becomes a customer of the application. Her browser
+// ends at the RedirectURI, which is told nothing about her.
+type Offer struct {
+	grant.Listing
+	Application string
+}
+
+// pathAccepted is the redirect URI of an offer, below the connector's address. The offer's id follows.
+const pathAccepted = "/accepted/"
+
+type offers struct {
+	config    Config
+	notices   *notices
+	byID      map[string]Offer
+	published *company.Offers
+	path      string // of the connector's address
+}
+
+func newOffers(c Config, n *notices) (*offers, error) {
+	base := strings.TrimSuffix(c.URL, "/")
+	address, err := url.Parse(base)
+	if err != nil {
+		return nil, fmt.Errorf("the connector's address: %w", err)
+	}
+	o := &offers{config: c, notices: n, byID: map[string]Offer{}, path: address.EscapedPath()}
+	var listings []grant.Listing
+	for _, offer := range c.Offers {
+		if !slices.ContainsFunc(c.Store.Applications(), func(a customers.Application) bool { return a.ID == offer.Application }) {
+			return nil, fmt.Errorf("offer %s: there is no application %.40q", offer.ID, offer.Application)
+		}
+		if u, err := url.Parse(offer.RedirectURI); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+			return nil, fmt.Errorf("offer %s: expected the URL of the page that she sees after accepting it", offer.ID)
+		}
+		o.byID[offer.ID] = offer
+		offer.RedirectURI = base + pathAccepted + offer.ID
+		listings = append(listings, offer.Listing)
+	}
+	if o.published, err = c.Company.Publish(listings...); err != nil {
+		return nil, fmt.Errorf("offers: %w", err)
+	}
+	return o, nil
+}
+
+func (o *offers) mount(mux *http.ServeMux) {
+	if len(o.byID) > 0 {
+		mux.Handle("GET "+grant.PathOffers, o.published)
+		mux.HandleFunc("GET "+o.path+pathAccepted+"{id}", o.returned)
+	}
+}
+
+// returned takes her browser's return as a notice, since not every gate sends one. Anybody can send such a link to
+// another person, so nothing of it goes on to the application.
+func (o *offers) returned(w http.ResponseWriter, r *http.Request) {
+	offer, ok := o.byID[r.PathValue("id")]
+	if !ok {
+		http.Error(w, "This offer has ended.", http.StatusNotFound)
+		return
+	}
+	if provider, err := registry.ParseID(r.URL.Query().Get("provider")); err == nil {
+		if status, _ := o.notices.take(r, provider); status != http.StatusAccepted {
+			http.Error(w, "Your vault cannot be looked up now. Please reload this page in a minute.", status)
+			return
+		}
+	}
+	w.Header().Set("Referrer-Policy", "no-referrer")
+	http.Redirect(w, r, offer.RedirectURI, http.StatusSeeOther)
+}
+
+// accept admits the holder of a grant, if that accepts one of the offers.
+func (o *offers) accept(ctx context.Context, g *grant.Grant) error {
+	offer, ok := o.byID[g.OfferID()]
+	if !ok {
+		return nil
+	}
+	if _, _, err := o.published.Accept(ctx, url.Values{"provider": {string(g.Aud)}, "grant": {string(g.Name)}}); err != nil {
+		return err
+	}
+	_, err := o.config.Store.Admit(ctx, customers.Admission{Application: offer.Application, Passport: g.Iss, Grant: g, Offer: offer.ID})
+	return err
+}

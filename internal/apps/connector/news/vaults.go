@@ -1,0 +1,159 @@
+package news
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// retries is how often a failed fetch is repeated, after 1, 2, 4… seconds, before it is left to polling.
+const retries = 5
+
+// vaults has one reader for each stored provider.
+type vaults struct {
+	config  Config
+	sources customers.Sources
+	counts  *counts
+	readers sync.Map                    // by provider: a channel that holds a value while a fetch is wanted
+	empty   *limit.Buckets[registry.ID] // fetches that bring nothing, so that false notices cannot flood a vault
+	failing failures
+}
+
+func newVaults(c Config, n *counts) *vaults {
+	return &vaults{config: c, sources: c.Store.Sources(), counts: n, empty: limit.NewBuckets[registry.ID](2, 10)}
+}
+
+// wake makes a provider's reader fetch once more. It reports whether there is such a reader.
+func (v *vaults) wake(provider registry.ID) bool {
+	wanted, ok := v.readers.Load(provider)
+	if ok {
+		select {
+		case wanted.(chan struct{}) <- struct{}{}:
+		default:
+		}
+	}
+	return ok
+}
+
+func (v *vaults) run(ctx context.Context) {
+	var all sync.WaitGroup
+	defer all.Wait()
+	defer v.readers.Clear()
+	v.config.Store.Watch(ctx, func() {
+		providers, _ := v.sources.Vaults(ctx) // the runner of jobs logs a store that fails
+		for _, provider := range providers {
+			if _, ok := v.readers.Load(provider); !ok {
+				wanted := make(chan struct{}, 1)
+				v.readers.Store(provider, wanted)
+				all.Go(func() { v.read(ctx, provider, wanted) })
+			}
+		}
+	})
+}
+
+// poll catches lost notices, and changes of the providers' and the company's accreditation.
+func (v *vaults) poll(ctx context.Context) {
+	for customers.Sleep(ctx, v.config.Poll) {
+		providers, _ := v.sources.Vaults(ctx)
+		for _, provider := range providers {
+			v.wake(provider)
+		}
+		for _, provider := range providers {
+			v.stand(ctx, provider)
+		}
+	}
+}
+
+// stand stores what the registries say of a provider and of the company. A failure is left to the next poll.
+func (v *vaults) stand(ctx context.Context, provider registry.ID) {
+	vault := resolver.Party(v.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
+	own := resolver.Party(v.config.Resolver.Find(ctx, string(v.config.ID), resolver.Query{RecordOnly: true}))
+	facts, err := json.Marshal([]any{vault.ActiveProvider(), own.Standing, own.Epoch, own.Uses})
+	if err == nil && vault.Unproved == nil && own.Unproved == nil {
+		_ = v.sources.Stand(ctx, provider, fmt.Sprintf("%.16x", sha256.Sum256(facts)))
+	}
+}
+
+// read fetches a provider's news at once, and then whenever that is wanted.
+func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan struct{}) {
+	for failed := 0; ctx.Err() == nil; {
+		if wait := v.empty.Take(provider, 1, time.Now()); wait > 0 {
+			customers.Sleep(ctx, wait)
+			continue
+		}
+		var retry <-chan time.Time
+		switch more, err := v.fetch(ctx, provider); {
+		case err == nil && more:
+			customers.Sleep(ctx, 10*time.Millisecond) // a gate with endless news must leave the store to others
+			continue
+		case err == nil:
+			failed = 0
+		case failed < retries:
+			retry = time.After(time.Second << failed)
+			failed++
+		}
+		select {
+		case <-wanted:
+		case <-retry:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// fetch reads and stores one page, and reports whether there may be another.
+func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, err error) {
+	row, used, err := v.sources.Vault(ctx, provider)
+	if err != nil {
+		return false, err
+	}
+	v.counts.fetches.Add(1)
+	news, more, err := v.page(ctx, provider, row.Cursor)
+	if err == nil && (news.Next != news.After || news.Reset) {
+		v.empty.Give(provider, 1, time.Now())
+		if err = v.sources.Apply(ctx, provider, news); errors.Is(err, customers.ErrOvertaken) {
+			more, err = true, nil
+		}
+	}
+	if ctx.Err() != nil {
+		return false, ctx.Err()
+	}
+	if err != nil {
+		v.counts.fetchFailures.Add(1)
+	}
+	switch changed := v.failing.set(string(provider), err != nil && used); {
+	case changed && err != nil && used:
+		v.config.Log.Warn("cannot read the news of a vault", "provider", provider, why(err))
+	case changed && err == nil:
+		v.config.Log.Info("the news of a vault can be read again", "provider", provider)
+	}
+	if row.Standing == "" {
+		v.stand(ctx, provider)
+	}
+	return more, err
+}
+
+func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (_ customers.News, more bool, _ error) {
+	news := customers.News{After: after, Next: after}
+	for r, err := range v.config.Company.Receipts(ctx, provider, after) {
+		if err != nil {
+			return news, false, err
+		}
+		if news.Next = r.Cursor; !r.Void {
+			news.Receipts = append(news.Receipts, r.Receipt)
+		}
+		if len(news.Receipts) == 500 {
+			return news, true, nil
+		}
+	}
+	return news, false, nil
+}

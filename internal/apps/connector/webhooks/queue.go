@@ -1,0 +1,149 @@
+package webhooks
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry"
+)
+
+// First attempts and retries have their own workers, so failing customers take no turn from the others.
+const (
+	firstWorkers, retryWorkers = 32, 4
+
+	maxWait    = 5 * time.Minute        // between the retries of one event, which begin a second apart
+	retryPause = 250 * time.Millisecond // of a worker after a failed retry, so an application that is down is not flooded
+)
+
+// queue orders the pending events of one application. A customer's line is in one place at a time: with a worker, in one
+// of the lists, or behind its timer.
+type queue struct {
+	deliver func(ctx context.Context, id string) bool
+
+	mu           sync.Mutex
+	lines        map[registry.ID]*line
+	first, retry ready
+}
+
+// line is the pending events of one customer.
+type line struct {
+	customer registry.ID
+	ids      []string
+	failures int // of the first
+	timer    *time.Timer
+}
+
+// ready is a list of lines that wait for a worker.
+type ready struct {
+	lines []*line
+	added *sync.Cond
+}
+
+func (r *ready) push(l *line) {
+	r.lines = append(r.lines, l)
+	r.added.Signal()
+}
+
+func newQueue(deliver func(context.Context, string) bool) *queue {
+	q := &queue{deliver: deliver, lines: map[registry.ID]*line{}}
+	q.first.added, q.retry.added = sync.NewCond(&q.mu), sync.NewCond(&q.mu)
+	return q
+}
+
+func (q *queue) add(events []customers.Pending) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, e := range events {
+		l := q.lines[e.Customer]
+		if l == nil {
+			l = &line{customer: e.Customer}
+			q.lines[e.Customer] = l
+			q.first.push(l)
+		}
+		l.ids = append(l.ids, e.ID)
+	}
+}
+
+func (q *queue) run(ctx context.Context) {
+	var workers sync.WaitGroup
+	for range firstWorkers {
+		workers.Go(func() { q.work(ctx, &q.first, 0) })
+	}
+	for range retryWorkers {
+		workers.Go(func() { q.work(ctx, &q.retry, retryPause) })
+	}
+	<-ctx.Done()
+	q.mu.Lock()
+	q.first.added.Broadcast()
+	q.retry.added.Broadcast()
+	q.mu.Unlock()
+	workers.Wait()
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, l := range q.lines {
+		if l.timer != nil {
+			l.timer.Stop()
+		}
+	}
+}
+
+func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
+	for {
+		l, id := q.next(ctx, from)
+		if l == nil {
+			return
+		}
+		taken := q.deliver(ctx, id)
+		if q.settle(l, taken); !taken {
+			customers.Sleep(ctx, pause)
+		}
+	}
+}
+
+// next waits for a line, and returns it with its first event. It returns nil once ctx has ended.
+func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(from.lines) == 0 && ctx.Err() == nil {
+		from.added.Wait()
+	}
+	if ctx.Err() != nil {
+		return nil, ""
+	}
+	l := from.lines[0]
+	from.lines = from.lines[1:]
+	return l, l.ids[0]
+}
+
+func (q *queue) settle(l *line, taken bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	switch {
+	case !taken:
+		l.timer = time.AfterFunc(min(time.Second<<min(l.failures, 10), maxWait), func() {
+			q.mu.Lock()
+			defer q.mu.Unlock()
+			q.retry.push(l)
+		})
+		l.failures++
+	case len(l.ids) == 1:
+		delete(q.lines, l.customer)
+	default:
+		l.ids, l.failures = l.ids[1:], 0
+		q.first.push(l)
+	}
+}
+
+// backlog returns how many events wait, and the oldest of them.
+func (q *queue) backlog() (n int, oldest customers.Pending) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, l := range q.lines {
+		if n += len(l.ids); oldest.ID == "" || l.ids[0] < oldest.ID {
+			oldest = customers.Pending{ID: l.ids[0], Customer: l.customer}
+		}
+	}
+	return n, oldest
+}

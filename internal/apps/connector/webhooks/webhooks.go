@@ -1,0 +1,212 @@
+// Package webhooks posts a connector's events to its applications, signed by Standard Webhooks.
+//
+// An event stays in the store's outbox until the application has answered with a 2xx status. So after a crash it may come
+// twice, under one id. One customer's events go in order, each after the one before was taken; see queue.go.
+package webhooks
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+)
+
+const (
+	timeout      = 15 * time.Second // for one delivery
+	secretPrefix = "whsec_"
+	minSecret    = 24 // bytes, as the specification says
+)
+
+// Config has the settings of a Sender.
+type Config struct {
+	// Transport reaches the applications. The operator has chosen their addresses, so the default allows private ones.
+	Transport http.RoundTripper
+
+	Log *slog.Logger // default: none
+}
+
+// Sender delivers the events of all applications that have a webhook.
+type Sender struct {
+	store     *customers.Store
+	client    *http.Client
+	endpoints []*endpoint
+}
+
+// endpoint is the webhook of one application.
+type endpoint struct {
+	application, url string
+	signer           *standardwebhooks.Webhook
+	outbox           customers.Outbox
+	client           *http.Client
+	log              *slog.Logger
+
+	queue             atomic.Pointer[queue] // nil unless this connector leads
+	delivered, failed atomic.Uint64
+	warned            atomic.Int64 // when a failure was last logged, in seconds since 1970
+}
+
+// NewSecret returns a secret for a webhook.
+func NewSecret() string {
+	var key [32]byte
+	rand.Read(key[:])
+	return secretPrefix + base64.StdEncoding.EncodeToString(key[:])
+}
+
+// New checks the webhooks of the store's applications. It does no I/O.
+func New(store *customers.Store, c Config) (*Sender, error) {
+	if c.Transport == nil {
+		t := outbound.New(nil)
+		t.MaxIdleConnsPerHost, c.Transport = firstWorkers+retryWorkers, t
+	}
+	s := &Sender{store: store, client: &http.Client{Transport: c.Transport, Timeout: timeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
+	for _, a := range store.Applications() {
+		if a.WebhookURL == "" {
+			continue
+		}
+		if u, err := url.Parse(a.WebhookURL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+			return nil, fmt.Errorf("application %s: the webhook's URL must begin with https:// or http://, and name a host", a.ID)
+		}
+		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.TrimSpace(a.WebhookSecret), secretPrefix))
+		if err != nil || len(key) < minSecret {
+			return nil, fmt.Errorf("application %s: the webhook's secret must be %s and at least %d random bytes in base64, "+
+				`such as those of "openssl rand -base64 32"`, a.ID, secretPrefix, minSecret)
+		}
+		signer, err := standardwebhooks.NewWebhookRaw(key)
+		if err != nil {
+			return nil, err
+		}
+		s.endpoints = append(s.endpoints, &endpoint{application: a.ID, url: a.WebhookURL, signer: signer, outbox: store.Outbox(a.ID),
+			client: s.client, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))})
+	}
+	return s, nil
+}
+
+// Run delivers until ctx ends. Of several connectors on one store, one delivers at a time.
+func (s *Sender) Run(ctx context.Context) {
+	defer s.client.CloseIdleConnections()
+	s.store.Lead(ctx, "webhooks", func(ctx context.Context) {
+		var all sync.WaitGroup
+		for _, e := range s.endpoints {
+			all.Go(func() { e.run(ctx, s.store) })
+		}
+		all.Wait()
+		<-ctx.Done()
+	})
+}
+
+// run feeds a queue from the outbox.
+func (e *endpoint) run(ctx context.Context, store *customers.Store) {
+	q := newQueue(e.deliver)
+	e.queue.Store(q)
+	defer e.queue.Store(nil)
+	var workers sync.WaitGroup
+	defer workers.Wait()
+	workers.Go(func() { q.run(ctx) })
+	after := ""
+	store.Watch(ctx, func() {
+		for {
+			some, err := e.outbox.After(ctx, after)
+			if err != nil || len(some) == 0 { // package news logs a store that fails
+				return
+			}
+			q.add(some)
+			after = some[len(some)-1].ID
+		}
+	})
+}
+
+// deliver reports whether the event is done with.
+func (e *endpoint) deliver(ctx context.Context, id string) bool {
+	event, err := e.outbox.Event(ctx, id)
+	if errors.Is(err, customers.ErrNotFound) { // she was forgotten
+		return true
+	}
+	if err == nil {
+		err = e.post(ctx, event)
+	}
+	if err == nil {
+		e.delivered.Add(1)
+		err = e.outbox.Taken(context.WithoutCancel(ctx), id)
+	}
+	if err != nil && ctx.Err() == nil {
+		e.failed.Add(1)
+		if now, last := time.Now().Unix(), e.warned.Load(); now-last >= 60 && e.warned.CompareAndSwap(last, now) {
+			e.log.Warn("a webhook was not taken, and will be sent again", "application", e.application, "event", id, "error", err)
+		}
+	}
+	return err == nil
+}
+
+func (e *endpoint) post(ctx context.Context, event customers.Event) error {
+	body, err := json.Marshal(event)
+	if err != nil {
+		return err
+	}
+	now := time.Now() // of this attempt: receivers refuse an old one
+	signature, err := e.signer.Sign(event.ID, now, body)
+	if err != nil {
+		return err
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set(standardwebhooks.HeaderWebhookID, event.ID)
+	r.Header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
+	r.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
+	answer, err := e.client.Do(r)
+	if err != nil {
+		return cmp.Or(errors.Unwrap(err), err) // without the URL, which may have a secret
+	}
+	defer answer.Body.Close()
+	_, _ = io.CopyN(io.Discard, answer.Body, 4096) // so that the connection is used again
+	if answer.StatusCode/100 != 2 {
+		return fmt.Errorf("the application answered with status %d: expected 2xx", answer.StatusCode)
+	}
+	return nil
+}
+
+// Stats are an application's numbers for metrics. The counters run from the start of the process.
+type Stats struct {
+	Delivered, Failed uint64 // attempts
+
+	// The events that wait, and the age of the oldest. Both are 0 at a connector that does not lead.
+	Pending int
+	Oldest  time.Duration
+}
+
+// Stats returns the numbers of each application that has a webhook.
+func (s *Sender) Stats() map[string]Stats {
+	all := map[string]Stats{}
+	for _, e := range s.endpoints {
+		stats := Stats{Delivered: e.delivered.Load(), Failed: e.failed.Load()}
+		if q := e.queue.Load(); q != nil {
+			var oldest customers.Pending
+			if stats.Pending, oldest = q.backlog(); stats.Pending > 0 {
+				stats.Oldest = s.store.Now().Sub(oldest.Time())
+			}
+		}
+		all[e.application] = stats
+	}
+	return all
+}
