@@ -4,8 +4,9 @@ import { hashedAtOnce, sha256Of } from './digest.js'
 import { demand, isPath, plain, quote, Refusal } from './form.js'
 
 /**
- * @typedef {{name: string, size: number, modified?: string, sha256?: string, damaged?: boolean}} Item
- *   A file, or a folder if its name ends in a slash. sha256 is hexadecimal, if the gate knows it.
+ * @typedef {{name: string, size: number, modified?: string, stored?: string, sha256?: string, damaged?: boolean}} Item
+ *   A file, or a folder if its name ends in a slash. sha256 is hexadecimal, if the gate knows it. stored is when the gate got
+ *   this version; unlike modified, no client can set it.
  */
 
 const encodedDots = /(^|\/)\.*%2e(\.|%2e)*(\/|$)/i
@@ -65,15 +66,16 @@ export class Files {
       const query = begin && folder === within ? `?${new URLSearchParams({ prefix: begin })}` : ''
       for (const page of await this.#session.pages(route + query, 'items')) {
         omitted += Number(page.omitted) || 0
-        for (const { name, size, modified, sha256, damaged } of page.items) {
+        for (const { name, size, modified, stored, sha256, damaged } of page.items) {
           if (typeof name !== 'string' || !isStoredName(name.replace(/\/$/, '')) || /\/./su.test(name))
             throw this.#session.gate.wrong(`lists ${quote(name)}, which is no name of a file`)
           if (query && !name.startsWith(begin)) continue // an earlier gate lists the whole folder
           const whole = folder + shownName(name)
           const time = Date.parse(modified) ? modified : undefined
           const known = { ...(/^[0-9a-f]{64}$/.test(sha256) && { sha256 }), ...(damaged === true && { damaged }) }
+          const since = Date.parse(stored) ? { stored } : {}
           if (name.endsWith('/')) folders.push(whole)
-          else files.push({ name: whole, size: Number(size) || 0, modified: time, ...known })
+          else files.push({ name: whole, size: Number(size) || 0, modified: time, ...known, ...since })
         }
       }
     }
@@ -93,6 +95,15 @@ export class Files {
     } catch (error) {
       throw error instanceof Refusal && error.reason === 'damaged' ? Object.assign(error, { file: name }) : error
     }
+  }
+
+  /** A deleted version of a file, also of a deleted place. The gate needs the feature moves. It is checked as in get.
+   * @param {{id: string, name?: string}} deleted */
+  async getDeleted({ id, name = '' }) {
+    const { headers, body } = await this.#session.send(`dcann/deleted/${encodeURIComponent(id)}`, { most: Infinity })
+    await checkDigest(name, headers, body)
+    const time = Date.parse(headers.get('dcann-modified') ?? headers.get('last-modified') ?? '')
+    return { content: body.slice(0, undefined, headers.get('content-type') ?? ''), modified: time ? new Date(time) : undefined }
   }
 
   /** A file's ETag, if that changes with its content. @param {string} name */

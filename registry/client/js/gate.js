@@ -10,6 +10,8 @@ import { signText } from './jws.js'
  * @property {() => number} [now] the time in seconds; by default this machine's
  * @property {typeof fetch} [fetch] The provider chooses the address, so a server passes one that refuses private networks.
  * @property {number} [patience] for how many ms the gate may be silent; default 30 s
+ * @property {number} [retryFor] for how many ms a request is repeated as Retry-After says; default 0. After a 503, patience
+ *   bounds that too.
  *
  * @typedef {{method?: string, headers?: Record<string, string>, body?: string | Blob, most?: number}} Call
  *   most is the largest answer in bytes; default 8 MiB
@@ -35,6 +37,8 @@ const slowestUpload = 10 // bytes in a ms; fetch does not tell how far an upload
 export class Gate {
   #options
   #noun
+  /** @type {unknown[]} */
+  #features = []
   #refusedAt = 0 // the gate's time at its last 401
   #ahead = 0 // how far the gate's clock is ahead of ours, in seconds
 
@@ -44,7 +48,8 @@ export class Gate {
     this.#noun = noun
     this.provider = provider
     this.issuer = issuer
-    this.#options = { now: () => Date.now() / 1000, fetch: globalThis.fetch.bind(globalThis), patience: 30_000, ...options }
+    const fetch = globalThis.fetch.bind(globalThis)
+    this.#options = { now: () => Date.now() / 1000, fetch, patience: 30_000, retryFor: 0, ...options }
   }
 
   /**
@@ -70,7 +75,14 @@ export class Gate {
     const answer = await this.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`)
     const ahead = Date.parse(answer.headers.get('date') ?? '') / 1000 - this.#options.now()
     if (Math.abs(ahead) > 15) this.#ahead = ahead
-    return this.json(answer)
+    const said = await this.json(answer)
+    this.#features = Array.isArray(said.dcann_features) ? said.dcann_features : []
+    return said
+  }
+
+  /** Whether the gate lists a feature in its metadata, such as moves. An earlier gate lists none. @param {string} feature */
+  has(feature) {
+    return this.#features.includes(feature)
   }
 
   /** Throws a Refusal with the reason no-shapes unless the gate enforces shapes and since. */
@@ -118,7 +130,22 @@ export class Gate {
 
   /** Makes one request, and reads all of the answer. Unless the status is 2xx, it throws a Refusal.
    * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob}>} */
-  async send(address, { most = 8 << 20, ...init } = {}) {
+  async send(address, call = {}) {
+    const { retryFor, patience } = this.#options
+    for (const began = Date.now(); ;) {
+      try {
+        return await this.#sendOnce(address, call)
+      } catch (error) {
+        const { status, retryAfter = 0 } = /** @type {Refusal} */ (error)
+        const limit = status === 429 ? retryFor : status === 503 ? Math.min(retryFor, patience) : 0
+        if (retryAfter <= 0 || Date.now() - began + retryAfter * 1000 > limit) throw error
+        await new Promise((resolve) => setTimeout(resolve, retryAfter * 1000))
+      }
+    }
+  }
+
+  /** @param {string} address @param {Call} call */
+  async #sendOnce(address, { most = 8 << 20, ...init }) {
     const { fetch, patience } = this.#options
     const stop = new AbortController()
     let timer = setTimeout(() => stop.abort(), patience + (init.body instanceof Blob ? init.body.size / slowestUpload : 0))
@@ -147,7 +174,7 @@ export class Gate {
       clearTimeout(timer)
     }
     if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
-    if (!response.ok) throw await refusalIn(response.status, body, this.#noun)
+    if (!response.ok) throw await refusalIn(response, body, this.#noun)
     return { headers: response.headers, body }
   }
 
@@ -184,11 +211,19 @@ async function objectIn(body) {
   }
 }
 
-/** @param {number} status @param {Blob} body @param {string} noun */
-async function refusalIn(status, body, noun) {
+/** The seconds that Retry-After names, as a number or as a date (RFC 9110, 10.2.3). @param {Headers} headers */
+function retryAfterIn(headers) {
+  const text = headers.get('retry-after') ?? ''
+  if (/^\d{1,9}$/.test(text)) return Number(text)
+  const seconds = Math.ceil((Date.parse(text) - (Date.parse(headers.get('date') ?? '') || Date.now())) / 1000)
+  return seconds > 0 ? seconds : undefined
+}
+
+/** @param {Response} response @param {Blob} body @param {string} noun */
+async function refusalIn({ status, headers }, body, noun) {
   const problem = (await objectIn(body)) ?? {}
   const said = [problem.detail, problem.error_description].find((text) => typeof text === 'string')
   const reason = isLabel(problem.reason) ? problem.reason : (reasons[status] ?? 'unreachable')
-  const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : undefined
+  const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : retryAfterIn(headers)
   return new Refusal(reason, plain(said?.slice(0, 600) ?? `the ${noun} answered with status ${status}`), { status, retryAfter })
 }

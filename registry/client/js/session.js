@@ -8,9 +8,15 @@ import { ends, readReceipt } from './receipts.js'
  * @import { Call, Gate, Token } from './gate.js'
  * @import { Grant } from './grants.js'
  *
- * @typedef {{id: string, path: string, state: 'waiting' | 'ready' | 'unknown', disclosure?: string}} Place
+ * @typedef {{provider: string, path: string}} End The place at the other end of a move.
+ * @typedef {{id: string, path: string, state: 'waiting' | 'ready' | 'unknown', disclosure?: string,
+ *   from?: End, arrived?: boolean, to?: End, frozen?: boolean, used?: boolean}} Place
+ * @typedef {{invitation?: string, disclosure?: string, from?: End, room?: {files: number, bytes: number, largest: number},
+ *   path?: string, to?: End, freeze?: boolean, cancel?: boolean, arrived?: boolean}} PlaceRequest
+ *   All but the first two members are the steps of a move (FORMAT.md, "Moving a strand").
  * @typedef {{name: string, grant: string, status: string, receipt?: string}} Held Only the receipt of its end proves status.
- * @typedef {{id: string, place: string, path: string, name?: string, size: number, deleted: string, until: string}} Deleted
+ * @typedef {{id: string, place: string, path: string, name?: string, size: number, sha256?: string, stored?: string,
+ *   deleted: string, until: string}} Deleted
  *   A file, or without a name a whole place, that can be brought back.
  * @typedef {{cursor: string, receipt: string}} ReceiptLine
  */
@@ -78,7 +84,7 @@ export class GateSession {
   /**
    * The holder's place for the strand with this id, made if there is none. With a disclosure, it shows that to the gate: do
    * so before the update that has the strand, and again after it, until the place is ready.
-   * @param {string} id @param {{invitation?: string, disclosure?: string}} [shown] @returns {Promise<Place>}
+   * @param {string} id @param {PlaceRequest} [shown] @returns {Promise<Place>}
    */
   async place(id, shown = {}) {
     const call = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(shown) }
@@ -99,6 +105,12 @@ export class GateSession {
     const pages = await this.pages('dcann/holder', 'grants')
     const lost = pages.find((page) => Array.isArray(page.lost))?.lost
     return { places: pages[0].places ?? [], grants: pages.flatMap((page) => page.grants), ...(lost && { lost }) }
+  }
+
+  /** The holder's places, without her grants. @returns {Promise<Place[]>} */
+  async places() {
+    const { places } = await this.json('dcann/holder?after=')
+    return Array.isArray(places) ? places.filter((place) => isPath(place?.path)) : []
   }
 
   /** What the holder can bring back, oldest first. @returns {Promise<Deleted[]>} */

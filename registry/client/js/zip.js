@@ -6,6 +6,8 @@ import { Refusal } from './form.js'
  * @property {string} name As the ZIP has it. It is not safe to use as a path.
  * @property {number} size
  * @property {number} packedSize
+ * @property {{offset: number, flags: number, method: number, time: number, mode: number}} header time is in MS-DOS form;
+ *   mode is that of Unix, or 0
  * @property {() => ReadableStream<Uint8Array<ArrayBuffer>>} stream The content. It fails with the Refusal zip_damaged as soon as
  *   it is longer than size, and at its end if it is shorter or its CRC differs.
  *
@@ -89,12 +91,14 @@ function readDirectory(blob, directory, count) {
     const name = decoder.decode(new Uint8Array(directory.buffer, at + 46, u16(directory, at + 28)))
     const extra = new DataView(directory.buffer, at + 46 + u16(directory, at + 28), u16(directory, at + 30))
     const [size, packedSize, offset] = widen([24, 20, 42].map((field) => u32(directory, at + field)), extra)
+    const begin = at
     at = extra.byteOffset + extra.byteLength + u16(directory, at + 32)
     if (name.endsWith('/')) continue
     if (flags & 1) throw new Refusal('zip_encrypted', 'the ZIP is encrypted: unpack it with its password first')
     if (method !== stored && method !== deflated)
       throw new Refusal('zip_method', 'the ZIP is compressed with another method than deflate: unpack it first')
-    all.push({ name, size, packedSize, stream: () => content(blob, { offset, method, size, packedSize, crc }) })
+    const header = { offset, flags, method, time: u32(directory, begin + 12), mode: u16(directory, begin + 40) }
+    all.push({ name, size, packedSize, header, stream: () => content(blob, { offset, method, size, packedSize, crc }) })
   }
   if (at < directory.byteLength) throw damaged() // a count that is too low would hide files
   return all

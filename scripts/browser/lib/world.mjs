@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -78,7 +78,7 @@ export class Server {
     if (this.process) return void this.process.kill('SIGCONT');
     rmSync(readyFile(this.label), { force: true });
     const log = openSync(this.file, 'a');
-    const child = spawn(join(bin, this.command[0]), this.command.slice(1), { env, stdio: ['ignore', log, log] });
+    const child = spawn(resolve(bin, this.command[0]), this.command.slice(1), { env, stdio: ['ignore', log, log] });
     closeSync(log);
     this.process = child;
     await until(this.label, async () => child.exitCode !== null || await this.ready());

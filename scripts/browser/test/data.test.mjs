@@ -51,7 +51,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
 
   await visit(p, '#/data', 'My data');
   const zip = await saved(p, 'Download everything');
-  assert.match(execFileSync('unzip', ['-t', zip], { encoding: 'utf8' }), /(OK\s+.*){5}No errors/s);
+  assert.match(execFileSync('unzip', ['-t', zip], { encoding: 'utf8' }), /(OK\s+.*){6}No errors/s);
   assert.equal(execFileSync('unzip', ['-p', zip, 'my-cafe/a%20b_.txt'], { encoding: 'utf8' }), 'second');
 
   await follow(p, 'My cafe');

@@ -2,18 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { check, dcann, phone, test, until, world } from '../lib/index.mjs';
-import { addFolder, filesUnder, requestLink, says, sentBack, upload } from './steps-grants.mjs';
+import { addFolder, filesUnder, says, upload } from './steps-grants.mjs';
+import { grantOne } from './steps-move.mjs';
 import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
-
-/** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. */
-async function grantOne(p, changes) {
-  await visit(p, await requestLink(changes), 'Corner Shop asks for your data');
-  await press(p, 'Yes, allow');
-  const name = (await sentBack(p)).get('grant');
-  await p.open();
-  await comeBack(p);
-  return name;
-}
 
 for (const prf of [true, false]) {
   test(`she changes her vault, is interrupted twice, and the shop reads on (PRF: ${prf})`, async () => {
@@ -46,9 +37,9 @@ for (const prf of [true, false]) {
     await says(p, 'Your folders are still at Vault One');
     await see('move-vault-resume');
 
-    // The shop adds a file after the copy, just before the passport changes. Then the deposit of the successor fails.
+    // The shop adds a file during the copy. Then the deposit of the successor fails.
     const tab = await p.context.newPage();
-    await p.page.route(`${world.xz.url}/v1/operations*`, async (route) => {
+    await p.page.route(`${world.vault2.url}/s/*/b.json`, async (route) => {
       await tab.goto(shop);
       await tab.getByRole('button', { name: 'Buy Coffee beans' }).click();
       await tab.getByText('You have spent €54.50').waitFor();

@@ -21,6 +21,7 @@ export const routes = [
   { hash: /^#\/deleted$/, tab: 'data', load: () => import('./screens/deleted.js') },
   { hash: /^#\/move-vault$/, tab: 'data', load: () => import('./screens/move-vault.js') },
   { hash: /^#\/import(?:\/(.+))?$/, tab: 'data', load: () => import('./screens/import.js') },
+  { hash: /^#\/move-vault\/copy(\/again)?$/, tab: 'data', load: () => import('./screens/move-copy.js') },
   { hash: /^#request=/, load: () => import('./screens/request.js') },
   { hash: /^#\/request$/, tab: 'permissions', load: () => import('./screens/paste.js') },
   { hash: /^#\/permissions$/, tab: 'permissions', load: () => import('./screens/permissions.js') },

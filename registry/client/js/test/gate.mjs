@@ -41,8 +41,8 @@ const [typed, mac, modified] = ['caf\u00e9%20.txt', 'cafe\u0301%20.txt', '2020-0
 await files.put(mac, new Blob(['first']))
 await files.put(typed, new Blob(['second']), { modified: new Date(modified) })
 assert.deepEqual(
-  (await files.list()).files.filter((f) => f.name.startsWith('caf')),
-  [{ name: mac, size: 6, modified, sha256: createHash('sha256').update('second').digest('hex') }],
+  (await files.list()).files.filter((f) => f.name.startsWith('caf')).map((f) => ({ ...f, stored: f.stored > modified })),
+  [{ name: mac, size: 6, modified, stored: true, sha256: createHash('sha256').update('second').digest('hex') }],
 )
 await files.put(typed, new Blob(['twin']), { exact: true })
 assert.equal(await (await files.get(mac)).content.text(), 'second')

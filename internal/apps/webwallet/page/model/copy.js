@@ -1,117 +1,120 @@
-// Copies the files of a strand from its old place to its new one. It can be interrupted, and both places may change meanwhile.
-import { sha256, toHex } from '../../../../../registry/client/js/bytes.js'
+// Writes her copy: one ZIP file with her files, strands, grants and receipts (FORMAT.md, "Her copy").
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { Problem } from './problem.js'
-import { filesOf } from './vaults.js'
+import { keptGrants } from './endings.js'
+import { nameOf } from './parties.js'
+import { allGrants, belongsTo, describe } from './permissions.js'
+import { digestOf, Place } from './place.js'
+import { Ledger } from './receipts.js'
+import { ZipWriter } from './zip-writer.js'
 
-/** @import { Files, Strand } from '../../../../../registry/client/js/index.js' */
-/** @import { Progress } from './move-vault.js' */
+/** @import { Item } from '../../../../../registry/client/js/files.js' */
+/** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from './session.js' */
 
-/** @typedef {{ etag?: string, digest: string }} Version The ETag saves reading a file again. */
-
-/** A move ends with the deletion of the old place, so a list that is not whole is refused. @param {Files} place */
-export async function wholeList(place) {
-  const { files, omitted } = await place.list()
-  if (omitted > 0) throw new Problem('error.move.omitted', { count: omitted })
-  return files
-}
-
-export class Transfer {
-  /** @type {string[]} the names that the old place's versions got, of files that have changed at both */
-  conflicts = []
-  /** @type {Map<string, Version>} what each file was at the old place when it was copied */
-  #copied
-  #save
-  #source
-  #target
-  #progress
-
-  /** @param {Session} session @param {Strand} old @param {Strand} strand @param {Progress} progress */
-  static async open(session, old, strand, progress) {
-    return new Transfer(session, old, strand, await Promise.all([filesOf(session, old), filesOf(session, strand)]), progress)
-  }
-
-  /** @param {Session} session @param {Strand} old @param {Strand} strand @param {Files[]} places @param {Progress} progress */
-  constructor({ store }, old, strand, [source, target], progress) {
-    this.old = old
-    this.strand = strand
-    this.#source = source
-    this.#target = target
-    this.#progress = progress
-    this.#copied = new Map(store.get(`copied/${old.id}`))
-    this.#save = () => store.set(`copied/${old.id}`, [...this.#copied])
-  }
-
-  /** Gives the new place the files of the old one, before the swap. A needless copy would count for her quota. */
-  async copyAll() {
-    const files = await wholeList(this.#source)
-    const left = new Set((await this.#target.list()).files.map((file) => file.name))
-    try {
-      for (const [at, { name }] of files.entries()) {
-        this.#progress('copy', { folder: this.old.id, at: at + 1, of: files.length })
-        const old = left.delete(name) && (await versionAt(this.#source, name, this.#copied.get(name)))
-        if (old && old.digest === (await versionAt(this.#target, name))?.digest) this.#copied.set(name, old)
-        else await this.#copy(name, name)
-        if (at % Math.ceil(files.length / 100) === 0) this.#save() // a closed tab runs no finally
-      }
-      for (const name of left) {
-        const was = this.#copied.get(name) // she has deleted it since an earlier attempt
-        if (was && was.digest === (await versionAt(this.#target, name))?.digest) await this.#target.delete(name)
-        this.#copied.delete(name)
-      }
-    } finally {
-      this.#save()
-    }
-  }
-
-  /** Copies what has changed at the old place since copyAll. What she has done at the new place since the swap stays. */
-  async copyChanges() {
-    for (const { name } of await wholeList(this.#source)) {
-      const was = this.#copied.get(name)
-      const old = await versionAt(this.#source, name, was)
-      if (!old || old.digest === was?.digest) continue
-      const there = await versionAt(this.#target, name)
-      if (!there || there.digest === was?.digest) await this.#copy(name, name)
-      else if (there.digest !== old.digest) {
-        const other = `${name}.conflict-${old.digest.slice(0, 8)}`
-        await this.#copy(name, other)
-        this.conflicts.push(other)
-      }
-      this.#save()
-    }
-  }
-
-  /** @param {string} name @param {string} as */
-  async #copy(name, as) {
-    const { content, etag } = await this.#source.get(name)
-    await this.#target.put(as, content, { exact: true })
-    this.#copied.set(name, { etag, digest: await digestOf(content) })
-  }
-}
+/**
+ * @typedef {{ name: string, entry: string, size: number, sha256: string, modified?: string, type?: string }} CopiedFile
+ * @typedef {Strand & { files: CopiedFile[], missing?: string[], incomplete?: string }} CopiedStrand
+ * @typedef {{ v: 1, passport: string, made: string, grants: string[], strands: CopiedStrand[] }} Index
+ */
 
 /**
- * The version of a file, if there is one. It reads the content unless that still has the ETag of known.
- * @param {Files} place
- * @param {string} name
- * @param {Version} [known]
- * @returns {Promise<Version | undefined>}
+ * The copy of some strands. A file that cannot be read stops none of the others: missing names these. omitted counts what
+ * vaults cannot pass on, and silent names the vaults that did not send all.
+ * @param {Session} session
+ * @param {Strand[]} strands
+ * @param {(at: number, of: number) => void} progress
  */
-async function versionAt(place, name, known) {
-  try {
-    if (known?.etag && known.etag === (await place.etag(name))) return known
-    const { content, etag } = await place.get(name)
-    return { etag, digest: await digestOf(content) }
-  } catch (error) {
-    if (error instanceof Refusal && error.reason === 'not-found') return undefined
-    throw error
+export async function makeCopy(session, strands, progress) {
+  const made = new Date(Math.floor(session.now()) * 1000)
+  const lists = await Promise.all(strands.map((strand) => listed(session, strand)))
+  if (lists.every(({ error }) => error)) throw lists[0].error
+  const [zip, entries, silent] = [new ZipWriter(), new EntryNames(), new Set()]
+  const count = lists.reduce((sum, { files }) => sum + files.length, 0)
+  let at = 0
+  /** @type {CopiedStrand[]} */
+  const copied = []
+  for (const { strand, place, files, omitted, error } of lists) {
+    const [done, missing] = /** @type {[CopiedFile[], string[]]} */ ([[], []])
+    if (error) silent.add(strand.provider)
+    let failures = 0 // in a row; each may take as long as a time-out
+    for (const file of files) {
+      progress(++at, count)
+      const content = failures < 3 && await place?.read(file).catch((error) => {
+        if (!(error instanceof Refusal)) throw error
+        if (error.reason !== 'damaged' && error.temporary) failures++
+      })
+      if (!content) {
+        missing.push(file.name)
+        if (failures > 0) silent.add(strand.provider)
+        continue
+      }
+      failures = 0
+      const [entry, { name, modified }] = [entries.take(strand.id, file.name), file]
+      await zip.add(entry, content, modified ? new Date(modified) : made)
+      done.push({ name, entry, size: content.size, sha256: await digestOf(content), modified, type: content.type || undefined })
+    }
+    const incomplete =
+      error ? 'the vault did not list the files' : omitted ? `the vault cannot pass on ${omitted} names` : undefined
+    copied.push({ ...strand, files: done, missing: missing.length > 0 ? missing : undefined, incomplete })
+  }
+  const all = strands.length === session.strands.length
+  const { files, unreached } = await grantFiles(session, all ? undefined : strands)
+  const json = (/** @type {unknown} */ value) => new Blob([JSON.stringify(value)])
+  for (const [name, file] of files) await zip.add(`dcann.copy/grants/${name}.json`, json(file), made)
+  const index =
+    { v: 1, passport: session.id, made: made.toISOString().replace('.000', ''), grants: [...files.keys()], strands: copied }
+  await zip.add('dcann.copy/index.json', json(index), made)
+  for (const { provider } of unreached) if (strands.some((strand) => strand.provider === provider)) silent.add(provider)
+  if (all && silent.size === 0) session.store.set('lastCopy', made.getTime())
+  return {
+    content: zip.finish(),
+    missing: copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`)),
+    omitted: lists.reduce((sum, list) => sum + list.omitted, 0),
+    silent: await Promise.all([...silent].map((provider) => nameOf(session, provider))),
   }
 }
 
-/** A hash of the hashes of its parts, because WebCrypto needs all that it hashes in memory. @param {Blob} content */
-async function digestOf(content) {
-  const part = 16 << 20
-  const hashes = []
-  for (let at = 0; at < content.size; at += part) hashes.push(...(await sha256(await content.slice(at, at + part).arrayBuffer())))
-  return toHex(await sha256(new Uint8Array(hashes))).slice(0, 32)
+/** @param {Session} session @param {Strand} strand
+ * @returns {Promise<{ strand: Strand, place?: Place, files: Item[], omitted: number, error?: unknown }>} */
+async function listed(session, strand) {
+  try {
+    const place = await Place.open(session, strand)
+    return { strand, place, ...(await place.files.list()) }
+  } catch (error) {
+    return { strand, files: [], omitted: 0, error }
+  }
+}
+
+/** Her grants with their receipts, by name. This browser's own stand in for those of a silent vault.
+ * @param {Session} session @param {Strand[]} [only] */
+async function grantFiles(session, only) {
+  const [{ grants }, kept] = await Promise.all([allGrants(session), keptGrants(session)])
+  const wanted = [...kept, ...grants].filter(({ content }) => only?.some((strand) => belongsTo(content, strand)) ?? true)
+  const files = new Map((await describe(session, wanted)).map(({ name, text, company }) =>
+    [name, { v: 1, grant: text, company, receipts: /** @type {string[]} */ ([]) }]))
+  const ledger = await Ledger.open(session, ({ text, content }) => files.get(content.grant)?.receipts.push(text))
+  while (files.size > 0 && !ledger.done) await ledger.more()
+  for (const { receipts } of files.values()) receipts.reverse()
+  return { files, unreached: ledger.unreached }
+}
+
+/** Gives files entries that are safe to unzip on any system, and that differ there. */
+class EntryNames {
+  #files = new Set()
+  #folders = new Set()
+
+  /** @param {string} strand @param {string} name */
+  take(strand, name) {
+    const safe = (/** @type {string} */ part) => part.replace(/[\p{Cc}<>:"|?*\\]/gu, '_')
+      .replace(/^(?=(con|prn|aux|nul|com\d|lpt\d)(\.|$))/i, '_').replace(/^$|[. ]$/, '$&_')
+    for (let n = 1; ; n++) {
+      const entry = [n > 1 ? `${strand}~${n}` : strand, ...name.split('/')].map(safe).join('/')
+      const folded = entry.normalize().toLowerCase()
+      const above = [...folded.matchAll(/\//g)].map(({ index }) => folded.slice(0, index))
+      if (this.#files.has(folded) || this.#folders.has(folded) || above.some((folder) => this.#files.has(folder))) continue
+      this.#files.add(folded)
+      for (const folder of above) this.#folders.add(folder)
+      return entry
+    }
+  }
 }

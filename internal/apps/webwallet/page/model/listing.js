@@ -30,14 +30,19 @@ export class Listing {
   #permits = new Map()
   /** @type {{ provider: string, from: string, to: string }[]} the spans of time whose files a vault may have lost */
   lost = []
+  /** A vault says that the move of one of her strands is not finished. */
+  moving = false
 
   /** @param {Session} session */
   static async open(session) {
+    if (session.store.get('endings')) import('./endings.js').then(({ tryEndings }) => tryEndings(session)).catch(() => {})
     const { results, unreached } = await atEachVault(session, async (provider) =>
       ({ ...(await (await gateOf(session, provider)).holder()), provider }))
     const listed = results.flatMap(({ grants, provider }) => grants.map((held) => ({ ...held, ...peek(held.grant), provider })))
     const listing = new Listing(session, listed.sort((a, b) => b.iat - a.iat), unreached)
     listing.lost = results.flatMap(({ lost = [], provider }) => lost.map(({ from, to }) => ({ from, to, provider })))
+    listing.moving = results.some(({ places, provider }) => places.some(({ path, from, arrived, to }) =>
+      (to || (from && !arrived)) && session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)))
     return listing
   }
 

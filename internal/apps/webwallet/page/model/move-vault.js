@@ -1,144 +1,192 @@
-// Takes all strands of one vault to another, with their files and grants. The steps are: new places, copies, one operation
-// that swaps the strands, successors, and the end of the old places. No step loses anything if the next one fails.
-import { Refusal } from '../../../../../registry/client/js/index.js'
-import { Transfer, wholeList } from './copy.js'
+// Takes strands from one vault to another, with their files and grants, by the steps of FORMAT.md, "Moving a strand". No step
+// loses anything if the next one fails, and any of her devices can go on.
+import { Copier, maxPasses, noFindings } from './copier.js'
+import { carryGrants, sortGrants } from './move-grants.js'
+import { forget, noteOf, stillAt, task } from './move-state.js'
 import { activeGateOf, gateOf } from './parties.js'
-import { belongsTo, describe, grantsAt, revokeAll, revokeStrays, succeed } from './permissions.js'
+import { belongsTo, grantsAt, revokeAll } from './permissions.js'
+import { Place, roomFor } from './place.js'
 import { Problem } from './problem.js'
-import { filesOf, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
+import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } from './vaults.js'
 
+/** @import { Item } from '../../../../../registry/client/js/files.js' */
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Findings, Progress } from './copier.js' */
+/** @import { Pair } from './move-grants.js' */
+/** @import { Note } from './move-state.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /**
- * @typedef {object} Plan It is stored: once the passport has the new strands, nothing else says that the move is unfinished.
- * @property {string} from
- * @property {string} to
- * @property {Strand[]} strands as they were at the old vault
- * @property {string[]} keep the names of the grants that she has confirmed
- * @property {string} [invitation]
- *
- * @typedef {(step: string, parameters?: Record<string, unknown>) => void} Progress
+ * @typedef {(loss: { vault: string, folder: string, damaged: string[] }) => Promise<boolean>} Agree Asks before a deletion that
+ *   gives up damaged files or, without any, cannot be undone.
+ * @typedef {Pair & { source: Place, copier: Copier, lacking: Item[] }} Leg the move of one strand. At its start, the new place
+ *   lacked those files
  */
-
-const task = 'move-vault'
-
-/** Reasons for which no vault would take a successor. */
-const lapsed = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-accredited', 'class-changed']
-
-/** @param {Session} session @returns {Plan | undefined} */
-export const unfinished = (session) => session.steps.get(task)
-
-/** Whether the passport has the new strands. @param {Session} session @param {Plan} plan */
-export const swapped = (session, plan) => plan.strands.some(({ id }) => strandOf(session, id)?.provider === plan.to)
 
 /**
- * What a move from a vault would take along. A refusal comes here, before any question or copy.
+ * What a move would take along. A refusal comes here, before any question or copy.
  * @param {Session} session
- * @param {string} from
+ * @param {{ from: string, to: string, strands: Strand[] }} wanted strands are as at the old vault. A grant has one vault, so
+ *   the strands that share one with them go too.
  */
-export async function survey(session, from) {
-  const strands = session.strands.map((d) => d.strand).filter((strand) => strand.provider === from)
-  const files = (await Promise.all(strands.map(async (strand) => wholeList(await filesOf(session, strand))))).flat()
-  const grants = await describe(session, (await grantsAt(session, from)).filter((grant) => !grant.ended))
-  const movable = grants.filter((grant) => grant.movable)
-  return { strands, files, movable, ending: grants.length - movable.length }
+export async function survey(session, { from, to, strands: [...strands] }) {
+  const all = (await grantsAt(session, from)).filter((grant) => !grant.ended)
+  const grantsOf = (/** @type {Strand} */ strand) => all.filter(({ content }) => belongsTo(content, strand))
+  for (const strand of strands)
+    for (const { strand: other } of session.strands)
+      if (!strands.some(({ id }) => id === other.id) && grantsOf(strand).some(({ content }) => belongsTo(content, other)))
+        strands.push(other)
+  const waiting = strands.filter(({ id }) => strandOf(session, id)?.provider === from)
+  const files = (await Promise.all(waiting.map(async (strand) => (await Place.open(session, strand)).list()))).flat()
+  return {
+    strands,
+    room: roomFor(files),
+    final: keepsNoDeleted(await gateOf(session, from)),
+    earlier: !(await gateOf(session, to)).gate.has('moves'),
+    ...(await sortGrants(session, [...new Set(strands.flatMap(grantsOf))], to)),
+  }
 }
 
 /**
- * Begins a move, or goes on with the unfinished one. It returns how many grants could not go on, and the conflicts.
+ * Begins a move, or goes on with one. It returns how many grants could not go on, what it found among the files, and the
+ * strands whose old place stays.
  * @param {Session} session
- * @param {Plan} plan
- * @param {{ signer?: Signer, progress: Progress }} options signer is needed if the plan keeps grants
+ * @param {Note} plan
+ * @param {{ signer?: Signer, progress: Progress, agree: Agree }} options signer is needed if the plan keeps grants
  */
-export const move = (session, plan, { signer, progress }) =>
+export const move = (session, plan, options) =>
   session.exclusive(task, async () => {
-    const { from, to } = unfinished(session) ?? plan
-    if (from !== plan.from || to !== plan.to) throw new Problem('error.folder.changed') // another tab has begun another move
+    const { progress, agree } = options
+    const last = noteOf(session)
+    if (last?.from === plan.from && last.to === plan.to) plan = { ...plan, fresh: last.fresh }
+    else if (last) forget(session, last)
+    const findings = noFindings()
     await session.refresh()
-    const target = await activeGateOf(session, plan.to)
-    /** @type {Transfer[]} */
-    const transfers = []
-    for (const old of plan.strands) {
-      const present = strandOf(session, old.id)
-      if (!present || !(samePlace(present, old) || present.provider === plan.to)) continue // she has deleted it since
-      const arrived = present.provider === plan.to
-      const { path } = arrived ? present : await target.place(old.id, plan.invitation ? { invitation: plan.invitation } : {})
-      session.steps.begin(task, plan)
-      const strand = { ...present, provider: plan.to, path }
-      if (!arrived) await revokeGrantsOf(session, strand) // an earlier place with this id may still have grants
-      const transfer = await Transfer.open(session, old, strand, progress)
-      if (!arrived) await transfer.copyAll()
-      transfers.push(transfer)
+    /** @type {Leg[]} */
+    const legs = []
+    try {
+      for (const old of plan.strands) await begin(session, plan, old, { legs, progress, findings })
+      const waiting = legs.filter(({ copier }) => !copier.swapped)
+      for (const { copier } of waiting) await copier.pass()
+      for (const { source, copier } of waiting) await source.tell({ to: copier.target.end, freeze: true })
+      for (const { copier } of waiting) await copier.untilEqual()
+      progress('swap')
+      await swap(session, legs)
+    } catch (error) {
+      await thaw(session, legs)
+      throw error
     }
-    progress('swap')
-    await setStrands(session, transfers.map((t) => t.strand), (present) => {
-      if (!transfers.some((t) => present && (samePlace(present, t.old) || samePlace(present, t.strand))))
-        throw new Problem('error.folder.changed')
-    })
-    const dropped = await carryGrants(session, plan, transfers, signer, progress)
-    progress('leave')
-    const source = await gateOf(session, plan.from)
-    const { places } = await source.holder()
-    for (const transfer of transfers.filter((t) => places.some((place) => place.path === t.old.path))) {
-      await transfer.copyChanges()
-      await source.deletePlace(transfer.old)
+    const dropped = await carryGrants(session, plan, legs, options)
+    const stay = []
+    for (const leg of legs) {
+      progress('leave')
+      if (await leave(leg, agree)) await leg.copier.target.tell({ arrived: true })
+      else stay.push({ folder: leg.old.id, damaged: leg.copier.damaged })
     }
     session.store.set('vault', plan.to)
-    forget(session, plan)
-    return { dropped, conflicts: transfers.flatMap((t) => t.conflicts) }
+    if (stay.length === 0) forget(session, plan)
+    return { dropped, findings, stay }
   })
 
 /**
- * Gives the confirmed grants successors, and ends the others. So nothing is appended after the last copy.
+ * Gets the new place of a strand, tells both gates of the move, and adds it to legs.
  * @param {Session} session
- * @param {Plan} plan
- * @param {Transfer[]} transfers
- * @param {Signer | undefined} signer
- * @param {Progress} progress
+ * @param {Note} plan
+ * @param {Strand} old
+ * @param {{ legs: Leg[], progress: Progress, findings: Findings }} move
  */
-async function carryGrants(session, plan, transfers, signer, progress) {
-  const [here, there] = await Promise.all([grantsAt(session, plan.from), grantsAt(session, plan.to)])
-  // The paths keep their order, by which a company tells them apart.
-  const newPaths = (/** @type {string[]} */ paths) =>
-    paths.flatMap((p) => transfers.find((t) => t.old.path === p)?.strand.path ?? [])
-  const affected = here.filter((grant) => transfers.some((t) => belongsTo(grant.content, t.old)))
-  for (const grant of affected) grant.successors = there.filter((g) => g.content.replaces === grant.name)
-  const kept = affected.filter((grant) => plan.keep.includes(grant.name) && !grant.ended && !grant.end)
-  let dropped = 0
-  for (const [at, grant] of kept.entries()) {
-    progress('grants', { at: at + 1, of: kept.length })
-    try {
-      await succeed(session, grant, /** @type {Signer} */ (signer), { aud: plan.to, paths: newPaths(grant.content.paths) })
-    } catch (error) {
-      const overtaken = error instanceof Problem && error.key === 'error.grant.changed' // on another device
-      if (!overtaken && !(error instanceof Refusal && lapsed.includes(error.reason))) throw error
-      dropped++
-    }
+async function begin(session, plan, old, { legs, ...report }) {
+  const present = strandOf(session, old.id)
+  if (!present || !(samePlace(present, old) || present.provider === plan.to)) return // she has deleted it since
+  const swapped = present.provider === plan.to
+  const source = await Place.open(session, old)
+  const files = swapped ? [] : await source.list()
+  let strand = present
+  if (!swapped) {
+    const gate = await activeGateOf(session, plan.to)
+    const room = roomFor([...files, ...legs.flatMap((leg) => leg.lacking)]) // a gate reserves no room for the places before
+    const ask = { invitation: plan.invitation || undefined, ...(gate.gate.has('moves') && { from: source.end, room }) }
+    strand = { ...present, provider: plan.to, path: (await gate.place(old.id, ask)).path }
   }
-  await revokeAll(session, affected)
-  for (const grant of affected) await revokeStrays(session, grant) // an interrupted move may have left one
-  return dropped
+  session.steps.begin(task, plan)
+  const target = await Place.open(session, strand)
+  const copier = new Copier(source, target, { ...report, guard: (after) => stillAt(session, after ? strand : old) })
+  copier.swapped = swapped
+  copier.copied = new Map(session.store.get(`copied/${old.id}`))
+  copier.save = () => session.store.set(`copied/${old.id}`, [...copier.copied])
+  if (swapped) return void legs.push({ old, strand, source, copier, lacking: [] })
+  await source.tell({ to: target.end })
+  const there = new Set((await target.list()).map((file) => file.name))
+  legs.push({ old, strand, source, copier, lacking: files.filter((file) => !there.has(file.name)) })
+  if (there.size === 0) {
+    plan.fresh = [...new Set([...(plan.fresh ?? []), strand.path])]
+    session.steps.begin(task, plan)
+  }
+  await clearGrants(session, strand, () => stillAt(session, old))
+  copier.onlyCopies = await hasOnlyCopies(session, source, target)
 }
 
-/** Gives the unfinished move up. Before the swap, the copies are deleted if the new vault answers. @param {Session} session */
-export const abandon = (session) =>
-  session.exclusive(task, async () => {
-    const plan = unfinished(session)
-    if (!plan) return
-    await session.refresh()
-    try {
-      const gate = await gateOf(session, plan.to)
-      for (const place of swapped(session, plan) ? [] : (await gate.holder()).places)
-        if (place.state === 'waiting' && plan.strands.some(({ id }) => id === place.id)) await gate.deletePlace(place)
-    } catch (error) {
-      if (!(error instanceof Refusal)) throw error
-    }
-    forget(session, plan)
-  })
+/** Revokes the grants that an earlier place with this id has left at the new vault. The swap would bring them back.
+ * @param {Session} session @param {Strand} strand @param {() => Promise<void>} guard fails after the swap */
+export async function clearGrants(session, strand, guard) {
+  const left = (await grantsAt(session, strand.provider)).filter((grant) => belongsTo(grant.content, strand))
+  await guard() // otherwise they are another device's successors
+  await revokeAll(session, left)
+}
 
-/** @param {Session} session @param {Plan} plan */
-function forget(session, plan) {
-  session.steps.end(task)
-  for (const { id } of plan.strands) session.store.remove(`copied/${id}`)
+/** Whether nothing but this move has written to the new place.
+ * @param {Session} session @param {Place} source @param {Place} target */
+export async function hasOnlyCopies(session, source, target) {
+  const place = await target.state()
+  if (!place || place.used || (await lastSigned(session, target.end, place.disclosure))) return false
+  return Boolean(noteOf(session)?.fresh?.includes(place.path) || (place.from && samePlace(place.from, source.end)))
+}
+
+/** Gives all strands their new places with one operation. An edit that another device has made during the copy holds.
+ * @param {Session} session @param {Pair[]} pairs
+ * @param {{ add?: boolean }} [options] add takes a strand that the passport lacks */
+export async function swap(session, pairs, { add } = {}) {
+  /** @type {(now: Strand, place: Strand) => Strand} */
+  const placed = (now, { provider, path }) => ({ ...now, provider, path })
+  const wanted = pairs.map(({ strand }) => placed(strandOf(session, strand.id) ?? strand, strand))
+  await setStrands(session, wanted, (now) => {
+    if (add && !now) return
+    const at = pairs.findIndex(({ old, strand }) => now && (samePlace(now, old) || samePlace(now, strand)))
+    if (!now || at < 0 || !same(placed(now, wanted[at]), wanted[at])) throw new Problem('error.move.elsewhere')
+  })
+}
+
+/** Lets the old places take writes again after a failure. A swap that takes effect later loses no write, since leave compares
+ * again. @param {Session} session @param {Leg[]} legs */
+async function thaw(session, legs) {
+  const unswapped = legs.filter(({ old }) => session.strands.some(({ strand }) => samePlace(strand, old)))
+  await Promise.allSettled(unswapped.map(({ source, copier }) => source.tell({ to: copier.target.end })))
+}
+
+/** Ends the old place, and returns whether it is gone. @param {Leg} leg @param {Agree} agree */
+async function leave({ source, copier }, agree) {
+  const place = await source.state()
+  if (place) return drain(source, Object.assign(copier, { swapped: true, unchanged: Boolean(place.frozen) }), agree)
+  if (source.keepsNoDeleted) await source.remove() // the gate may have deleted the place, and its upstream not yet the files
+  return true
+}
+
+/** Deletes a place once the target has all its files, and returns whether it has.
+ * @param {Place} source @param {Copier} copier @param {Agree} agree */
+export async function drain(source, copier, agree) {
+  for (let pass = 0; pass < maxPasses; pass++) {
+    await source.tell({ to: copier.target.end, freeze: true })
+    await copier.untilEqual()
+    const { damaged } = copier
+    if (damaged.length > 0 || source.keepsNoDeleted) {
+      if (!(await agree({ vault: source.vault, folder: source.strand.id, damaged }))) return false
+      await source.tell({ to: copier.target.end, freeze: true }) // she may have taken long to answer
+      await copier.untilEqual()
+      if (copier.damaged.some((name) => !damaged.includes(name))) continue
+    }
+    await source.remove()
+    // An earlier gate cannot freeze a place, so an upload can end between comparison and deletion. An upstream's size is 0.
+    if (source.keepsMoves || !(await source.reopen((size) => size !== 0 && size !== copier.bytes))) return true
+  }
+  throw new Problem('error.move.restless')
 }

@@ -74,7 +74,7 @@ export const nameOf = async (session, id) => (await party(session, id).catch(() 
 export const gateOf = (session, provider) =>
   remember(session, `gate ${provider}`, 5 * minute, async () => {
     const found = await party(session, provider)
-    const options = { now: () => session.now(), patience }
+    const options = { now: () => session.now(), patience, retryFor: minute }
     const gate = await (found.record ? Gate.discover(found, options) : closedGate(provider, options))
     return new GateSession(gate, session.authSigner())
   })
@@ -156,15 +156,35 @@ export async function atEachVault(session, task) {
   const present = new Set(session.strands.map((d) => d.strand.provider))
   /** @type {{ results: T[], unreached: Unreached[], former: Unreached[] }} */
   const all = { results: [], unreached: [], former: [] }
-  await Promise.all([...new Set(session.known.map((d) => d.strand.provider))].map(async (provider) => {
+  const asked = new Set()
+  const ask = async (/** @type {string} */ provider) => {
+    if (asked.has(provider)) return
+    asked.add(provider)
     try {
       all.results.push(await (present.has(provider) ? task(provider) : Promise.race([task(provider), giveUp(3000)])))
     } catch (error) {
       all[present.has(provider) ? 'unreached' : 'former'].push({ provider, name: await nameOf(session, provider), error })
     }
-  }))
+  }
+  await Promise.all([
+    ...session.known.map((d) => ask(d.strand.provider)),
+    ...[...present].map(async (provider) =>
+      Promise.all((await arrivals(session, provider)).map(({ from }) => ask(from.provider)))),
+  ])
   return all
 }
 
+/**
+ * The places at a vault that have come by a move. Only so does a device learn of a vault that another device has left.
+ * @param {Session} session
+ * @param {string} provider
+ */
+export const arrivals = (session, provider) =>
+  remember(session, `arrivals ${provider} ${session.passport.head}`, Infinity, async () => {
+    const gate = await gateOf(session, provider)
+    return (gate.gate.has('moves') ? await gate.places() : []).flatMap(({ path, from }) => (from ? { path, from } : []))
+  }).catch(() => []) // the caller's own request tells of a silent vault
+
 /** @param {number} ms @returns {Promise<never>} */
-const giveUp = (ms) => new Promise((_, reject) => setTimeout(() => reject(new Refusal('unreachable', 'no answer in time')), ms))
+export const giveUp = (ms) =>
+  new Promise((_, reject) => setTimeout(() => reject(new Refusal('unreachable', 'no answer in time')), ms))

@@ -61,7 +61,21 @@ export function keepEnds(session, grants) {
     : [])
   if (added.length > 0)
     session.store.set('ends', Object.fromEntries([...Object.entries(noted).filter(([, { exp }]) => exp > now), ...added]))
+  keepGrants(session, grants.filter(({ ended }) => !ended))
   return grants
+}
+
+const mostKept = 500 // the browser's storage is small
+
+/** Keeps her newest grants in this browser. After a vault's death, she can then give them successors.
+ * @param {Session} session @param {Grant[]} grants */
+function keepGrants(session, grants) {
+  const [kept, noted] = [session.store.get('grants') ?? {}, session.store.get('ends') ?? {}]
+  const added = grants.filter(({ name }) => !kept[name])
+    .map(({ name, text, content: { iat, exp } }) => /** @type {const} */ ([name, { text, iat, exp }]))
+  if (added.length === 0) return
+  const live = [...Object.entries(kept), ...added].filter(([name, { exp }]) => exp > session.now() && !noted[name])
+  session.store.set('grants', Object.fromEntries(live.sort(([, a], [, b]) => b.iat - a.iat).slice(0, mostKept)))
 }
 
 /**
@@ -169,6 +183,7 @@ export async function listGrants(session) {
 export async function give(session, signer, draft) {
   const grant = await signGrant(signer, draft)
   await (await gateOf(session, draft.aud)).deposit(grant)
+  keepGrants(session, [grant])
   return grant
 }
 

@@ -6,7 +6,7 @@ import { Problem } from './problem.js'
 
 /** @import { Disclosure, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
-/** @import { Deleted } from '../../../../../registry/client/js/session.js' */
+/** @import { GateSession } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
 /**
@@ -32,7 +32,7 @@ function tidy({ id, provider, path, visibility, class: classes, tags }) {
 }
 
 /** @type {(a: Strand, b: Strand) => boolean} */
-const same = (a, b) => JSON.stringify(tidy(a)) === JSON.stringify(tidy(b))
+export const same = (a, b) => JSON.stringify(tidy(a)) === JSON.stringify(tidy(b))
 
 /**
  * Gets a place from a provider, and adds its strand to the passport. It can be repeated.
@@ -153,45 +153,43 @@ export async function deleteAll(session) {
   if (failed) throw new Problem('error.vault.undeleted', { vault: failed.name })
 }
 
-/** @typedef {Partial<Deleted> & { provider: string, vault: string, place: string, path: string }} Gone no id if only taken out */
+/** Whether a gate says that a deletion is final. An earlier gate does not say. @param {GateSession} session */
+export const keepsNoDeleted = ({ gate }) => gate.has('moves') && !gate.has('deleted')
+
+/** The name of a strand's vault, if that keeps no deleted files. @param {Session} session @param {Strand} strand */
+export const finalVault = async (session, { provider }) =>
+  keepsNoDeleted(await gateOf(session, provider)) ? nameOf(session, provider) : undefined
 
 /**
- * What she can bring back, newest first: deleted files and places, and places that she has taken out of the passport.
+ * The strand that she signed last for a place. The vault's copy counts only if she has signed it. Otherwise a vault could
+ * make the strand public.
  * @param {Session} session
+ * @param {Pick<Strand, 'provider' | 'path'>} place
+ * @param {string} [shown] the disclosure that the vault has
  */
-export async function listGone(session) {
-  const { results, unreached } = await atEachVault(session, async (provider) => {
-    const gate = await gateOf(session, provider)
-    const [deleted, { places }, vault] = await Promise.all([gate.deleted(), gate.holder(), nameOf(session, provider)])
-    const inForce = (/** @type {string} */ path) => session.strands.some((d) => samePlace(d.strand, { provider, path }))
-    const out = places.filter((p) => p.disclosure && !inForce(p.path) && !strandOf(session, p.id))
-    return [
-      ...deleted.filter((d) => (d.name ? inForce(d.path) : inForce(d.path) || !strandOf(session, d.place))),
-      ...out.map(({ id, path }) => ({ place: id, path })),
-    ].reverse().map((gone) => /** @type {Gone} */ ({ ...gone, provider, vault }))
-  })
-  return { gone: results.flat(), unreached }
+export async function lastSigned(session, place, shown = '', changes = session.passport.changes) {
+  const theirs = await readDisclosure(shown).catch(() => undefined)
+  const candidates = [...session.known, ...(theirs ? [theirs] : [])].filter((d) => d.strand && samePlace(d.strand, place))
+  const signed = changes.flatMap((c) => ('strands' in c.record ? c.record.strands.map((s) => s['...']) : []))
+  const digest = signed.findLast((digest) => candidates.some((d) => d.digest === digest))
+  return candidates.find((d) => d.digest === digest)?.strand
 }
 
 /**
- * Brings a file back, or a place with its strand. No grant comes back with it.
+ * The places that a strand has moved through, newest first, as far as this device knows their disclosures. undone are those
+ * from which it has come back to its present place, as by a recovery.
  * @param {Session} session
- * @param {Gone} gone
+ * @param {Strand} strand
  */
-export async function bringBack(session, gone) {
-  const gate = await gateOf(session, gone.provider)
-  if (gone.id) await gate.undelete(gone.id)
-  if (gone.name) return
-  // The vault's copy counts only if she has signed it. Otherwise a vault could make the strand public.
-  const shown = (await gate.holder()).places.find((place) => place.path === gone.path)?.disclosure
-  const theirs = await readDisclosure(shown ?? '').catch(() => undefined)
-  const candidates = [...session.known, ...(theirs ? [theirs] : [])].filter((d) => d.strand && samePlace(d.strand, gone))
-  const signed = session.passport.changes.flatMap((c) => ('strands' in c.record ? c.record.strands.map((s) => s['...']) : []))
-  const digest = signed.findLast((digest) => candidates.some((d) => d.digest === digest))
-  const strand = candidates.find((d) => d.digest === digest)?.strand
-  if (!strand) throw new Problem('error.folder.unknown')
-  await revokeGrantsOf(session, strand)
-  await setStrands(session, [strand], (old) => {
-    if (old && !samePlace(old, strand)) throw new Problem('error.folder.taken')
-  })
+export function placesBefore(session, strand) {
+  /** @type {Record<'earlier' | 'undone', Strand[]>} */
+  const places = { earlier: [], undone: [] }
+  const known = session.known.filter((d) => d.strand.id === strand.id)
+  for (const { record } of session.passport.changes.toReversed()) {
+    const then = known.find((d) => 'strands' in record && record.strands.some((s) => s['...'] === d.digest))?.strand
+    if (!then) break // a strand before this gap only had the same name
+    if (samePlace(then, strand)) places.undone.push(...places.earlier.splice(0))
+    else if (!places.earlier.some((place) => samePlace(place, then))) places.earlier.push(then)
+  }
+  return places
 }

@@ -1,13 +1,11 @@
 // My data: her folders.
 import { isOpen } from '../../../../../registry/client/js/index.js'
-import { archive } from '../model/export.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
 import { isLinkStrand } from '../model/permissions.js'
-import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
-import { badge, download, empty, list, notice, page, row, section } from '../ui/parts.js'
+import { badge, empty, list, notice, page, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
 import { dotted, folderName, kindName, listOf, shapeOf } from '../ui/words.js'
@@ -30,6 +28,8 @@ export default async function data({ session, signal }) {
     const listing = await Listing.open(session)
     replace(losses, await Promise.all(listing.lost.map(async ({ provider, from, to }) => notice('warning', t('data.lost',
       { vault: await nameOf(session, provider), from: dateTime(Date.parse(from)), to: dateTime(Date.parse(to)) })))))
+    if (listing.moving && !session.steps.get('move-vault'))
+      losses.append(notice('info', t('unfinished.move-vault'), ' ', h('a', { href: '#/move-vault' }, t('continue'))))
     losses.hidden = !losses.firstChild
     const grants = await listing.all(signal)
     if (!signal.aborted) groups.forEach((group, i) => replace(marks[i], audience(group, grants)))
@@ -40,10 +40,16 @@ export default async function data({ session, signal }) {
     replace(warnings, await endings(session).catch(() => [])) // other screens tell of a silent vault
     warnings.hidden = !warnings.firstChild
   })
+  const unended = h('div', { class: 'stack', role: 'status', hidden: true })
+  if (session.store.get('endings')) whenShown(signal, async () => {
+    replace(unended, await (await import('./copy.js')).endingNotices(session))
+    unended.hidden = !unended.firstChild
+  })
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
   return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
     losses,
     warnings,
+    unended,
     strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [
       list(groups.map((group, i) => row({
         ...entrance(group[0]),
@@ -60,8 +66,7 @@ export default async function data({ session, signal }) {
       strands.length > 0 && row({ icon: 'tag', href: '#/tags', title: t('tags.title'), detail: t('tags.hint') }))),
     session.known.length > 0 && section(t('data.more'), list(
       row({ icon: 'trash', href: '#/deleted', title: t('deleted.title'), detail: t('deleted.hint') }),
-      strands.length > 0 &&
-        row({ icon: 'vault', href: '#/move-vault', title: t('moveVault.title'), detail: t('moveVault.hint') }))))
+      row({ icon: 'vault', href: '#/move-vault', title: t('moveVault.title'), detail: t('moveVault.hint') }))))
 }
 
 /** @param {Strand} strand */
@@ -94,8 +99,4 @@ export function audience(strands, all) {
 
 /** @param {Session} session @param {Strand[]} strands @param {string} key of its text @param {string} name of the file */
 export const downloadButton = (session, strands, key, name) =>
-  button(t(key), async (say) => {
-    const { content, omitted } = await archive(session, strands, (at, of) => say(t('file.progress', { at, of })))
-    download(`${name}.zip`, content)
-    if (omitted > 0) throw new Problem('folder.omitted', { count: omitted })
-  }, { icon: 'download' })
+  button(t(key), async (say) => (await import('./copy.js')).saveCopy(session, strands, name, say), { icon: 'download' })

@@ -1,10 +1,10 @@
 // One file. It is a stranger's content, so it is shown only as text or as a picture.
 import { Problem } from '../model/problem.js'
-import { filesOf } from '../model/vaults.js'
+import { filesOf, finalVault } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
-import { toast } from '../ui/dialog.js'
+import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { download, empty, note, page } from '../ui/parts.js'
+import { download, empty, note, notice, page } from '../ui/parts.js'
 import { go } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
 import { dotted, fileName, size } from '../ui/words.js'
@@ -18,12 +18,17 @@ const pictures = /^image\/(png|jpeg|gif|webp|avif)$/
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function file({ session, params: [id, name], signal }) {
-  const place = await filesOf(session, named(session, id))
+  const strand = named(session, id)
+  const [place, vault] = [await filesOf(session, strand), await finalVault(session, strand)]
   const item = (await place.list(name.slice(0, name.lastIndexOf('/') + 1))).files.find((file) => file.name === name)
   if (!item) throw new Problem('error.gate.not-found')
-  let { content } = await place.get(name, { most: item.size > mostText ? mostText : undefined })
+  const most = item.size > mostText ? mostText : undefined
+  let content = await place.get(name, { most }).then((got) => got.content, (error) => {
+    if (error.reason !== 'damaged') throw error
+  })
   let view
-  if (pictures.test(content.type) && item.size <= mostPicture) {
+  if (!content) view = notice('danger', t('error.file.damaged', { name: fileName(name) })) // she can still delete it
+  else if (pictures.test(content.type) && item.size <= mostPicture) {
     if (item.size > mostText) content = (await place.get(name)).content.slice(0, undefined, content.type)
     const src = URL.createObjectURL(content)
     signal.addEventListener('abort', () => URL.revokeObjectURL(src))
@@ -43,11 +48,13 @@ export default async function file({ session, params: [id, name], signal }) {
       button(t('file.download'), async () => download(name.slice(name.lastIndexOf('/') + 1), (await place.get(name)).content),
         { kind: 'primary', icon: 'download' }),
       button(t('file.delete'), async () => {
+        const question = { title: t('file.delete.title'), yes: t('file.delete'), danger: true }
+        if (vault && !(await confirm({ ...question, body: t('deleted.final', { vault }) }))) return
         await place.delete(name)
         toast(t('file.deleted'))
         await go(back, { replace: true })
       }, { icon: 'trash' })),
-    note(t('file.delete.note')))
+    note(vault ? t('deleted.final', { vault }) : t('file.delete.note')))
 }
 
 const noView = () => empty('file', h('p', null, t('file.noView')))

@@ -5,7 +5,7 @@ import { nameOf } from '../model/parties.js'
 import { grantsAt, isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { strandsOf } from '../model/records.js'
-import { deleteStrand, filesOf, strandOf, takeOut } from '../model/vaults.js'
+import { deleteStrand, filesOf, finalVault, strandOf, takeOut } from '../model/vaults.js'
 import { actions, button, run } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
@@ -50,7 +50,8 @@ export default async function folder({ session, params: [id], signal }) {
       row({ icon: 'globe', href: `#/data/${id}/publish`, title: t('publish.title'), detail: t('publish.hint') }))),
     actions(button(t('folder.delete'), async () => {
       const title = t('folder.delete.title', { folder: folderName(id) })
-      if (!(await confirm({ title, body: t('folder.delete.body', { vault }), yes: t('folder.delete'), danger: true }))) return
+      const body = t((await finalVault(session, strand)) ? 'folder.delete.final' : 'folder.delete.body', { vault })
+      if (!(await confirm({ title, body, yes: t('folder.delete'), danger: true }))) return
       await deleteStrand(session, strand)
       toast(t('folder.deleted'))
       await go('#/data', { replace: true })
@@ -73,14 +74,15 @@ async function contents(session, strand) {
   return [
     shapes.length > 0 && list(shapes.map((shape) =>
       row({ icon: 'chart', href: `#/records/${shape}`, title: t(`shapes.${shape}`), detail: t('records.open.hint') }))),
-    actions(uploader(place), files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id)),
+    actions(uploader(place, await finalVault(session, strand)),
+      files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id)),
     omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),
     files.length > 0 ? await paged(files, rows) : empty('file', h('p', null, t('folder.empty'))),
   ]
 }
 
-/** @param {Files} place */
-function uploader(place) {
+/** @param {Files} place @param {string} [vault] its name, if it keeps no deleted files */
+function uploader(place, vault) {
   const input = h('input', { type: 'file', multiple: true, hidden: true })
   const control = button(t('folder.upload'), () => input.click(), { kind: 'primary', icon: 'upload' })
   input.addEventListener('change', () => run(control, async (say) => {
@@ -90,7 +92,7 @@ function uploader(place) {
     for (const [at, file] of chosen.entries()) {
       say(t('file.progress', { at: at + 1, of: chosen.length }))
       try {
-        if (await store(place, file)) count++
+        if (await store(place, file, vault)) count++
       } catch (error) {
         await (count > 0 && redraw())
         throw new Problem('error.upload', { name: fitName(file.name), why: explain(error) })
@@ -102,14 +104,15 @@ function uploader(place) {
   return [control, input]
 }
 
-/** Stores a file, and asks before it replaces another. @param {Files} place @param {File} file */
-async function store(place, file) {
+/** Stores a file, and asks before it replaces another. @param {Files} place @param {File} file @param {string} [vault] */
+async function store(place, file, vault) {
   const name = fitName(file.name)
   try {
     await place.put(name, file, { isNew: true })
   } catch (error) {
     if (!(error instanceof Refusal) || error.reason !== 'precondition') throw error
-    const question = { title: t('file.replace.title'), body: t('file.replace.body', { name }), yes: t('file.replace') }
+    const body = [t('file.replace.body', { name }), vault && t('deleted.final', { vault })].filter(Boolean).join(' ')
+    const question = { title: t('file.replace.title'), body, yes: t('file.replace') }
     if (!(await confirm(question))) return false
     await place.put(name, file)
   }

@@ -27,6 +27,7 @@ export default async function safety({ session, host, signal }) {
   return page({ title: t('tab.safety') },
     state === 'removed' || news.length > 0 ? alarm(session, alarming) : !session.offline && notice('good', t('safety.fine')),
     state !== 'removed' && deviceList(session),
+    state !== 'removed' && session.strands.length > 0 && lastCopy(session),
     section(t('safety.wrong'),
       list(
         row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
@@ -69,6 +70,19 @@ function alarm(session, changes) {
     actions(
       link(t('safety.notMine'), '#/recover', { kind: 'danger' }),
       removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), mine)))
+}
+
+/** @param {Session} session */
+function lastCopy(session) {
+  const made = session.store.get('lastCopy')
+  const save = async (/** @type {import('../ui/actions.js').Say} */ say) => {
+    await (await import('./copy.js')).saveCopy(session, session.strands.map((d) => d.strand), t('data.archive'), say)
+    await redraw()
+  }
+  return section(t('copy.title'),
+    h('p', null, made ? t('copy.age', { time: new Date(made), age: span(session.now() * 1000 - made) }) : t('copy.never')),
+    note(t('copy.why')),
+    actions(button(t('data.download'), save, { icon: 'download' })))
 }
 
 /** @param {Session} session */

@@ -450,6 +450,9 @@ export default {
   'folder.delete.body':
     'Alle Freigaben mit diesem Ordner enden endgültig, und seine Dateien werden bei {vault} gelöscht. Bei den meisten ' +
     'Tresoren können Sie Dateien vier Tage lang zurückholen.',
+  'folder.delete.final':
+    'Alle Freigaben mit diesem Ordner enden endgültig, und seine Dateien werden bei {vault} gelöscht. Dieser Tresor bewahrt ' +
+    'gelöschte Dateien nicht auf, Sie können sie also nicht zurückholen.',
   'folder.deleted': 'Der Ordner ist gelöscht',
   'file.progress': 'Datei {at} von {of} …',
   'file.content': 'Inhalt der Datei',
@@ -458,6 +461,7 @@ export default {
   'file.noView': 'Die Wallet zeigt nur Text und Bilder. Laden Sie diese Datei herunter, um sie zu öffnen.',
   'file.download': 'Herunterladen',
   'file.delete': 'Datei löschen',
+  'file.delete.title': 'Datei endgültig löschen?',
   'file.delete.note': 'Die meisten Tresore behalten eine gelöschte Datei vier Tage. Sie finden sie unter Kürzlich gelöscht.',
   'file.deleted': 'Die Datei ist gelöscht',
   'file.replace': 'Ersetzen',
@@ -512,6 +516,21 @@ export default {
   'deleted.back': 'Zurückholen',
   'deleted.done': '„{name}“ ist zurück',
   'deleted.unreached': 'Was Sie bei {vault} gelöscht haben, fehlt hier.',
+  'deleted.final':
+    '{vault} bewahrt gelöschte Dateien nicht auf. Was Sie dort löschen oder ersetzen, lässt sich nicht zurückholen.',
+  'deleted.at': 'Einen Ordner auf einen Zeitpunkt zurücksetzen',
+  'deleted.at.note': 'Wählen Sie nach einem Diebstahl einen Zeitpunkt davor. Jede Datei erhält die Fassung von damals.',
+  'deleted.at.folder': 'Ordner',
+  'deleted.at.time': 'Datum und Uhrzeit',
+  'deleted.at.look': 'Änderungen zeigen',
+  'deleted.at.title': '„{folder}“ am {time}',
+  'deleted.at.chosen': 'Diese Dateien erhalten ihre Fassung von damals: {names}',
+  'deleted.at.none': 'Keine Datei hatte damals eine andere Fassung, die Ihr Tresor noch aufbewahrt.',
+  'deleted.at.newer': 'Diese wurden später gespeichert und haben keine Fassung von damals. Sie bleiben; prüfen Sie sie: {names}',
+  'deleted.at.moved':
+    'Dieser Ordner hat seitdem vielleicht den Tresor gewechselt. Eine Datei ohne Fassung von damals erhält darum ihre ' +
+    'älteste, auch wenn diese neuer ist.',
+  'deleted.at.done': { one: '1 Datei ist zurück', other: '{count} Dateien sind zurück' },
   takeOut: 'Aus meinem Pass nehmen',
   'takeOut.title': 'Alles Lesen ohne den Tresor beenden?',
   'takeOut.silent': 'Der Tresor antwortet nicht',
@@ -1313,7 +1332,15 @@ export default {
   'moveVault.copies': 'Ihre Dateien werden über dieses Gerät zu {to} kopiert. Lassen Sie diese Seite offen.',
   'moveVault.carries': 'Freigaben, die Sie behalten, gelten dort weiter und enden am selben Tag wie bisher.',
   'moveVault.deletes': 'Erst dann werden Ihre Dateien bei {from} gelöscht.',
-  'moveVault.resumes': 'Wird der Umzug unterbrochen, geht nichts verloren. Setzen Sie ihn in diesem Browser fort.',
+  'moveVault.resumes':
+    'Wird der Umzug unterbrochen, geht nichts verloren. Jedes Ihrer Geräte kann ihn abschließen oder abbrechen.',
+  'moveVault.final': '{from} bewahrt gelöschte Dateien nicht auf. Sie werden gefragt, bevor Ihre Ordner dort gelöscht werden.',
+  'moveVault.earlier':
+    '{to} nutzt ältere Software. Der Platz wird nicht vorab geprüft, und Ihre Dateien erhalten das heutige Datum.',
+  'moveVault.shaped':
+    '{to} kann eine Freigabe nicht auf bestimmte Einträge begrenzen. Solche Freigaben enden darum mit dem Umzug, wenn Sie ' +
+    'keinen anderen Tresor wählen: {companies}',
+  'moveVault.silent': '{vault} antwortet nicht. Bleibt es dabei, können Sie mit Ihrer Kopie umziehen.',
   'moveVault.ending': {
     one: '1 Freigabe ist gerade nicht aktiv und endet mit dem Umzug.',
     other: '{count} Freigaben sind gerade nicht aktiv und enden mit dem Umzug.',
@@ -1323,9 +1350,25 @@ export default {
     'Diese Liste kommt vom alten Tresor. Wählen Sie ab, was Sie nicht mehr wollen oder schon widerrufen haben.',
   'moveVault.go': 'Jetzt umziehen',
   'moveVault.step.copy': '„{folder}“ wird kopiert: Datei {at} von {of} …',
+  'moveVault.step.compare': '„{folder}“ wird verglichen: Datei {at} von {of} …',
   'moveVault.step.swap': 'Ihr Pass wird geändert …',
   'moveVault.step.grants': 'Freigabe {at} von {of} zieht um …',
   'moveVault.step.leave': 'Der alte Tresor wird geräumt …',
+  'moveVault.step.end': 'Der alte Tresor soll seine Freigaben beenden …',
+  'moveVault.more': '{count} weitere',
+  'moveVault.agree': '„{folder}“ bei {vault} löschen?',
+  'moveVault.agree.final':
+    'Alle Dateien sind kopiert und verglichen. {vault} bewahrt gelöschte Dateien nicht auf; das ist also endgültig.',
+  'moveVault.agree.damaged':
+    'Diese Dateien sind dort beschädigt und ließen sich nicht kopieren: {names}. Alle anderen sind kopiert. Behalten Sie den ' +
+    'Ordner, kann {vault} sie aus einer Sicherung wiederherstellen.',
+  'moveVault.agree.yes': 'Löschen',
+  'moveVault.agree.no': 'Vorerst behalten',
+  'moveVault.stays':
+    '„{folder}“ liegt nun bei {to} und auch noch bei {from}. Schließen Sie den Umzug ab, um ihn dort zu löschen.',
+  'moveVault.stays.damaged':
+    '„{folder}“ liegt nun bei {to}, ohne diese beschädigten Dateien: {names}. Bitten Sie {from}, sie wiederherzustellen, und ' +
+    'schließen Sie dann den Umzug ab.',
   'moveVault.done': 'Sie sind zu {to} umgezogen',
   'moveVault.done.body':
     'Ihre Ordner liegen bei {to} und sind bei {from} gelöscht. Unternehmen finden den neuen Tresor von selbst.',
@@ -1333,19 +1376,73 @@ export default {
     one: '1 Freigabe gilt nicht weiter, weil sie oder die Zulassung des Unternehmens abgelaufen ist.',
     other: '{count} Freigaben gelten nicht weiter, weil sie oder die Zulassung der Unternehmen abgelaufen sind.',
   },
-  'moveVault.conflicts':
-    'Einige Dateien wurden in beiden Tresoren geändert; Sie haben nun beide Fassungen. Die des alten Tresors: {names}',
-  'moveVault.resume': 'Ihr Umzug ist nicht fertig',
-  'moveVault.before':
-    'Ihre Ordner liegen noch bei {from} und funktionieren wie bisher. Einige Dateien können schon zu {to} kopiert sein.',
+  'moveVault.found.conflicts': 'Von einigen Dateien gab es zwei Fassungen; Sie haben nun beide. Die zweiten heißen: {names}',
+  'moveVault.found.spared': 'Der alte Tresor hat diese Dateien vielleicht verloren; ihre Kopien bleiben darum: {names}',
+  'moveVault.found.again':
+    'Der neue Tresor hatte diese Dateien nicht; sie wurden jetzt kopiert. Hatten Sie sie gelöscht, tun Sie es noch ' +
+    'einmal: {names}',
+  'moveVault.resume.title': 'Ihr Umzug ist nicht fertig',
+  'moveVault.resume.undone': 'Ihr Umzug wurde rückgängig gemacht',
+  'moveVault.before': 'Ihre Ordner liegen noch bei {from}. Einige Dateien können schon zu {to} kopiert sein.',
   'moveVault.after': 'Ihre Ordner liegen bei {to}. Einige Freigaben müssen vielleicht noch folgen, und {from} hat noch Kopien.',
+  'moveVault.undone': 'Ihre Ordner liegen wieder bei {from}. {to} hat sie auch noch, vielleicht mit neueren Dateien.',
+  'moveVault.undone.note': 'Abweichende Dateien werden Ihnen angeboten. Danach werden die Ordner bei {to} gelöscht.',
+  'moveVault.afterAll': 'Doch zu {to} umziehen',
+  'moveVault.fetch': 'Vergleichen und aufräumen',
+  'moveVault.left.undone': 'Ein Umzug zu {to} wurde rückgängig gemacht. Dort können neuere Dateien liegen.',
+  'moveVault.left.after': '{from} hat noch Ordner, die zu {to} umgezogen sind.',
+  'moveVault.look': 'Ansehen',
+  'moveVault.offer': '„{folder}“ hat bei {vault} andere Dateien',
+  'moveVault.offer.body': 'Diese fehlen in Ihrem Ordner oder haben dort einen anderen Inhalt: {names}',
+  'moveVault.offer.choice': 'Möchten Sie sie haben?',
+  'moveVault.offer.fetch': 'Kopieren. Sie ersetzen keine meiner Dateien',
+  'moveVault.offer.drop': 'Nicht kopieren',
+  'moveVault.offer.then': 'Danach wird der Ordner bei {vault} gelöscht, und seine Freigaben dort enden.',
+  'moveVault.cancelled': 'Ihre Ordner bleiben bei {from}',
   'moveVault.goOn': 'Umzug abschließen',
   'moveVault.abandon': 'Abbrechen und aufgeben',
   'moveVault.abandon.title': 'Umzug aufgeben?',
-  'moveVault.abandon.before': 'Alles bleibt bei {from}. Die Kopien bei {to} werden gelöscht, sofern dieser Tresor antwortet.',
+  'moveVault.abandon.before': 'Alles bleibt bei {from}. Die Kopien bei {to} werden gelöscht.',
+  'moveVault.abandon.silent':
+    '{to} antwortet nicht; die Kopien dort lassen sich darum nicht löschen. Geben Sie jetzt auf, bleiben sie dort. Ihre ' +
+    'Ordner bei {from} funktionieren in jedem Fall.',
   'moveVault.abandon.after':
     'Ihre Ordner bleiben bei {to}. Freigaben, die nicht gefolgt sind, wirken nicht mehr, und {from} behält seine Kopien.',
   'unfinished.move-vault': 'Ihr Wechsel des Tresors ist nicht fertig.',
+
+  // Her copy
+  'copy.title': 'Ihre Kopie',
+  'copy.never': 'Sie haben in diesem Browser noch keine Kopie heruntergeladen.',
+  'copy.age': 'Alter Ihrer letzten Kopie aus diesem Browser: {age} ({time}).',
+  'copy.why':
+    'Eine ZIP-Datei enthält Ihre Dateien, Freigaben und Belege. Mit ihr können Sie umziehen, auch wenn es Ihren Tresor nicht ' +
+    'mehr gibt. Sie ist nicht verschlüsselt; bewahren Sie sie sicher auf.',
+  'copy.missing': 'In der Kopie fehlen diese Dateien, die sich nicht lesen ließen: {names}.',
+  'copy.silent': 'Von {vaults} kam nicht alles. Behalten Sie auch Ihre ältere Kopie.',
+  'moveCopy.title': 'Mit meiner Kopie umziehen',
+  'moveCopy.hint': 'Wenn Ihr Tresor nicht mehr antwortet',
+  'moveCopy.lead':
+    'Wählen Sie die ZIP-Datei aus Alles herunterladen oder von der Kommandozeile. Sie wird zuerst auf diesem Gerät geprüft.',
+  'moveCopy.file': 'Ihre Kopie',
+  'moveCopy.checking': 'Datei {at} von {of} wird geprüft …',
+  'moveCopy.age': 'Alter dieser Kopie: {age} ({time}). Was später gespeichert wurde, zieht nicht mit um.',
+  'moveCopy.earlier':
+    'Dieses Archiv stammt von einer älteren Version. Es nennt keinen Pass und enthält keine Freigaben; vergewissern Sie ' +
+    'sich, dass es Ihres ist.',
+  'moveCopy.stays': 'Bei {from} wird nichts gelöscht. Antwortet der Tresor wieder, können Sie neuere Dateien von dort holen.',
+  'moveCopy.incomplete': 'In der Kopie können Dateien dieser Ordner fehlen: {folders}',
+  'moveCopy.lacking': 'Diese Ordner sind nicht in der Kopie und bleiben bei {from}: {folders}',
+  'moveCopy.back': 'Ordner, die als private zurück in Ihren Pass sollen',
+  'moveCopy.keep.note':
+    'Wählen Sie nur, was Sie noch wollen: Vielleicht haben Sie eine Freigabe auf einem anderen Gerät widerrufen. Alle ' +
+    'anderen enden.',
+  'moveCopy.done': 'Ihre Ordner liegen bei {to}, mit den Dateien Ihrer Kopie.',
+  'moveCopy.unended':
+    '{from} hat das Ende Ihrer Freigaben dort nicht bestätigt. Es wird weiter versucht, wenn Sie Ihren Pass in diesem ' +
+    'Browser öffnen.',
+  'moveCopy.uninformed':
+    'Bis dahin erfahren diese Unternehmen nicht, dass Sie zu {to} umgezogen sind. Senden Sie jedem seine Nummer und die des ' +
+    'Tresors, oder verbinden Sie sich neu.',
 
   // Errors of folders, requests and vaults
   'error.folder.missing': 'Ihr Pass hat keinen solchen Ordner. Sehen Sie unter Meine Daten nach.',
@@ -1367,10 +1464,36 @@ export default {
   'error.form.vault': 'Wählen Sie zuerst einen Tresor.',
   'error.form.noVault': 'Gerade ist kein weiterer zugelassener Tresor zu finden. Versuchen Sie es später noch einmal.',
   'error.upload': '„{name}“ wurde nicht gespeichert, die folgenden Dateien auch nicht. {why}',
-  'error.zip.large': 'Ein Archiv fasst höchstens 4 GB und 65.000 Dateien. Laden Sie Ordner oder Dateien einzeln herunter.',
   'error.move.omitted':
     'Ihr Tresor kann die Namen einiger Einträge ({count}) nicht weitergeben; ein Umzug würde sie verlieren. Bitten Sie ihn ' +
     'erst, sie umzubenennen.',
+  'error.move.elsewhere':
+    'Ein anderes Gerät hat inzwischen einen Ordner verschoben oder geändert. Öffnen Sie Tresor wechseln erneut, um ' +
+    'fortzufahren.',
+  'error.move.restless':
+    'Ihre Dateien ändern sich im alten Tresor ständig. Beenden Sie, was dort schreibt, und versuchen Sie es noch einmal.',
+  'error.move.notKept':
+    '{vault} speichert „{name}“ nicht wie gesendet. Vielleicht unterscheidet der Tresor Groß- und Kleinschreibung nicht. ' +
+    'Benennen Sie die Datei um, oder wählen Sie einen anderen Tresor.',
+  'error.copy.gaps': 'Ihre Kopie ist gespeichert, aber nicht vollständig. {gaps}',
+  'error.copy.none': 'Wählen Sie eine Datei.',
+  'error.copy.unreadable':
+    'Diese Datei ist keine Kopie Ihrer Daten, oder sie ist unvollständig. Wählen Sie die ZIP-Datei, wie sie gespeichert ' +
+    'wurde.',
+  'error.copy.encrypted': 'Diese ZIP-Datei hat ein Passwort. Entpacken Sie sie, und packen Sie sie ohne Passwort neu.',
+  'error.copy.damaged':
+    '„{name}“ ist in dieser Kopie beschädigt oder fehlt. Nichts wurde geändert. Wählen Sie eine andere Kopie.',
+  'error.copy.dangerous':
+    'Diese Datei hat einen Eintrag, den keine Kopie hat: „{name}“. Nichts wurde geändert. Entpacken Sie sie nicht, und ' +
+    'wählen Sie eine andere Kopie.',
+  'error.copy.foreign': 'Diese Kopie gehört zu einem anderen Pass. Wählen Sie eine eigene.',
+  'error.copy.newer': 'Diese Kopie stammt von einer neueren Version. Ziehen Sie mit dieser um.',
+  'error.copy.empty': 'Diese Kopie enthält keinen Ihrer Ordner. Wählen Sie eine andere Kopie.',
+  'error.copy.unticked': 'Wählen Sie mindestens einen Ordner.',
+  'error.deleted.time': 'Wählen Sie ein Datum und eine Uhrzeit in der Vergangenheit.',
+  'error.deleted.present':
+    '{vault} bewahrt die jetzige Datei „{name}“ vielleicht nicht auf. Laden Sie sie zuerst herunter, und löschen Sie sie.',
+  'error.deleted.some': 'Diese Dateien sind nicht zurück: {names}. {why}',
   'error.vault.undeleted': '{vault} hat das Löschen Ihrer Daten nicht bestätigt. Versuchen Sie es später noch einmal.',
   'error.request.noFolder': 'Wählen Sie mindestens einen Ordner aus.',
   'error.request.twoVaults': 'Eine Freigabe gilt für einen Tresor. Wählen Sie nur Ordner im selben Tresor.',
@@ -1451,8 +1574,8 @@ export default {
   'error.gate.country-suspended':
     'Das Register eines Landes ist gesperrt; das lässt sich gerade nicht prüfen. Versuchen Sie es später noch einmal.',
   'error.gate.moving':
-    'Dieser Ordner zieht in einen anderen Tresor um und lässt sich nicht ändern. Schließen Sie den Umzug dort ab, ' +
-    'wo Sie ihn begonnen haben, oder brechen Sie ihn dort ab.',
+    'Dieser Ordner zieht in einen anderen Tresor um und lässt sich nicht ändern. Schließen Sie den Umzug unter Meine Daten ' +
+    'ab, oder brechen Sie ihn dort ab.',
   'error.gate.passport-moving': 'Ihr Pass ist zwischen zwei Ländern. Versuchen Sie es nach seiner Ankunft noch einmal.',
 
   // Everyday words for the classes of the Data Privacy Vocabulary

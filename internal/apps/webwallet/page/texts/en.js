@@ -409,6 +409,9 @@ export default {
   'folder.delete.body':
     'All permissions that include this folder end for good, and its files are deleted at {vault}. Most vaults let you bring ' +
     'files back for four days.',
+  'folder.delete.final':
+    'All permissions that include this folder end for good, and its files are deleted at {vault}. That vault keeps no ' +
+    'deleted files, so you cannot bring them back.',
   'folder.deleted': 'The folder is deleted',
   'file.progress': 'File {at} of {of}…',
   'file.content': 'Content of the file',
@@ -417,6 +420,7 @@ export default {
   'file.noView': 'The wallet shows only text and pictures. Download this file to open it.',
   'file.download': 'Download',
   'file.delete': 'Delete file',
+  'file.delete.title': 'Delete the file for good?',
   'file.delete.note': 'Most vaults keep a deleted file for four days. You find it under Recently deleted.',
   'file.deleted': 'The file is deleted',
   'file.replace': 'Replace it',
@@ -471,6 +475,20 @@ export default {
   'deleted.back': 'Bring back',
   'deleted.done': '“{name}” is back',
   'deleted.unreached': 'What you deleted at {vault} is missing here.',
+  'deleted.final': '{vault} keeps no deleted files. What you delete or replace there cannot be brought back.',
+  'deleted.at': 'Take a folder back to a time',
+  'deleted.at.note': 'After a theft, choose a time before it. Each file gets the version that it had then.',
+  'deleted.at.folder': 'Folder',
+  'deleted.at.time': 'Date and time',
+  'deleted.at.look': 'Show what changes',
+  'deleted.at.title': '“{folder}” on {time}',
+  'deleted.at.chosen': 'These files get their version of that time: {names}',
+  'deleted.at.none': 'No file had another version then that your vault still keeps.',
+  'deleted.at.newer': 'These were stored later, and have no version of that time. They stay, so check them: {names}',
+  'deleted.at.moved':
+    'This folder may have changed its vault since then. So a file without a version of that time gets its oldest, even if it ' +
+    'is newer.',
+  'deleted.at.done': { one: '1 file is back', other: '{count} files are back' },
   takeOut: 'Take out of my passport',
   'takeOut.title': 'Stop all reading without the vault?',
   'takeOut.silent': 'The vault does not answer',
@@ -1226,7 +1244,13 @@ export default {
   'moveVault.copies': 'Your files are copied to {to} through this device. Keep this page open.',
   'moveVault.carries': 'The permissions that you keep go on there, and end on the same day as before.',
   'moveVault.deletes': 'Only then are your files deleted at {from}.',
-  'moveVault.resumes': 'If the move is interrupted, nothing is lost. Go on with it in this browser.',
+  'moveVault.resumes': 'If the move is interrupted, nothing is lost. Finish or cancel it on any of your devices.',
+  'moveVault.final': '{from} keeps no deleted files. You are asked before your folders are deleted there.',
+  'moveVault.earlier': '{to} runs older software. It does not check its room in advance, and gives your files today’s date.',
+  'moveVault.shaped':
+    '{to} cannot limit a permission to some records. So such permissions end with the move, unless you choose another vault: ' +
+    '{companies}',
+  'moveVault.silent': '{vault} does not answer. If that lasts, you can move with your copy.',
   'moveVault.ending': {
     one: '1 permission is not active now, and ends with the move.',
     other: '{count} permissions are not active now, and end with the move.',
@@ -1235,26 +1259,89 @@ export default {
   'moveVault.keep.note': 'This list comes from your old vault. Untick any that you no longer want, or that you took back before.',
   'moveVault.go': 'Move now',
   'moveVault.step.copy': 'Copying “{folder}”: file {at} of {of}…',
+  'moveVault.step.compare': 'Comparing “{folder}”: file {at} of {of}…',
   'moveVault.step.swap': 'Updating your passport…',
   'moveVault.step.grants': 'Moving permission {at} of {of}…',
   'moveVault.step.leave': 'Clearing out the old vault…',
+  'moveVault.step.end': 'Asking the old vault to end its permissions…',
+  'moveVault.more': '{count} more',
+  'moveVault.agree': 'Delete “{folder}” at {vault}?',
+  'moveVault.agree.final': 'All its files are copied and compared. {vault} keeps no deleted files, so this cannot be undone.',
+  'moveVault.agree.damaged':
+    'These files are damaged there, and could not be copied: {names}. All others are copied. If you keep the folder, {vault} ' +
+    'can restore them from a backup.',
+  'moveVault.agree.yes': 'Delete it',
+  'moveVault.agree.no': 'Keep it for now',
+  'moveVault.stays': '“{folder}” is at {to} now, and {from} still has it too. Finish the move to delete it there.',
+  'moveVault.stays.damaged':
+    '“{folder}” is at {to} now, without these damaged files: {names}. Ask {from} to restore them, and then finish the move.',
   'moveVault.done': 'You have moved to {to}',
   'moveVault.done.body': 'Your folders are at {to}, and deleted at {from}. Companies find the new vault by themselves.',
   'moveVault.dropped': {
     one: '1 permission could not go on, because it or its company’s accreditation has run out.',
     other: '{count} permissions could not go on, because they or their companies’ accreditation have run out.',
   },
-  'moveVault.conflicts': 'Some files were changed at both vaults, so you have both versions. The old vault’s are: {names}',
-  'moveVault.resume': 'Your move is not finished',
-  'moveVault.before': 'Your folders are still at {from}, and work as before. Some files may be copied to {to} already.',
+  'moveVault.found.conflicts': 'Some files had two versions, so you have both. The second ones are: {names}',
+  'moveVault.found.spared': 'The old vault may have lost these files, so their copies stay: {names}',
+  'moveVault.found.again':
+    'The new vault did not have these files, so they were copied now. If you had deleted them, do so once more: {names}',
+  'moveVault.resume.title': 'Your move is not finished',
+  'moveVault.resume.undone': 'Your move was undone',
+  'moveVault.before': 'Your folders are still at {from}. Some files may be copied to {to} already.',
   'moveVault.after': 'Your folders are at {to}. Some permissions may wait to follow, and {from} still has copies.',
+  'moveVault.undone': 'Your folders are at {from} again. {to} still has them too, perhaps with newer files.',
+  'moveVault.undone.note': 'You are offered the files that differ. Then the folders are deleted at {to}.',
+  'moveVault.afterAll': 'Move to {to} after all',
+  'moveVault.fetch': 'Compare and clear up',
+  'moveVault.left.undone': 'A move to {to} was undone. That vault may have newer files.',
+  'moveVault.left.after': '{from} still has folders that have moved to {to}.',
+  'moveVault.look': 'Look at it',
+  'moveVault.offer': '“{folder}” has other files at {vault}',
+  'moveVault.offer.body': 'Your folder lacks these, or has them with other content: {names}',
+  'moveVault.offer.choice': 'Do you want them?',
+  'moveVault.offer.fetch': 'Copy them. They replace none of my files',
+  'moveVault.offer.drop': 'Do not copy them',
+  'moveVault.offer.then': 'Then the folder is deleted at {vault}, and its permissions there end.',
+  'moveVault.cancelled': 'Your folders stay at {from}',
   'moveVault.goOn': 'Finish the move',
   'moveVault.abandon': 'Give up',
   'moveVault.abandon.title': 'Give up the move?',
-  'moveVault.abandon.before': 'Everything stays at {from}. The copies at {to} are deleted, if it answers.',
+  'moveVault.abandon.before': 'Everything stays at {from}. The copies at {to} are deleted.',
+  'moveVault.abandon.silent':
+    '{to} does not answer, so the copies there cannot be deleted. If you give up now, they stay there. Your folders at ' +
+    '{from} work either way.',
   'moveVault.abandon.after':
     'Your folders stay at {to}. Permissions that have not followed stop working, and {from} keeps its copies.',
   'unfinished.move-vault': 'Your move to another vault is not finished.',
+
+  // Her copy
+  'copy.title': 'Your copy',
+  'copy.never': 'You have not downloaded a copy in this browser.',
+  'copy.age': 'Age of your last copy from this browser: {age} ({time}).',
+  'copy.why':
+    'One ZIP file has your files, permissions and receipts. With it you can move even if your vault is gone. It is not ' +
+    'encrypted, so keep it safe.',
+  'copy.missing': 'The copy lacks these files, which could not be read: {names}.',
+  'copy.silent': 'Not everything came from {vaults}. Keep your older copy too.',
+  'moveCopy.title': 'Move with my copy',
+  'moveCopy.hint': 'If your vault no longer answers',
+  'moveCopy.lead': 'Choose the ZIP file from Download everything, or from the command line. It is checked on this device first.',
+  'moveCopy.file': 'Your copy',
+  'moveCopy.checking': 'Checking file {at} of {of}…',
+  'moveCopy.age': 'Age of this copy: {age} ({time}). What was stored later does not come along.',
+  'moveCopy.earlier':
+    'An older wallet made this archive. It names no passport and has no permissions, so make sure that it is yours.',
+  'moveCopy.stays': 'Nothing is deleted at {from}. If it answers again, you can fetch newer files from there.',
+  'moveCopy.incomplete': 'The copy may lack files of these folders: {folders}',
+  'moveCopy.lacking': 'These folders are not in the copy, and stay at {from}: {folders}',
+  'moveCopy.back': 'Folders to put back into your passport, as private ones',
+  'moveCopy.keep.note': 'Tick only those that you still want: you may have taken one back on another device. All others end.',
+  'moveCopy.done': 'Your folders are at {to}, with the files of your copy.',
+  'moveCopy.unended':
+    '{from} has not confirmed the end of your permissions there. The wallet keeps trying when you open it in this browser.',
+  'moveCopy.uninformed':
+    'Until then, these companies cannot learn that you have moved to {to}. Send each its number and that of the vault, or ' +
+    'connect to it again.',
 
   // Errors of folders, requests and vaults
   'error.folder.missing': 'Your passport has no such folder. Look under My data.',
@@ -1272,9 +1359,28 @@ export default {
   'error.form.vault': 'Choose a vault first.',
   'error.form.noVault': 'No other accredited vault can be found right now. Try again later.',
   'error.upload': '“{name}” was not stored, nor any file after it. {why}',
-  'error.zip.large': 'One archive holds at most 4 GB and 65,000 files. Download folders or files one by one.',
   'error.move.omitted':
     'Your vault cannot pass on the names of some items ({count}), so a move would lose them. Ask it to rename them first.',
+  'error.move.elsewhere':
+    'Another device has moved or changed a folder in the meantime. Open Move to another vault again to go on.',
+  'error.move.restless': 'Your files keep changing at the old vault. Stop what writes there, and try again.',
+  'error.move.notKept':
+    '{vault} does not keep “{name}” as it was sent. It may confuse names that differ only in capitals. Rename the file, or ' +
+    'choose another vault.',
+  'error.copy.gaps': 'Your copy is saved, but it is not whole. {gaps}',
+  'error.copy.none': 'Choose a file.',
+  'error.copy.unreadable': 'This file is not a copy of your data, or it is incomplete. Choose the ZIP file as it was saved.',
+  'error.copy.encrypted': 'This ZIP file has a password. Unpack it, and pack it again without one.',
+  'error.copy.damaged': '“{name}” is damaged or missing in this copy. Nothing was changed. Choose another copy.',
+  'error.copy.dangerous':
+    'This file has an entry that no copy has: “{name}”. Nothing was changed. Do not unpack it, and choose another copy.',
+  'error.copy.foreign': 'This copy belongs to another passport. Choose one of your own.',
+  'error.copy.newer': 'A newer wallet made this copy. Use that one to move.',
+  'error.copy.empty': 'This copy has none of your folders. Choose another copy.',
+  'error.copy.unticked': 'Tick at least one folder.',
+  'error.deleted.time': 'Choose a date and a time in the past.',
+  'error.deleted.present': '{vault} might not keep the present “{name}”. Download and delete that file first.',
+  'error.deleted.some': 'These files are not back: {names}. {why}',
   'error.vault.undeleted': '{vault} has not confirmed that your data is deleted. Try again later.',
   'error.request.noFolder': 'Tick at least one folder to share.',
   'error.request.twoVaults': 'One permission is for one vault. Tick only folders that are at the same vault.',
@@ -1332,8 +1438,7 @@ export default {
     'The folder has a kind of data that this permission does not cover. Edit the folder, or let the company ask again.',
   'error.gate.country-unreachable': 'A country’s registry does not answer, so this cannot be checked now. Try again later.',
   'error.gate.country-suspended': 'A country’s registry is suspended, so this cannot be checked now. Try again later.',
-  'error.gate.moving':
-    'This folder is moving to another vault, and cannot be changed. Finish or cancel the move where you began it.',
+  'error.gate.moving': 'This folder is moving to another vault, and cannot be changed. Finish or cancel the move under My data.',
   'error.gate.passport-moving': 'Your passport is between two countries. Try again when it has arrived.',
 
   // Everyday words for the classes of the Data Privacy Vocabulary

@@ -1,0 +1,244 @@
+// Gives one place the files of another (FORMAT.md, "Moving a strand"). internal/holder/move_files.go has the same in Go.
+import { sha256, toHex } from '../../../../../registry/client/js/bytes.js'
+import { digestOf, refusedAs } from './place.js'
+import { Problem } from './problem.js'
+
+/** @import { Item } from '../../../../../registry/client/js/files.js' */
+/** @import { Deleted } from '../../../../../registry/client/js/session.js' */
+/** @import { Place } from './place.js' */
+
+/**
+ * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest'>} Source a place, or a strand in her copy
+ * @typedef {{ sha256?: string, digest?: string }} Version what a file was when it was copied. Earlier wallets noted digest
+ * @typedef {(step: string, parameters?: Record<string, unknown>) => void} Progress
+ *
+ * @typedef {object} Findings Each has names of files, with their folder in front.
+ * @property {Set<string>} conflicts the second names of files that differed
+ * @property {Set<string>} spared copies that stay, since the source may have lost their files
+ * @property {Set<string>} again copied once more, since the target no longer had them
+ */
+
+/** Bounds the copying from a place that cannot be frozen, and keeps changing. */
+export const maxPasses = 5
+
+/** Stands for the digest of a file at the target that is damaged. */
+const unreadable = 'unreadable'
+
+/** @returns {Findings} */
+export const noFindings = () => ({ conflicts: new Set(), spared: new Set(), again: new Set() })
+
+/** @type {(name: string, digest: string) => string} */
+const conflictName = (name, digest) => `${name}.conflict-${digest.slice(0, 8)}`
+
+/** It overwrites and deletes only what it knows to be a copy. Of other files with the same name, the target gets both. */
+export class Copier {
+  /** The passport has the target, so what she has done there stays. */
+  swapped = false
+  /** Before the swap: nothing but a move has written to the target. */
+  onlyCopies = false
+  /** After the swap: the source has been frozen since it was compared. */
+  unchanged = false
+  /** @type {Map<string, Version>} by the source's name, also in earlier attempts */
+  copied = new Map()
+  /** Keeps copied. It is called now and then, since a closed tab runs no finally. */
+  save = () => {}
+  /** @type {string[]} the source's files that the last pass could not copy */
+  damaged = []
+  /** Of the source, in the last pass. */
+  bytes = 0
+
+  /** @type {Map<string, string>} digests by the target's name, in this attempt */
+  #sent = new Map()
+  /** @type {Map<string, Item>} the target's files */
+  #have = new Map()
+  /** @type {Map<string | undefined, Deleted[]> | undefined} the target's deleted versions, once they are needed */
+  #trash
+  #lossy = false // the source may have lost files, so a copy may be all that is left of one
+  #guard
+  #progress
+  #findings
+
+  /**
+   * @param {Source} source
+   * @param {Place} target
+   * @param {{ guard: (swapped: boolean) => Promise<void>, progress?: Progress, findings?: Findings }} options guard fails if
+   *   another device has changed the passport's place
+   */
+  constructor(source, target, { guard, progress = () => {}, findings = noFindings() }) {
+    this.source = source
+    this.target = target
+    this.#guard = guard
+    this.#progress = progress
+    this.#findings = findings
+  }
+
+  /** Repeats passes until one has compared all names, sizes and digests, and found nothing to do. */
+  async untilEqual() {
+    this.#sent.clear()
+    for (let pass = 0; pass < maxPasses; pass++) if (!(await this.pass('compare'))) return
+    throw new Problem('error.move.restless')
+  }
+
+  /** Compares both places once, copies what differs, and returns whether anything did. */
+  async pass(step = 'copy') {
+    const files = await this.#list()
+    try {
+      let changed = !this.swapped && (await this.#dropStale(files))
+      for (const [at, file] of files.entries()) {
+        this.#progress(step, { folder: this.target.strand.id, at: at + 1, of: files.length })
+        this.bytes += file.size
+        try {
+          if (!(await (this.swapped ? this.#after(file) : this.#before(file)))) continue
+          if (at % Math.ceil(files.length / 100) === 0) this.save()
+          changed = true
+        } catch (error) {
+          if (refusedAs(error, 'damaged')) this.damaged.push(file.name)
+          else if (refusedAs(error, 'not-found')) changed = true // the next listing tells
+          else throw error
+        }
+      }
+      return changed
+    } finally {
+      this.save()
+    }
+  }
+
+  /** The names of the source's files that the target lacks, or has with other content. */
+  async differences() {
+    const names = []
+    for (const file of await this.#list()) {
+      const { want, there } = await this.#digests(file).catch((error) => {
+        if (!refusedAs(error, 'damaged')) throw error
+        return { want: unreadable, there: '' }
+      })
+      if (want !== there) names.push(file.name)
+    }
+    return names
+  }
+
+  /** Lists both places, and returns the source's files. */
+  async #list() {
+    const files = await this.source.list()
+    this.#lossy = await this.source.lossy(files)
+    this.#have = new Map((await this.target.files.list()).files.map((file) => [file.name, file]))
+    this.#trash = undefined
+    this.damaged = []
+    this.bytes = 0
+    await this.#guard(this.swapped) // after the listing: it then has no file that she wrote after another device's swap
+    return files
+  }
+
+  /** Deletes the copies of files that she has deleted at the source since. @param {Item[]} files */
+  async #dropStale(files) {
+    const listed = new Set(files.map((file) => file.name))
+    let changed = false
+    for (const name of [...this.#have.keys()].filter((name) => !listed.has(name))) {
+      if (!this.onlyCopies && !(await this.#noted(name, await this.#there(name)))) continue
+      if (this.#lossy) {
+        this.#found('spared', name)
+        continue
+      }
+      await this.target.files.delete(name)
+      this.copied.delete(name)
+      this.#sent.delete(name)
+      changed = true
+    }
+    return changed
+  }
+
+  /** Brings one file to the target before the swap. @param {Item} file */
+  async #before(file) {
+    const { name } = file
+    const twin = this.#have.get(name)
+    if (!twin) return this.#copy(file, name)
+    const { want, there } = await this.#digests(file)
+    if (there === want) {
+      this.copied.set(name, { sha256: want })
+      return false
+    }
+    const isCopy = !this.#lossy && (this.onlyCopies || this.#sent.has(name) || (await this.#noted(name, there)))
+    const other = conflictName(name, there)
+    if (there !== unreadable && !isCopy && !this.#have.has(other)) {
+      await this.#transfer(this.target, twin, other)
+      this.#found('conflicts', other)
+    }
+    return this.#copy(file, name)
+  }
+
+  /** Brings one file to the target after the swap. She may have changed or deleted its copy since. @param {Item} file */
+  async #after(file) {
+    const { name } = file
+    const { want, there } = await this.#digests(file)
+    if (there === want || (await this.#replacedByHer(file, want))) return false
+    if (!there && (this.unchanged || (await this.#noted(name, want)))) this.#found('again', name)
+    const damagedCopy = this.#have.get(name)?.sha256 === want
+    if (!there || damagedCopy || (!this.#lossy && (await this.#noted(name, there)))) return this.#copy(file, name)
+    const other = conflictName(name, want)
+    if ((await this.#there(other)) === want) return false
+    await this.#copy(file, other)
+    this.#found('conflicts', other)
+    return true
+  }
+
+  /** Whether the target has had this version, and keeps it as deleted. Without that evidence, it may have lost the copy.
+   * @param {Item} file @param {string} want */
+  async #replacedByHer({ name, size }, want) {
+    const noted = await this.#noted(name, want)
+    if (!noted && !this.unchanged) return false
+    const { gate, strand } = this.target
+    this.#trash ??= Map.groupBy((await gate.deleted()).filter((d) => d.path === strand.path), (d) => d.name)
+    return this.#trash.get(name)?.some((d) => d.size === size && (d.sha256 ? d.sha256 === want : noted))
+  }
+
+  /** Whether this browser has copied a file with this digest. @param {string} name @param {string} digest */
+  async #noted(name, digest) {
+    const version = this.copied.get(name)
+    if (!version?.digest) return version?.sha256 === digest
+    // An earlier wallet noted the hash of the hashes of parts. That matches for files of up to 16 MiB; others count as changed.
+    const bytes = Uint8Array.from(digest.match(/../g) ?? [], (pair) => parseInt(pair, 16))
+    return toHex(await sha256(bytes)).startsWith(version.digest)
+  }
+
+  /** Those of a file at the source and at the target. They differ if the listed sizes do. @param {Item} file */
+  async #digests(file) {
+    const [want, there] = [await this.source.digest(file), await this.#there(file.name)]
+    const twin = this.#have.get(file.name)
+    return { want, there: there === want && twin?.sha256 && file.sha256 && twin.size !== file.size ? unreadable : there }
+  }
+
+  /** The digest of the target's file with this name, or '' if it has none. @param {string} name */
+  async #there(name) {
+    const file = this.#have.get(name)
+    if (!file) return ''
+    return file.damaged ? unreadable : this.target.digest(file).catch((error) => {
+      if (!refusedAs(error, 'damaged')) throw error
+      return unreadable
+    })
+  }
+
+  /** Copies a file of the source, and notes its version. @param {Item} file @param {string} as */
+  async #copy(file, as) {
+    const notKept = () => new Problem('error.move.notKept', { name: as, vault: this.target.vault })
+    const digest = await this.#transfer(this.source, file, as).catch((error) => {
+      throw refusedAs(error, 'precondition') ? notKept() : error
+    })
+    if (this.#sent.get(as) === digest) throw notKept()
+    this.#sent.set(as, digest)
+    if (as === file.name) this.copied.set(as, { sha256: digest })
+    return true
+  }
+
+  /** Stores a file of either place at the target, with its time. It overwrites only a file that was listed.
+   * @param {Source} from @param {Item} file @param {string} as */
+  async #transfer(from, file, as) {
+    const content = await from.read(file)
+    const modified = file.modified ? new Date(file.modified) : undefined
+    await this.target.store(as, content, { isNew: !this.#have.has(as), modified })
+    return digestOf(content)
+  }
+
+  /** @param {keyof Findings} kind @param {string} name */
+  #found(kind, name) {
+    this.#findings[kind].add(`${this.target.strand.id}/${name}`)
+  }
+}

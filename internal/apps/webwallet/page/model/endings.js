@@ -1,0 +1,85 @@
+// Her grants at a vault that does not answer: those that this browser has kept, and their end once the vault is back.
+import { ends, readGrant, readReceipt } from '../../../../../registry/client/js/index.js'
+import { gateOf, remember } from './parties.js'
+import { belongsTo, grantsAt, permitOf, revokeAll, revokeStrays } from './permissions.js'
+import { samePlace } from './vaults.js'
+
+/** @import { Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Permit } from './permissions.js' */
+/** @import { Session } from './session.js' */
+
+/**
+ * @typedef {object} Ending The grants of some places are to end, since their strands have moved without their vault.
+ * @property {string} from
+ * @property {string} to
+ * @property {Strand[]} strands as they were at the old vault
+ * @property {string[]} waiting the grants whose successors are not deposited yet
+ * @property {{ company: string, successor: string, exp: number }[]} uninformed only the old vault could tell these companies
+ * @property {number} until when all those grants have expired, in seconds
+ */
+
+/**
+ * The grants that this browser has kept, and those of her copy, as far as she has signed them. No vault is asked.
+ * @param {Session} session
+ * @param {import('./copy-read.js').Copy['grants']} [copied]
+ */
+export async function keptGrants(session, copied = []) {
+  const noted = session.store.get('ends') ?? {}
+  const kept = Object.values(session.store.get('grants') ?? {}).map(({ text }) => ({ grant: text, receipts: [] }))
+  /** @type {Map<string, Permit>} */
+  const grants = new Map()
+  for (const { grant: text, receipts } of [...kept, ...copied]) {
+    const grant = await readGrant(text).catch(() => undefined)
+    if (!grant) continue
+    const read = await Promise.all(receipts.map((receipt) => readReceipt(receipt).catch(() => undefined)))
+    const receipt = read.findLast((r) => r && ends(r.content.event))?.text
+    const held = { name: grant.name, grant: text, status: receipt || noted[grant.name] ? 'revoked' : 'live', receipt }
+    const permit = await permitOf(session, grant.content.aud, held, noted)
+    if (permit) grants.set(grant.name, permit)
+  }
+  return [...grants.values()]
+}
+
+/** @param {Session} session @returns {Ending[]} */
+export const endingsOf = (session) =>
+  (session.store.get('endings') ?? []).filter((/** @type {Ending} */ e) => e.until > session.now())
+
+/** @param {Ending} ending */
+const keyOf = ({ from, to, strands }) => [from, to, ...strands.map(({ path }) => path).sort()].join()
+
+/** Notes an ending, in the place of the same one of an earlier attempt, or forgets it.
+ * @param {Session} session @param {Ending} ending */
+export function noteEnding(session, ending, done = false) {
+  const all = [...endingsOf(session).filter((other) => keyOf(other) !== keyOf(ending)), ...(done ? [] : [ending])]
+  if (all.length > 0) session.store.set('endings', all)
+  else session.store.remove('endings')
+}
+
+/** Tries to end the old grants, and returns the endings that are left. @param {Session} session */
+export async function tryEndings(session) {
+  await Promise.allSettled(endingsOf(session).map((ending) =>
+    remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => carryOut(session, ending))))
+  return endingsOf(session)
+}
+
+/** @param {Session} session @param {Ending} ending */
+async function carryOut(session, ending) {
+  const gate = await gateOf(session, ending.from)
+  await session.refresh()
+  if (session.offline || !session.strandsListed) throw new Error('the passport may have these places again')
+  const left = ending.strands.filter((old) => !session.strands.some(({ strand }) => samePlace(strand, old)))
+  const affected = async () => (await grantsAt(session, ending.from)).filter(({ name, content }) =>
+    !ending.waiting.includes(name) && left.some((old) => belongsTo(content, old)))
+  const open = (await affected()).filter((grant) => !grant.ended)
+  const successors = Map.groupBy(await grantsAt(session, ending.to), (grant) => grant.content.replaces)
+  for (const grant of open) {
+    const successor = successors.get(grant.name)?.find(({ status }) => status !== 'revoked')
+    if (successor) await gate.revoke(grant.name, successor)
+  }
+  const grants = await affected()
+  await revokeAll(session, grants)
+  // She may have revoked a grant after her copy was made. That holds for its successor too.
+  for (const grant of grants) await revokeStrays(session, Object.assign(grant, { successors: successors.get(grant.name) ?? [] }))
+  if (ending.waiting.length > 0 || grants.some((grant) => !grant.ended)) throw new Error('not all have ended')
+  noteEnding(session, ending, true)
+}

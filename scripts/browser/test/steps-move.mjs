@@ -1,0 +1,68 @@
+// The steps by which a person changes her vault, with the command line as her second device.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { dcann, world } from '../lib/index.mjs';
+import { addFolder, requestLink, sentBack } from './steps-grants.mjs';
+import { begin, comeBack, press, shows, visit } from './steps-passport.mjs';
+
+/** @import { Phone } from '../lib/phone.mjs' */
+
+/** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant.
+ * @param {Phone} p @param {Parameters<typeof requestLink>[0]} [changes] */
+export async function grantOne(p, changes) {
+  await visit(p, await requestLink(changes), 'Corner Shop asks for your data');
+  await press(p, 'Yes, allow');
+  const name = (await sentBack(p)).get('grant');
+  await p.open();
+  await comeBack(p);
+  return name;
+}
+
+/**
+ * Gets a passport with the folder Purchases, and adds the command line to it. put stores a file there from the command line, and
+ * files returns the contents of all by name.
+ * @param {Phone} p @param {string} wallet names the wallet directory and the file of the sheet @param {string} [vault]
+ */
+export async function withTerminal(p, wallet, vault = 'Vault One') {
+  const { id, words } = await begin(p, { vault });
+  await addFolder(p, 'Purchases');
+  writeFileSync(join(world.dir, `${wallet}.txt`), `${id}\n${words.join(' ')}\n`);
+  const terminal = (/** @type {string} */ command, input = '') => dcann(command, { wallet, input });
+  await terminal(`wallet recover --keep-keys --yes --undo none ${wallet}.txt`);
+  const put = (/** @type {string} */ name, /** @type {string} */ text) => terminal(`vault put purchases/${name} -`, text);
+  let gets = 0;
+  async function files() {
+    const dir = join(world.dir, `${wallet}-${++gets}`);
+    await terminal(`vault get purchases/ --out ${dir}`);
+    return Object.fromEntries(filesIn(dir).map((file) => [file.slice(dir.length + 1), readFileSync(file, 'utf8')]));
+  }
+  return { id, terminal, put, files };
+}
+
+/** @param {string} dir */
+const filesIn = (dir) => readdirSync(dir, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
+  .map((entry) => join(entry.parentPath, entry.name));
+
+/** Damages the file with this content in a gate's directory. It returns a function that repairs it.
+ * @param {'vault' | 'vault2'} gate @param {string} content */
+export function damage(gate, content) {
+  const [file] = filesIn(join(world.dir, gate, 'files')).filter((name) => readFileSync(name, 'utf8') === content);
+  writeFileSync(file, `!${content.slice(1)}`);
+  return () => writeFileSync(file, content);
+}
+
+/** Goes up to the last screen before a move. @param {Phone} p @param {string} vault */
+export async function chooseVault(p, vault) {
+  await visit(p, '#/data', 'My data');
+  await visit(p, '#/move-vault', 'Move to another vault');
+  await p.page.getByLabel(vault).check();
+  await press(p, 'Continue');
+  await shows(p, new RegExp(`to ${vault}\\?$`));
+}
+
+/** Opens the wallet as a device that knows nothing of what this browser has done. @param {Phone} p */
+export async function asOtherDevice(p) {
+  await p.clearStorage();
+  await p.open();
+  await comeBack(p);
+}
