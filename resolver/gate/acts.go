@@ -116,6 +116,3 @@ func (t *rows) record(holder registry.ID, now time.Time, a act) int64 {
 
 // stored returns the counter at which a version was stored. An earlier release noted only the time.
 func (f file) stored() int64 { return cmp.Or(f.Counter, f.Modified*1e6) }
-
-// before reports whether a version, and all acts on it, came before an act.
-func (f file) before(a act) bool { return max(f.stored(), f.Act) < a.counter }

@@ -28,6 +28,8 @@ const (
 type rollbacks struct {
 	Lost    [][2]int64       `cbor:",omitempty"` // spans of time, oldest first
 	Waiting map[string]int64 `cbor:",omitempty"` // the journals that were not yet replayed: since which restore
+
+	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
 }
 
 // lose adds a span that ends after all others.
@@ -53,6 +55,10 @@ func (r rollbacks) waitingSince() (last int64) {
 	}
 	return last
 }
+
+// holdsSince returns the last time at which the store may have lost an undelete for good, or 0. Nothing is purged for
+// KeepDeleted after that.
+func (r rollbacks) holdsSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // lostOf returns the recent spans in which the holder of these places may have lost writes. A holder without places
 // gets all of them, since her places may be what was lost.
@@ -102,11 +108,13 @@ func (gd *guard) compare(ctx context.Context) error {
 		var past rollbacks
 		var offset int64
 		var behind bool
+		var stopped map[string]int64
 		err := gd.stamps.store.view(ctx, func(t *rows) error {
 			behind = gd.stamps.behind(t, seen)
 			t.get(keyGate, &own) // before the rollbacks, which change with it
 			t.get(keyRollbacks, &past)
 			t.get(reached+gd.journal.id, &offset)
+			stopped = t.stoppedGates()
 			return nil
 		})
 		_, waited := past.Waiting[gd.journal.id]
@@ -120,6 +128,7 @@ func (gd *guard) compare(ctx context.Context) error {
 			gd.doubts.Add(1)
 			err = gd.catchUp(ctx, offset, waited)
 		default:
+			gd.stopped = stopped
 			gd.follow(own.Restored, past)
 			gd.settled.Store(doubt)
 			return nil
@@ -165,7 +174,7 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 				from = slices.MinFunc(notes, func(a, b entry[int64]) int { return int(a.value - b.value) }).value
 			}
 			for _, n := range notes {
-				if from-n.value <= int64(journalInUse/time.Second) {
+				if from-n.value <= int64(journalInUse/time.Second) && !gd.hasAllOf(t, n.key) {
 					past.Waiting[n.key] = own.Restored
 				}
 			}
@@ -266,6 +275,7 @@ func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 			} else if waited {
 				holding = true
 			}
+			t.noteStop(gd.journal.id, now, size, gd.closing && !holding && !gd.journal.failing.Load())
 			for _, key := range copied {
 				t.delete(key)
 			}

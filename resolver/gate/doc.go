@@ -25,7 +25,7 @@
 //	contents.go stored.go proxied.go spelling.go shapes.go    contents: its own files or an upstream's, and what shapes show
 //	damage.go                           damages: checks of blobs, and the list of damaged files
 //	upload.go watcher.go                uploads: limits and checks during a transfer
-//	replay.go                           replay: applies a journal to a store
+//	replay.go replay_file.go            replay: applies a journal to a store
 //	trash.go                            trash: what was deleted and can be brought back
 //	grants.go revoke.go                 grantSet: deposits and revocations
 //	format.go                           storeFormat: when the store may hold grants with shapes
@@ -35,7 +35,7 @@
 //	receipts.go                         receiptLog: signs and lists receipts
 //	provider.go                         provider: the provider's record and key
 //	parties.go                          parties: proved records of holders and grantees
-//	guard.go compare.go                 guard: journals each act, and notices a store that has gone back
+//	guard.go compare.go stopped.go      guard: journals each act, and notices a store that has gone back
 //	endings.go                          how an ending changes rows
 //	journal.go acts.go stamps.go        journal: the file of acts; stamps: what the gate has seen committed
 //	rows.go target.go quota.go work.go  row keys, row types and their queries

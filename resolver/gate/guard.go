@@ -40,7 +40,9 @@ type guard struct {
 	// unreplayed is set until the first replay. unstamped is set meanwhile if the file of stamps was missing.
 	unreplayed, unstamped bool
 	noted                 time.Time
-	trouble               string // a warning about the journal, until the next start
+	trouble               string           // a warning about the journal, until the next start
+	stopped               map[string]int64 // stoppedGates at the last comparison
+	closing               bool
 }
 
 // restoreState is what requests need to know of the store's restores.
@@ -71,10 +73,13 @@ func newGuard(s store, c Config, own gateRow) (*guard, error) {
 	return gd, nil
 }
 
-// close notes how far the store has the journal, so that the next start has nothing to replay.
+// close notes how far the store has the journal, so that the next start has nothing to replay, and that the gate
+// has stopped.
 func (gd *guard) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
 	defer cancel()
+	_ = gd.inTurn(ctx, func() error { gd.closing = true; return nil })
+	gd.dirty.Store(true)
 	_, _ = gd.check(ctx)
 	return errors.Join(gd.stamps.close(), gd.journal.close())
 }

@@ -159,17 +159,19 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 	return err
 }
 
-// file replays the acts on one name, which come newest first. Only the newest of each kind matters.
+// file replays the acts on one name, which come newest first. versions are its keys in the trash.
 func (r *replay) file(t *rows, at target, versions []string, acts []act) {
-	undelete := func(t *rows, at target, versions []string, a act) bool { return r.undelete(t, at, versions, a, acts) }
-	for _, step := range []struct {
-		kind  actKind
-		apply func(*rows, target, []string, act) (changed bool)
-	}{{actRemove, r.remove}, {actUndelete, undelete}, {actDelete, r.delete}} {
-		i := slices.IndexFunc(acts, func(a act) bool { return a.kind == step.kind })
-		if i >= 0 && step.apply(t, at, versions, acts[i]) {
-			r.rest++
+	if i := slices.IndexFunc(acts, func(a act) bool { return a.kind == actRemove }); i >= 0 && r.remove(t, at, versions, acts[i]) {
+		r.rest++
+	}
+	h := readHistory(t, at, versions)
+	for _, a := range acts {
+		if a.kind != actRemove {
+			h.apply(a)
 		}
+	}
+	if h.store(t, at, r.trash) {
+		r.rest++
 	}
 }
 
@@ -185,47 +187,4 @@ func (r *replay) remove(t *rows, at target, versions []string, a act) (changed b
 		}
 	}
 	return changed
-}
-
-func (r *replay) undelete(t *rows, at target, versions []string, a act, all []act) (changed bool) {
-	live := t.file(at)
-	if live != nil && !live.before(a) {
-		return false
-	}
-	if live != nil && live.Blob == a.version {
-		live.Act = a.counter // an older delete may follow, from another journal
-		t.put(files+at.route(), live)
-		return false
-	}
-	for _, key := range versions {
-		if d := (deleted{}); t.get(key, &d) && d.File.Blob == a.version && d.File.before(a) && t.checkFolders(at) == nil {
-			t.delete(key)
-			d.File.Act = a.counter
-			r.trash.swap(t, at, &d.File, usage{}, 0)
-			return true
-		}
-	}
-	if live == nil {
-		return false
-	}
-	// The version is lost. The older one stays in its place, unless she has deleted that one too.
-	if i := slices.IndexFunc(all, func(a act) bool { return a.version == live.Blob }); i < 0 || all[i].kind != actDelete {
-		live.Act = a.counter
-		t.put(files+at.route(), live)
-	}
-	return false
-}
-
-func (r *replay) delete(t *rows, at target, versions []string, a act) (changed bool) {
-	for _, key := range versions {
-		if d := (deleted{}); t.get(key, &d) && d.File.before(a) {
-			d.File.Act = a.counter // an older undelete may follow, from another journal
-			t.put(key, d)
-		}
-	}
-	if live := t.file(at); live != nil && live.before(a) {
-		r.trash.swap(t, at, nil, usage{}, a.counter)
-		return true
-	}
-	return false
 }

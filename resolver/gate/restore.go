@@ -273,7 +273,7 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 	return r.store.update(ctx, keyGate, func(t *rows) error {
 		var past rollbacks
 		t.get(keyRollbacks, &past)
-		past.lose(r.done.Time.Unix(), max(time.Now().Unix(), r.done.Time.Unix())+1)
+		past.lose(r.done.Time.Unix(), r.now()+1)
 		for _, id := range ids {
 			delete(past.Waiting, id)
 		}
@@ -282,7 +282,10 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 	})
 }
 
-// pauseUnless pauses all live grants, unless ids has every journal that was in use at the backup.
+// now returns the time of the restore, which is never before the backup.
+func (r *restore) now() int64 { return max(time.Now().Unix(), r.done.Time.Unix()) }
+
+// pauseUnless pauses all live grants and holds purges back, unless ids has every journal that was in use at the backup.
 func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	complete := len(ids) > 0
 	err := each(ctx, r.store, journals, func(id string, noted int64) error {
@@ -292,6 +295,11 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	if err != nil || complete {
 		return err
 	}
+	r.changes = append(r.changes, func(t *rows) {
+		past := t.rollbacks()
+		past.Incomplete = r.now()
+		t.put(keyRollbacks, past)
+	})
 	return each(ctx, r.store, grants, func(key string, value anyValue) error {
 		var row grantRow
 		if strings.Contains(key, "/") { // the accesses of a grant

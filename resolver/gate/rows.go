@@ -27,6 +27,7 @@ const (
 	keyIdentity  = "!identity"  // identity
 	keyScrub     = "!scrub"     // scrubRow
 	keyRollbacks = "!rollbacks" // rollbacks
+	keyStopped   = "!stopped"   // map[id of a journal]cleanStop
 
 	accounts    = "a/" // + identifier: account
 	due         = "d/" // + time + "/" + kind + "/" + subject: work for Sweep
@@ -149,7 +150,12 @@ type file struct {
 
 	Counter int64 `cbor:",omitempty"` // of the account, when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
+
+	Lost *lostActs `cbor:",omitempty"` // set by a replay, if this version stands in for newer ones
 }
+
+// lostActs has the counters of the latest acts on versions of a name that the store lacks.
+type lostActs struct{ Delete, Undelete int64 }
 
 // failClosed leaves a file whose content is missing.
 func (f *file) failClosed() { *f = file{} }
@@ -159,6 +165,7 @@ type deleted struct {
 	Place, Path, Name string // Name is empty for a place
 	File              file
 	Time              int64
+	Instead           bool `cbor:",omitempty"` // a replay has deleted it in place of a newer version that the store has lost
 }
 
 // grantRow is the state of a grant. Content is empty if only a journal knew of the grant.

@@ -88,10 +88,11 @@ func (tr *trash) undeletePlace(t *rows, p place) {
 func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.store.view(ctx, func(t *rows) error {
+		held := t.rollbacks().holdsSince()
 		for i, e := range scan[deleted](t, deletedOf+string(holder)+"/", after, page) {
 			d, when := e.value, time.Unix(e.value.Time, 0).UTC()
 			l.Items = append(l.Items, vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
-				Deleted: when, Until: when.Add(KeepDeleted)})
+				Deleted: when, Until: time.Unix(max(d.Time, held), 0).UTC().Add(KeepDeleted)})
 			if item := &l.Items[i]; d.Name != "" {
 				item.SHA256, item.Stored = hex.EncodeToString(d.File.SHA256), time.Unix(d.File.Modified, 0).UTC()
 			}
@@ -139,8 +140,8 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 
 var errAwaited = errors.New("the store waits for a journal")
 
-// purge removes an item from the trash for good. key is passport + "/" + id. It returns errAwaited while a replay may
-// still bring the item back.
+// purge removes an item from the trash for good. key is passport + "/" + id. It returns errAwaited while the store may
+// lack an act that has brought the item back.
 func (tr *trash) purge(ctx context.Context, key string) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
@@ -151,7 +152,7 @@ func (tr *trash) purge(ctx context.Context, key string) error {
 			switch done = true; {
 			case !t.get(deletedOf+key, &d):
 				return nil
-			case tr.now().Before(time.Unix(t.rollbacks().waitingSince(), 0).Add(KeepDeleted)):
+			case tr.now().Before(time.Unix(t.rollbacks().holdsSince(), 0).Add(KeepDeleted)):
 				return errAwaited
 			case d.Name != "":
 				tr.dropFile(t, holder, d.File)
