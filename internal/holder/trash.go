@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
@@ -99,7 +100,9 @@ type Selection struct {
 // deleted in turn.
 func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back []Deleted, err error) {
 	if sel.File == "" && sel.Version == "" {
-		if back, err = tr.undeletePlace(ctx, name); err != nil {
+		if back, err = tr.undeletePlace(ctx, name); errors.Is(err, grant.NotYours) {
+			return tr.returnToOldPlace(ctx, name, err)
+		} else if err != nil {
 			return nil, err
 		}
 	}

@@ -1,6 +1,7 @@
 package holder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,44 @@ func (tr *Trash) placesLeft(ctx context.Context, s registry.Strand) []vault.End 
 		}
 	}
 	return ends
+}
+
+// returnToOldPlace gives a strand the place that it has moved from, if its vault has lost the new one by going back to a
+// time before the move. Otherwise it returns that vault's refusal.
+func (tr *Trash) returnToOldPlace(ctx context.Context, name string, refusal error) ([]Deleted, error) {
+	d, err := tr.record.strand(name)
+	if err != nil {
+		return nil, err
+	}
+	here, err := tr.gates.folder(ctx, d.Strand)
+	if err != nil {
+		return nil, err
+	}
+	earlier, _ := tr.record.placesBefore(d.Strand)
+	if _, exists, err := here.place(ctx); exists || err != nil || len(earlier) == 0 {
+		return nil, cmp.Or(err, refusal)
+	}
+	s := placed(d.Strand, earlier[0])
+	old, err := tr.gates.folder(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	_, exists, err := old.place(ctx)
+	if err == nil && !exists {
+		err = reopen(ctx, old, s)
+	}
+	if errors.Is(err, fact.MoveUnfinished) {
+		err = registry.Errorf(registry.NotFound, "%s has lost the place of %s, and %s no longer keeps the old one", here.vault, name, old.vault)
+	}
+	if err == nil {
+		_, err = tr.vaults.setStrands(ctx, s)
+	}
+	if err != nil {
+		return nil, err
+	}
+	tr.device.say("WARNING: %s has lost the place of %s, so the strand is at %s again, as it was when it moved. Companies must "+
+		"ask you again", here.vault, name, old.vault)
+	return []Deleted{{vault.Deleted{Place: name, Path: s.Path}, s.Provider}}, nil
 }
 
 // leftBehind returns the deleted files of the places that a strand has moved from, oldest first. It skips the vaults in
