@@ -98,6 +98,8 @@ type Pair struct {
 	Primary, Standby *Server
 	// URL names both servers, so a client finds whichever is the primary.
 	URL string
+
+	failedOver bool
 }
 
 // PostgresPair starts a pair for the rest of the test.
@@ -106,10 +108,26 @@ func PostgresPair(t testing.TB) *Pair {
 	notShort(t)
 	p := &Pair{Primary: newPrimary(t), Standby: newServer(t)}
 	p.URL = postgresURL("postgres", p.Primary.port, p.Standby.port)
+	p.startStandby(t)
+	return p
+}
+
+func (p *Pair) startStandby(t testing.TB) {
+	t.Helper()
 	p.Standby.run(t, "pg_basebackup", "-D", "data", "-d", p.Primary.URL(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
 	p.Standby.start(t)
 	p.CatchUp(t)
-	return p
+}
+
+// Rejoin makes the old primary a standby of the new one, if there was a failover.
+func (p *Pair) Rejoin(t testing.TB) {
+	t.Helper()
+	if !p.failedOver {
+		return
+	}
+	p.Primary, p.Standby, p.failedOver = p.Standby, p.Primary, false
+	Must(t, os.RemoveAll(filepath.Join(p.Standby.dir, "data")))
+	p.startStandby(t)
 }
 
 // CatchUp waits until the standby has all that the primary has committed. It cannot follow Lag.
@@ -141,6 +159,7 @@ func (p *Pair) Failover(t testing.TB) {
 	t.Helper()
 	p.Primary.Crash()
 	p.Promote(t)
+	p.failedOver = true
 }
 
 // PgBouncer starts that pooler in transaction mode before a database, and returns the URL that leads through it.

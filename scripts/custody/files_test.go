@@ -1,0 +1,255 @@
+//go:build linux
+
+package custody
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// strand is what the run knows of one of her strands.
+type strand struct {
+	name       string
+	at         *vault
+	moving     *vault // the destination of its unfinished move
+	finishWith string // a flag for that move
+	files      map[string]*file
+	sent       map[digest]bool // an append without an answer, and a move's conflict, have names that the run does not know
+}
+
+// names returns the files that the strand has, as far as the run knows.
+func (s *strand) names() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.files)), func(name string) bool {
+		last := s.files[name].last()
+		return !last.acked || last.content == absent
+	})
+}
+
+func (s *strand) add(name string, content digest, res result) {
+	if s.files[name] == nil {
+		s.files[name] = new(file)
+	}
+	s.files[name].writes = append(s.files[name].writes, &write{content: content, when: span{res.began, res.ended},
+		acked: res.code == 0, inMove: s.moving != nil, doomed: s.at.doomed && s.at.blobs != nil})
+}
+
+// act runs the command of an act, and tells record of each attempt. With an ambush, or beside a move that may have frozen
+// the strand, it tries once. Otherwise the act must succeed.
+func (r *run) act(kind string, s *strand, record func(result), who, format string, args ...any) (res result) {
+	a := r.ambush
+	r.ambush = nil
+	attempt := func() result {
+		if r.onlyDevice == "" { // a command that is held stays with its gate
+			r.database.serving.Store(pick(r, r.database.gates))
+		}
+		res := r.tryIn(a, who, format, args...)
+		record(res)
+		return res
+	}
+	if a != nil || s.moving != nil && r.onlyDevice == "" && kind != "move" {
+		res = attempt()
+	} else {
+		res = r.insist(attempt)
+	}
+	if res.code == 0 {
+		if r.struck(kind); s.at.doomed {
+			r.struck(kind + " in a lost span")
+		}
+	}
+	return res
+}
+
+// newContent writes the file "upload". A gate checks a file above 256 KiB only by its size, and leaves the rest to clients.
+func (r *run) newContent(s *strand, size int) digest {
+	content := make([]byte, size)
+	for i := range content {
+		content[i] = byte(r.dice.Uint32())
+	}
+	r.must(os.WriteFile(r.path("upload"), content, 0o600))
+	sum := digestOf(content)
+	s.sent[sum] = true
+	r.note("upload has %d bytes, %.16s", size, sum)
+	return sum
+}
+
+const small, large = 100, 300_000
+
+func (r *run) anySize() int { return pick(r, []int{small, small, 20_000, large}) }
+
+// put stores a new file, or overwrites one.
+func (r *run) put(s *strand) {
+	if names := s.names(); len(names) > 0 && r.coin() {
+		r.putAs(s, pick(r, names), r.anySize())
+	} else {
+		r.putNew(s, r.anySize())
+	}
+}
+
+func (r *run) putNew(s *strand, size int) (name string) {
+	name = fmt.Sprintf("file%d.bin", len(s.files))
+	r.putAs(s, name, size)
+	return name
+}
+
+func (r *run) putAs(s *strand, name string, size int) {
+	content := r.newContent(s, size)
+	r.act("put", s, func(res result) { s.add(name, content, res) }, r.device(), "vault put %s/%s upload", s.name, name)
+}
+
+func (r *run) append(s *strand) {
+	p := r.liveGrant(s)
+	if p == nil {
+		return
+	}
+	content := r.newContent(s, r.anySize())
+	r.act("append", s, func(res result) {
+		if res.code == 0 {
+			s.add(strings.TrimSpace(res.out), content, res)
+		}
+	}, p.company.name, "fetch append --key %s.pem --type application/octet-stream %s upload", p.company.name, p.file)
+}
+
+func (r *run) delete(s *strand) {
+	if names := s.names(); len(names) > 0 {
+		r.deleteFile(s, pick(r, names))
+	}
+}
+
+func (r *run) deleteFile(s *strand, name string) {
+	if s.at == s.moving { // otherwise the move asks whether she has deleted the file, or the new vault has lost it
+		s.finishWith = "--keep-deleted"
+	}
+	r.act("delete", s, func(res result) { s.add(name, absent, res) }, r.device(), "vault rm --yes %s/%s", s.name, name)
+}
+
+// move moves a strand, or finishes its move. It judges the files afterwards.
+func (r *run) move(s *strand, to *vault) {
+	from := s.at
+	s.moving = to
+	res := r.act("move", s, func(result) {}, r.device(), "strand move %s --to %s --yes %s", s.name, to.id, s.finishWith)
+	if res.code != 0 {
+		return
+	}
+	r.arrive(s)
+	if from != to {
+		r.struck("move from " + from.name)
+		r.struck("move to " + to.name)
+	}
+}
+
+// arrive notes that a move has ended. No loss at the old vault excuses a file any more.
+func (r *run) arrive(s *strand) {
+	s.at, s.moving, s.finishWith = s.moving, nil, ""
+	for _, f := range s.files {
+		for _, w := range f.writes {
+			w.doomed, w.lost = false, false
+		}
+	}
+	r.audit(s)
+}
+
+// elsewhere returns a vault to which the strand can move.
+func (r *run) elsewhere(s *strand) *vault {
+	return pick(r, slices.DeleteFunc(slices.Clone(r.vaults), func(v *vault) bool { return v == s.at || v.doomed }))
+}
+
+// locate asks her passport where a strand is.
+func (r *run) locate(s *strand) {
+	var listed []struct{ ID, Provider string }
+	r.must(json.Unmarshal([]byte(r.do(r.device(), "vault ls -o json")), &listed))
+	for _, l := range listed {
+		if l.ID == s.name && l.Provider == s.moving.id {
+			s.at = s.moving
+		}
+	}
+}
+
+var lostSpan = regexp.MustCompile(`^WARNING: (\w+) has gone back .* between (\S+) and (\S+) may be lost`)
+
+// hear keeps the lost spans of which a command has told her, and returns the lines that are news.
+func (r *run) hear(lines []string) (news []string) {
+	for _, line := range lines {
+		if m := lostSpan.FindStringSubmatch(line); m != nil {
+			v := r.vaults[slices.IndexFunc(r.vaults, func(v *vault) bool { return v.name == m[1] })]
+			from, _ := time.Parse(time.RFC3339, m[2])
+			to, _ := time.Parse(time.RFC3339, m[3])
+			if slices.Contains(v.lost, span{from, to}) {
+				continue
+			}
+			v.lost = append(v.lost, span{from, to})
+		}
+		news = append(news, line)
+	}
+	return news
+}
+
+// namedAsDamaged reports whether a line of a command's messages says that this file is damaged.
+func namedAsDamaged(res result, name string) bool {
+	return slices.ContainsFunc(strings.Split(res.said, "\n"), func(line string) bool {
+		return strings.Contains(line, name) && strings.Contains(line, "damaged")
+	})
+}
+
+// fetch gets all files of a strand as she would.
+func (r *run) fetch(s *strand) (found map[string]digest) {
+	who := r.device()
+	r.await(func() error {
+		r.must(os.RemoveAll(r.path("fetched")))
+		res := r.try(who, "vault get %s --out fetched", s.name)
+		found = map[string]digest{}
+		for name := range s.files {
+			if namedAsDamaged(res, name) {
+				found[name] = damaged
+			}
+		}
+		if len(found) > 0 && res.code == 0 {
+			r.fail(wrongContent, "the exit code is 0 for a strand with a damaged file")
+		}
+		if res.code == 1 && len(found) > 0 {
+			return nil
+		}
+		return res.err()
+	})
+	entries, _ := os.ReadDir(r.path("fetched")) // an empty strand may make no directory
+	for _, e := range entries {
+		content, err := os.ReadFile(r.path("fetched", e.Name()))
+		r.must(err)
+		found[e.Name()] = digestOf(content)
+	}
+	return found
+}
+
+// audit judges each file of a strand.
+func (r *run) audit(s *strand) {
+	found := r.fetch(s)
+	for name, content := range found {
+		if s.files[name] == nil && !s.sent[content] {
+			r.fail(wrongContent, "%s/%s at %s: found %.16s", s.name, name, s.at.name, content)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.files)) {
+		f := s.files[name]
+		f.excuse(s.at.lost)
+		content, there := found[name]
+		if !there {
+			content = absent
+		}
+		w, failed := f.judge(content)
+		if failed != nil {
+			r.fail(failed.reason, "%s/%s at %s: %s", s.name, name, s.at.name, failed.detail)
+		}
+		if last := f.last(); last != w && last.acked && last.lost {
+			r.struck("a file lost in a reported span at " + s.at.name)
+		}
+		if content == damaged {
+			r.struck("a file reported as damaged at " + s.at.name)
+		}
+		f.settle(w)
+	}
+}

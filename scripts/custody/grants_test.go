@@ -1,0 +1,157 @@
+//go:build linux
+
+package custody
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// permission is a grant with its successors, which all have its nonce.
+type permission struct {
+	company     company
+	strand      *strand
+	file, nonce string // the company's file, and the nonce of its request
+
+	asked   bool   // she has tried to revoke it
+	revoked bool   // a vault has answered that
+	by      *gate  // the gate that has committed the revocation, if the run knows that
+	at      *vault // of that gate
+	token   token  // the company has read with it just before
+}
+
+type token struct {
+	Token     string   `json:"token"`
+	Locations []string `json:"locations"`
+}
+
+// liveGrant returns a grant for the strand that she has not tried to revoke, or nil.
+func (r *run) liveGrant(s *strand) *permission {
+	live := slices.DeleteFunc(slices.Clone(r.grants), func(p *permission) bool { return p.strand != s || p.asked })
+	if len(live) == 0 {
+		return nil
+	}
+	return pick(r, live)
+}
+
+// grant has a company ask, and her say yes. It returns nil if the company gets no answer.
+func (r *run) grant(s *strand) *permission {
+	c := r.companies[len(r.grants)%len(r.companies)]
+	link := r.do(c.name, "request --key %s.pem --purpose ServicePersonalisation --class %s --action read,append --life P30D "+
+		"--redirect-uri https://%[1]s.example/back %[3]s", c.name, class, c.id)
+	res := r.act("grant", s, func(result) {}, r.device(), "grant approve --yes --strand %s %s", s.name, link)
+	if res.code != 0 {
+		return nil
+	}
+	text := r.do(c.name, "fetch grant --key %s.pem %s %s", c.name, link, res.out)
+	g, err := grant.Parse(text)
+	r.must(err)
+	p := &permission{company: c, strand: s, file: fmt.Sprintf("%s-%d.grant", s.name, len(r.grants)), nonce: g.Nonce}
+	r.must(os.WriteFile(r.path(p.file), []byte(text+"\n"), 0o600))
+	r.note("%s is grant %s", p.file, g.Name)
+	r.grants = append(r.grants, p)
+	return p
+}
+
+// listed is a line of dcann grant list.
+type listed struct{ Name, Status, Grant string }
+
+func (p *permission) has(l listed) bool {
+	g, err := grant.Parse(l.Grant)
+	return err == nil && g.Nonce == p.nonce
+}
+
+func (r *run) list(device, flags string) (all []listed) {
+	r.must(json.Unmarshal([]byte(r.do(device, "grant list -o json %s", flags)), &all))
+	return all
+}
+
+// revoke ends a grant. Unless a move is under way, the company first shows that it can read.
+func (r *run) revoke(p *permission) {
+	who, s := r.device(), p.strand
+	if !p.asked && s.moving == nil {
+		r.must(json.Unmarshal([]byte(r.do(p.company.name, "token -o json --key %s.pem %s", p.company.name, p.file)), &p.token))
+		if !r.readsWithToken(p) {
+			r.fail(stuck, "the live grant of %s does not read", p.file)
+		}
+	}
+	var name string
+	for _, l := range r.list(who, "--all") {
+		if p.has(l) && (name == "" || l.Status != "replaced") {
+			name = l.Name
+		}
+	}
+	r.act("revoke", s, func(res result) {
+		if p.revoked = res.code == 0; p.revoked && !p.asked {
+			p.by = s.at.serving.Load()
+		}
+		p.at, p.asked = s.at, true
+	}, who, "grant revoke %s", name)
+	if p.revoked {
+		r.refused(p, readRevoked)
+	}
+}
+
+// readsWithToken reports whether the company can list the strand with the token that it holds.
+func (r *run) readsWithToken(p *permission) (reads bool) {
+	if p.token.Token == "" {
+		return false
+	}
+	r.await(func() error {
+		status, body, err := ask(p.token.Locations[0], p.token.Token)
+		if reads = status == http.StatusOK; err == nil && status >= 500 {
+			err = fmt.Errorf("a read under %s gets %d: %s", p.file, status, body)
+		}
+		return err
+	})
+	return reads
+}
+
+// refused checks that the company reads nothing: neither with its old token, nor with a new one.
+func (r *run) refused(p *permission, why reason) {
+	if r.readsWithToken(p) {
+		r.fail(why, "%s has read with its token for %s", p.company.name, p.file)
+	}
+	r.await(func() error {
+		res := r.try(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file)
+		switch {
+		case res.code == 0:
+			r.fail(why, "%s has read under %s", p.company.name, p.file)
+		case res.code == 1 && (strings.Contains(res.said, "revoked") || p.strand.moving != nil):
+			r.struck("a read refused after its revocation")
+			return nil
+		}
+		return res.err()
+	})
+}
+
+// read has a company read a file under a live grant, and judges it.
+func (r *run) read(p *permission) {
+	s := p.strand
+	names := slices.DeleteFunc(s.names(), func(name string) bool { return s.files[name].last().damaged })
+	if len(names) == 0 || s.moving != nil {
+		return
+	}
+	name := pick(r, names)
+	res := r.act("read", s, func(result) {}, p.company.name, "fetch get --key %s.pem %s %s", p.company.name, p.file, name)
+	if _, failed := s.files[name].judge(digestOf([]byte(res.out))); failed != nil {
+		r.fail(failed.reason, "%s/%s, as %s has read it: %s", s.name, name, p.company.name, failed.detail)
+	}
+}
+
+// confirm deposits again the grants that a vault has lost. Only the device that gave a grant may know it.
+func (r *run) confirm() {
+	for _, device := range []string{"laptop", "phone"} {
+		for _, l := range r.list(device, "") {
+			if l.Status == "missing" && slices.ContainsFunc(r.grants, func(p *permission) bool { return !p.asked && p.has(l) }) {
+				r.do(device, "grant confirm --yes %s", l.Name)
+			}
+		}
+	}
+}

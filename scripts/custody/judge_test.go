@@ -1,0 +1,140 @@
+package custody
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+// reason is the kind of a failure.
+type reason string
+
+const (
+	lostFile      reason = "an acknowledged file is lost"
+	lostInMove    reason = "a move has lost a file that was written meanwhile"
+	undeleted     reason = "a deleted file is back"
+	wrongContent  reason = "a file has content that nobody sent"
+	falseDamage   reason = "a whole file was reported as damaged"
+	readRevoked   reason = "a read followed an answered revocation"
+	readAfterLoss reason = "a read followed an answered revocation that the store had lost"
+	stuck         reason = "the run cannot go on"
+)
+
+type failure struct {
+	reason reason
+	detail string
+}
+
+func (f *failure) Error() string { return string(f.reason) + ": " + f.detail }
+
+// digest is the SHA-256 of a file's content, or one of two constants.
+type digest string
+
+const (
+	absent  digest = "no file"
+	damaged digest = "a damaged file" // by the word of her wallet, which has named it
+)
+
+func digestOf(content []byte) digest { return digest(fmt.Sprintf("%x", sha256.Sum256(content))) }
+
+type span struct{ from, to time.Time }
+
+// write is a put, an append or a delete, or the copy that a move has made.
+type write struct {
+	content digest
+	when    span
+	acked   bool // the command has succeeded, or the file was seen with this content
+	inMove  bool // a move of the strand was under way
+	doomed  bool // the store that got it goes back to an earlier time
+	lost    bool // it is doomed, and she was told of a lost span that has it
+	damaged bool // the run has damaged its blob
+}
+
+// file is the history of one name, oldest first.
+type file struct{ writes []*write }
+
+// judge checks what she has found under the name, and returns the write that explains it. That is the last
+// acknowledged write that was not reported as lost, or any write after it.
+func (f *file) judge(found digest) (*write, *failure) {
+	for i, w := range slices.Backward(f.writes) {
+		if w.content == found || found == damaged && w.damaged {
+			return w, nil
+		}
+		// A move keeps a copy if it cannot tell a deletion from a loss. The manual says so.
+		if !w.acked || w.lost || w.content == absent && w.inMove {
+			continue
+		}
+		failed := &failure{lostFile, fmt.Sprintf("found %.16s, and expected %.16s of %s", found, w.content,
+			w.when.from.UTC().Format("15:04:05.000"))}
+		switch older := slices.ContainsFunc(f.writes[:i], func(w *write) bool { return w.content == found }); {
+		case found == damaged:
+			failed.reason = falseDamage
+		case found != absent && !older:
+			failed.reason = wrongContent
+		case w.content == absent:
+			failed.reason = undeleted
+		case w.inMove:
+			failed.reason = lostInMove
+		}
+		return nil, failed
+	}
+	if found != absent {
+		return nil, &failure{wrongContent, fmt.Sprintf("found %.16s", found)}
+	}
+	return &write{content: absent}, nil
+}
+
+// settle makes a write the last one, so that the file must stay as she has seen it.
+func (f *file) settle(w *write) {
+	f.writes = f.writes[:slices.Index(f.writes, w)+1]
+	w.acked = w.acked || w.content != absent // a delete without an answer may be in no journal
+}
+
+// excuse marks the doomed writes that lie in a reported span. It spares deletes, which the journal must repeat.
+func (f *file) excuse(reported []span) {
+	for _, w := range f.writes {
+		w.lost = w.doomed && w.content != absent && slices.ContainsFunc(reported, func(s span) bool {
+			return !w.when.to.Before(s.from) && !w.when.from.After(s.to)
+		})
+	}
+}
+
+func (f *file) last() *write {
+	if len(f.writes) == 0 {
+		return &write{content: absent}
+	}
+	return f.writes[len(f.writes)-1]
+}
+
+func TestTheJudge(t *testing.T) {
+	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
+	for name, c := range map[string]struct {
+		last  write // follows an acknowledged "old"
+		found digest
+		want  reason
+	}{
+		"there":                    {write{content: "new", acked: true}, "new", ""},
+		"gone":                     {write{content: "new", acked: true}, absent, lostFile},
+		"older":                    {write{content: "new", acked: true}, "old", lostFile},
+		"changed":                  {write{content: "new", acked: true}, "other", wrongContent},
+		"killed, and stored":       {write{content: "new"}, "new", ""},
+		"killed, and not stored":   {write{content: "new"}, "old", ""},
+		"killed, and both gone":    {write{content: "new"}, absent, lostFile},
+		"named as damaged":         {write{content: "new", acked: true, damaged: true}, damaged, ""},
+		"damaged, and not named":   {write{content: "new", acked: true, damaged: true}, absent, lostFile},
+		"named, and not damaged":   {write{content: "new", acked: true}, damaged, falseDamage},
+		"lost in the span":         {write{content: "new", acked: true, doomed: true, when: at(10)}, "old", ""},
+		"lost outside the span":    {write{content: "new", acked: true, doomed: true, when: at(20)}, "old", lostFile},
+		"lost before the snapshot": {write{content: "new", acked: true, when: at(10)}, "old", lostFile},
+		"deleted in the span":      {write{content: absent, acked: true, doomed: true, when: at(10)}, "old", undeleted},
+		"written in a move":        {write{content: "new", acked: true, inMove: true}, "old", lostInMove},
+	} {
+		f := &file{[]*write{{content: "old", acked: true}, &c.last}}
+		f.excuse([]span{at(10)})
+		if _, failed := f.judge(c.found); failed == nil && c.want != "" || failed != nil && failed.reason != c.want {
+			t.Errorf("%s: %v; expected %q", name, failed, c.want)
+		}
+	}
+}

@@ -1,0 +1,151 @@
+//go:build linux
+
+package custody
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httptrace"
+	"net/http/httputil"
+	"os/exec"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/iotest"
+)
+
+// moment is a point in the life of a request.
+type moment string
+
+const (
+	arrived  moment = "before the gate has the request"
+	halfway  moment = "when the gate has half of the request"
+	sent     moment = "while the gate works on the request"
+	answered moment = "before the answer arrives"
+)
+
+// ambush holds one request of a command at a moment, and strikes. The command's own progress sets it off, so no fault
+// depends on the speed of the machine.
+type ambush struct {
+	wants  func(body []byte) bool // sees each request that changes something, until it returns true
+	moment moment
+	strike func(cmd *exec.Cmd, at *gate, request string) (goOn bool)
+
+	sprung  atomic.Bool
+	reached chan func(*exec.Cmd)
+}
+
+// watch runs a command to its end, and strikes if the command reaches the ambush.
+func (r *run) watch(cmd *exec.Cmd, a *ambush) error {
+	var reached chan func(*exec.Cmd)
+	if a != nil {
+		reached = make(chan func(*exec.Cmd))
+		a.reached = reached
+	}
+	for _, v := range r.vaults {
+		v.ambush.Store(a)
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	ended := make(chan struct{})
+	go func() {
+		_ = cmd.Wait()
+		close(ended)
+	}()
+	for {
+		select {
+		case strike := <-reached:
+			strike(cmd)
+		case <-ended:
+			return nil
+		}
+	}
+}
+
+// hold has the run's goroutine strike, and reports whether the request goes on.
+func (a *ambush) hold(request *http.Request, at *gate) bool {
+	goOn := make(chan bool, 1)
+	select {
+	case a.reached <- func(cmd *exec.Cmd) {
+		defer close(goOn) // also if the run fails in the strike
+		goOn <- a.strike(cmd, at, request.Method+" "+request.URL.Path)
+	}:
+		return <-goOn
+	case <-request.Context().Done():
+		return false
+	}
+}
+
+// listen starts the vault's proxy, and returns its URL.
+func (v *vault) listen(t *testing.T) string {
+	proxy := &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: v, ErrorLog: log.New(io.Discard, "", 0),
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }}
+	server := httptest.NewServer(proxy)
+	t.Cleanup(server.Close)
+	return strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + "/"
+}
+
+var errCut = errors.New("the run has cut the request off")
+
+// RoundTrip passes a request on to the gate that serves.
+func (v *vault) RoundTrip(request *http.Request) (_ *http.Response, err error) {
+	g, a := v.serving.Load(), v.ambush.Load()
+	request.URL.Scheme, request.URL.Host = "http", g.address
+	if a == nil || request.Method == http.MethodGet || strings.HasSuffix(request.URL.Path, "/dcann/token") {
+		return client.Transport.RoundTrip(request)
+	}
+	var body []byte
+	if request.Body != nil {
+		if body, err = io.ReadAll(request.Body); err != nil {
+			return nil, err
+		}
+		request.Body = io.NopCloser(bytes.NewReader(body))
+	}
+	if !a.wants(body) || a.sprung.Swap(true) {
+		return client.Transport.RoundTrip(request)
+	}
+	return a.intercept(request, body, g)
+}
+
+func (a *ambush) intercept(request *http.Request, body []byte, g *gate) (*http.Response, error) {
+	switch {
+	case a.moment == answered:
+		answer, err := client.Transport.RoundTrip(request)
+		if err == nil {
+			_ = answer.Body.Close()
+			a.hold(request, g)
+		}
+		return nil, errCut
+	case a.moment == arrived || len(body) == 0 && a.moment == halfway:
+		if !a.hold(request, g) {
+			return nil, errCut
+		}
+		return client.Transport.RoundTrip(request)
+	}
+	// The strike comes when the transport has written all that it gets.
+	strike := sync.OnceFunc(func() { a.hold(request, g) })
+	traced := request.WithContext(httptrace.WithClientTrace(request.Context(),
+		&httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { go strike() }}))
+	if a.moment == halfway {
+		traced.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body[:len(body)/2]), readerFunc(strike), iotest.ErrReader(errCut)))
+	}
+	if answer, err := client.Transport.RoundTrip(traced); err == nil {
+		_ = answer.Body.Close()
+	}
+	strike()
+	return nil, errCut
+}
+
+// readerFunc is an empty reader that calls a function.
+type readerFunc func()
+
+func (f readerFunc) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}

@@ -1,0 +1,167 @@
+//go:build linux
+
+package custody
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// run is one play with one binary. One goroutine plays it, and a failure is a panic that play recovers.
+type run struct {
+	t            *testing.T
+	program, dir string
+	s3           string // the URL of the server of buckets
+	env          []string
+	dice         *rand.Rand
+	history      []string
+	tally        map[string]int // what has struck
+
+	own, database, webdav *vault
+	vaults                []*vault
+	companies             []company
+	strands               []*strand
+	grants                []*permission
+	ambush                *ambush // for the next act
+	onlyDevice            string  // set while the other one is busy
+}
+
+func (r *run) fail(why reason, format string, args ...any) {
+	panic(&failure{why, fmt.Sprintf(format, args...)})
+}
+
+func (r *run) must(err error) {
+	if err != nil {
+		r.fail(stuck, "%v", err)
+	}
+}
+
+// await repeats try until it succeeds.
+func (r *run) await(try func() error) { r.must(testkit.Poll(r.t.Context(), testkit.Patience, try)) }
+
+func (r *run) path(parts ...string) string { return filepath.Join(r.dir, filepath.Join(parts...)) }
+
+func pick[T any](r *run, from []T) T { return from[r.dice.IntN(len(from))] }
+
+func (r *run) coin() bool { return r.dice.IntN(2) == 0 }
+
+var longName = regexp.MustCompile(`(bciq\w{8})\w+|(eyJ\w{8})[\w.-]+`)
+
+// note adds a line to the history. Vaults stand there by their names.
+func (r *run) note(format string, args ...any) {
+	line := strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "\n                   ")
+	for _, v := range r.vaults {
+		line = strings.ReplaceAll(line, v.id, v.name)
+	}
+	r.history = append(r.history, time.Now().UTC().Format("15:04:05.000  ")+longName.ReplaceAllString(line, "$1$2…"))
+}
+
+// struck notes a fault or an act that has taken effect.
+func (r *run) struck(kind string) { r.tally[kind]++ }
+
+// report returns the end of each gate's log, the history, and the failure.
+func (r *run) report(failed *failure) string {
+	var logs string
+	for _, v := range r.vaults {
+		for _, g := range v.gates {
+			text, _ := os.ReadFile(r.path(g.name + ".log"))
+			lines := regexp.MustCompile(`.*(WARN|ERROR|panic|dcann:).*\n`).FindAllString(string(text), -1)
+			logs += fmt.Sprintf("the last warnings of %s:\n%s", g.name, strings.Join(lines[max(0, len(lines)-8):], ""))
+		}
+	}
+	return fmt.Sprintf("%s\n%s\n\nseed %d: %v", logs, strings.Join(r.history, "\n"), *seed, failed)
+}
+
+func (r *run) command(ctx context.Context, who string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, r.program, args...)
+	cmd.Dir, cmd.Env = r.dir, append([]string{"DCANN_WALLET=" + r.path(who)}, r.env...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	return cmd
+}
+
+// serve starts a server, and returns the function that ends it.
+func (r *run) serve(name string, args ...string) (stop func(os.Signal)) {
+	log, err := os.OpenFile(r.path(name+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	r.must(err)
+	defer log.Close()
+	cmd := r.command(context.Background(), "operator", args...)
+	cmd.Stdout, cmd.Stderr = log, log
+	r.must(cmd.Start())
+	stop = func(how os.Signal) {
+		_ = cmd.Process.Signal(how)
+		_ = cmd.Wait()
+	}
+	r.t.Cleanup(func() { stop(os.Kill) })
+	return stop
+}
+
+// result is what a command has done.
+type result struct {
+	out, said    string // standard output and standard error
+	code         int    // -1 if it was killed
+	began, ended time.Time
+}
+
+func (res result) err() error {
+	if res.code == 0 {
+		return nil
+	}
+	return fmt.Errorf("exit code %d: %s", res.code, res.said)
+}
+
+// try runs a command once. who names a wallet directory, and the arguments have no spaces.
+func (r *run) try(who, format string, args ...any) result { return r.tryIn(nil, who, format, args...) }
+
+// tryIn is try with an ambush, which may be nil.
+func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
+	ctx, cancel := context.WithTimeout(r.t.Context(), 2*testkit.Patience)
+	defer cancel()
+	line := fmt.Sprintf(format, args...)
+	cmd := r.command(ctx, who, strings.Fields(line)...)
+	var out, said bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &said
+	r.note("%s: dcann %s", who, line)
+	res := result{began: time.Now()}
+	r.must(r.watch(cmd, a))
+	res.out, res.said, res.code, res.ended = out.String(), said.String(), cmd.ProcessState.ExitCode(), time.Now()
+	if ctx.Err() != nil {
+		r.fail(stuck, "dcann %s does not end: %s", line, res.said)
+	}
+	told := regexp.MustCompile(`(?m)^(WARNING|dcann).*\n`).FindAllString(res.said, -1)
+	if told = r.hear(told); res.code != 0 || told != nil {
+		r.note("  %s: exit code %d\n%s", who, res.code, strings.Join(told, ""))
+	}
+	return res
+}
+
+// do repeats a command until it succeeds, and returns its output. A gate refuses for a moment after a change of a
+// record, and after its store has gone back.
+func (r *run) do(who, format string, args ...any) string {
+	return strings.TrimSpace(r.insist(func() result { return r.try(who, format, args...) }).out)
+}
+
+func (r *run) insist(attempt func() result) (res result) {
+	r.await(func() error {
+		if res = attempt(); res.code == 2 { // a mistake in the command
+			r.must(res.err())
+		}
+		return res.err()
+	})
+	return res
+}
+
+// device returns one of her devices.
+func (r *run) device() string { return cmp.Or(r.onlyDevice, pick(r, []string{"laptop", "phone"})) }

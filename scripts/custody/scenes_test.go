@@ -1,0 +1,386 @@
+//go:build linux
+
+package custody
+
+import (
+	"bytes"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// scene is a part of the run. It ends with all gates up, and with no move unfinished.
+type scene struct {
+	name    string
+	play    func()
+	strikes []string // what the tally must have afterwards
+}
+
+var acts = []string{"put", "append", "delete", "grant", "revoke", "move"}
+
+func (r *run) scenes() []scene {
+	all := []scene{
+		{"her other device and a company write during a move", r.writeDuringMove, []string{"put", "append", "revoke", "move"}},
+		{"a move meets a damaged file", r.moveDamaged, []string{"a move that names a damaged file"}},
+		{"a store loses the place that a strand has moved to", r.loseArrival, []string{"a strand back at its old place"}},
+	}
+	for _, v := range r.vaults {
+		lose := scene{"the store of " + v.name + " goes back", func() { r.goBack(v) }, []string{"a read refused after its revocation",
+			"put in a lost span", "append in a lost span", "delete in a lost span", "grant in a lost span", "revoke in a lost span"}}
+		if v.blobs != nil {
+			lose.strikes = append(lose.strikes, "a file lost in a reported span at "+v.name)
+			all = append(all, scene{"blobs rot at " + v.name, func() { r.rot(v) },
+				[]string{"a flipped bit", "a cut blob", "a missing blob", "a file reported as damaged at " + v.name}})
+		}
+		all = append(all, lose)
+	}
+	for _, act := range acts {
+		for _, victim := range []string{"client", "gate"} {
+			name := "a " + victim + " dies in a " + act
+			all = append(all, scene{name, func() { r.kill(victim, act) }, []string{"a killed " + victim}})
+		}
+	}
+	return all
+}
+
+// play plays all scenes in the order of the seed, and judges the end.
+func (r *run) play() (failed *failure) {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case *failure:
+			failed = p
+		default:
+			panic(p)
+		}
+	}()
+	r.open()
+	for range *rounds {
+		all := slices.DeleteFunc(r.scenes(), func(sc scene) bool { return !strings.Contains(sc.name, *only) })
+		if len(all) == 0 {
+			r.fail(stuck, "no scene has %q in its name", *only)
+		}
+		r.dice.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		for _, sc := range all {
+			r.note("==== %s", sc.name)
+			before := maps.Clone(r.tally)
+			sc.play()
+			for _, kind := range sc.strikes {
+				if r.tally[kind] == before[kind] {
+					r.fail(stuck, "the scene %q lacks: %s", sc.name, kind)
+				}
+			}
+		}
+	}
+	r.finish()
+	return nil
+}
+
+// finish makes the moves that the seed has left out, and judges all files and grants.
+func (r *run) finish() {
+	r.note("==== the end")
+	for _, v := range r.vaults {
+		if r.tally["move from "+v.name] == 0 {
+			s := r.strandAt(v)
+			r.move(s, r.elsewhere(s))
+		}
+		if r.tally["move to "+v.name] == 0 {
+			r.move(r.strandAway(v), v)
+		}
+	}
+	for _, s := range r.strands {
+		r.audit(s)
+	}
+	for _, p := range r.grants {
+		if p.revoked {
+			r.refused(p, readRevoked)
+		} else {
+			r.read(p)
+		}
+	}
+}
+
+// strandAt returns a strand at a vault, and moves one there if need be.
+func (r *run) strandAt(v *vault) *strand {
+	if there := slices.DeleteFunc(slices.Clone(r.strands), func(s *strand) bool { return s.at != v }); len(there) > 0 {
+		return pick(r, there)
+	}
+	s := pick(r, r.strands)
+	r.move(s, v)
+	return s
+}
+
+func (r *run) strandAway(v *vault) *strand {
+	if i := slices.IndexFunc(r.strands, func(s *strand) bool { return s.at != v }); i >= 0 {
+		return r.strands[i]
+	}
+	r.move(r.strands[0], r.elsewhere(r.strands[0]))
+	return r.strands[0]
+}
+
+// furnish gives a strand a file and a live grant, so that each act has something to act on.
+func (r *run) furnish(s *strand) *strand {
+	if len(s.names()) == 0 {
+		r.put(s)
+	}
+	if r.liveGrant(s) == nil {
+		r.grant(s)
+	}
+	return s
+}
+
+// perform does an act on a furnished strand.
+func (r *run) perform(act string, s *strand) {
+	switch act {
+	case "put":
+		r.put(s)
+	case "append":
+		r.append(s)
+	case "delete":
+		r.delete(s)
+	case "grant":
+		r.grant(s)
+	case "revoke":
+		if p := r.liveGrant(s); p != nil {
+			r.revoke(p)
+		}
+	case "move":
+		r.move(s, r.elsewhere(s))
+	}
+}
+
+// kill kills a client or a gate in the middle of an act. She then finishes what that has left.
+func (r *run) kill(victim, act string) {
+	s := r.furnish(pick(r, r.strands))
+	for struck := false; !struck; {
+		var skip atomic.Int32
+		if act == "move" { // it stores each file and replaces each grant, and has about seven more steps
+			skip.Store(r.dice.Int32N(int32(len(s.names()) + 9)))
+		}
+		a := &ambush{wants: func([]byte) bool { return skip.Add(-1) < 0 }, moment: pick(r, []moment{halfway, answered, answered})}
+		if victim == "gate" && r.coin() {
+			a.moment = sent
+		}
+		a.strike = func(cmd *exec.Cmd, at *gate, request string) bool {
+			r.note("KILL the %s %s: %s", victim, a.moment, request)
+			if struck = true; victim == "gate" {
+				r.stopGate(at, os.Kill)
+			} else {
+				r.must(cmd.Process.Kill())
+			}
+			return false
+		}
+		r.ambush = a
+		r.perform(act, s)
+		r.mend(s)
+		r.furnish(s)
+	}
+	r.struck("a killed " + victim)
+}
+
+// mend starts the dead gates, repeats a revocation without an answer, and finishes or cancels an interrupted move.
+func (r *run) mend(s *strand) {
+	for _, v := range r.vaults {
+		r.startGates(v)
+	}
+	if s.moving != nil {
+		r.locate(s)
+		for range 2 {
+			r.perform(pick(r, []string{"put", "put", "append", "delete", "revoke"}), s)
+		}
+		if s.at != s.moving && r.dice.IntN(3) == 0 {
+			r.do(r.device(), "strand move %s --cancel --yes", s.name)
+			s.moving = nil
+		} else {
+			r.move(s, s.moving)
+		}
+	}
+	for _, p := range r.grants {
+		if p.asked && !p.revoked {
+			r.revoke(p)
+		}
+	}
+	r.audit(s)
+}
+
+// writeDuringMove holds a move after it has copied the files, just before it freezes the old place.
+func (r *run) writeDuringMove() {
+	s := r.furnish(pick(r, r.strands))
+	overwritten, ended := r.putNew(s, small), r.grant(s)
+	r.onlyDevice = "laptop"
+	hold := &ambush{moment: arrived, wants: func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
+		strike: func(*exec.Cmd, *gate, string) bool {
+			r.note("HOLD the move")
+			r.onlyDevice = "phone"
+			r.delete(s)
+			r.putAs(s, overwritten, r.anySize())
+			r.putNew(s, r.anySize())
+			r.revoke(ended)
+			r.append(s)
+			r.note("RELEASE the move")
+			return true
+		}}
+	to := r.elsewhere(s)
+	r.await(testkit.Condition("a move that freezes the old place", func() bool {
+		r.ambush = hold
+		r.move(s, to)
+		return hold.sprung.Load()
+	}))
+	r.onlyDevice = ""
+	if s.moving != nil {
+		r.move(s, to)
+	}
+	r.refused(ended, readRevoked)
+}
+
+// goBack makes a span of time that a store loses: by a snapshot that is put back, or by a failover to a standby that lags.
+func (r *run) goBack(v *vault) {
+	s := r.furnish(r.strandAt(v))
+	old, ended := r.putNew(s, small), r.grant(s)
+	lose := r.snapshot(v)
+	v.doomed = true
+	steps := []func(){
+		func() { r.deleteFile(s, old) },
+		func() { r.revoke(ended) },
+		func() { r.putNew(s, r.anySize()) },
+		func() { r.grant(s) },
+		func() { r.append(s) },
+		func() {
+			r.putAs(s, pick(r, slices.DeleteFunc(s.names(), func(name string) bool { return name == old })), small)
+		},
+	}
+	if other := slices.IndexFunc(r.strands, func(o *strand) bool { return o != s && o.at == v }); other >= 0 {
+		steps = append(steps, func() { r.moveAway(r.furnish(r.strands[other])) })
+	}
+	if r.coin() {
+		steps = append(steps, func() { r.stopGate(pick(r, v.gates), os.Kill); r.startGates(v) })
+	}
+	for _, i := range r.dice.Perm(len(steps)) {
+		steps[i]()
+	}
+	lose()
+	v.doomed = false
+
+	// The companies come first, because her wallet repeats a revocation that it finds lost. A sibling may serve the grant
+	// until the gate that committed the revocation has compared; that is a stated gap. That gate itself never may.
+	if ended.by != nil {
+		v.serving.Store(ended.by)
+		r.refused(ended, readAfterLoss)
+	}
+	r.startGates(v)
+	for _, g := range v.gates {
+		v.serving.Store(g)
+		for _, p := range r.grants {
+			if p.revoked && p.at == v && (p == ended || r.readsWithToken(p)) {
+				r.refused(p, readAfterLoss)
+			}
+		}
+	}
+	r.confirm()
+	for _, s := range r.strands {
+		r.audit(s)
+	}
+}
+
+// moveAway moves a strand from a vault that is going to lose a span. The companies follow at once: a vault that has lost
+// a grant cannot name its successor.
+func (r *run) moveAway(s *strand) {
+	r.move(s, r.elsewhere(s))
+	for _, p := range r.grants {
+		if p.strand == s && !p.asked {
+			r.do(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file)
+		}
+	}
+}
+
+// loseArrival moves a strand in a span that its new vault loses. Her files are older than that span, so they must come
+// back from the old vault. Grants would not, so she revokes them first.
+func (r *run) loseArrival() {
+	ends := []*vault{r.own, r.database}
+	r.dice.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })
+	s := r.furnish(r.strandAt(ends[0]))
+	for p := r.liveGrant(s); p != nil; p = r.liveGrant(s) {
+		r.revoke(p)
+	}
+	lose := r.snapshot(ends[1])
+	r.onlyDevice = "laptop" // only a device that has seen the old place knows it
+	r.move(s, ends[1])
+	lose()
+	r.startGates(ends[1])
+	r.do("laptop", "vault undelete %s", s.name)
+	s.at, r.onlyDevice = ends[0], ""
+	r.audit(s)
+	r.put(s)
+	r.struck("a strand back at its old place")
+}
+
+// snapshot notes the state of a vault's store, and returns the function that takes the store back to it.
+func (r *run) snapshot(v *vault) (lose func()) {
+	if v.pair != nil {
+		r.note("LAG: the standby gets nothing more")
+		v.pair.Rejoin(r.t)
+		v.pair.Lag(r.t)
+		return func() {
+			r.note("FAILOVER")
+			v.pair.Failover(r.t)
+		}
+	}
+	g := v.gates[0]
+	r.stopGate(g, os.Kill)
+	r.note("SNAPSHOT of %s", g.name)
+	r.must(exec.Command("cp", "-a", r.path(g.name), r.path("snapshot")).Run())
+	r.startGates(v)
+	return func() {
+		r.stopGate(g, pick(r, []os.Signal{os.Kill, syscall.SIGTERM}))
+		r.note("PUT BACK the snapshot of %s", g.name)
+		r.must(os.RemoveAll(r.path(g.name)))
+		r.must(os.Rename(r.path("snapshot"), r.path(g.name)))
+		r.startGates(v)
+	}
+}
+
+// rot damages small and large files in each way. She learns their names, and stores them again or deletes them.
+func (r *run) rot(v *vault) {
+	s := r.strandAt(v)
+	var names []string
+	for i, how := range append([]harm{harms[0]}, harms...) {
+		size := large
+		if i > 0 {
+			size = pick(r, []int{small, small, large})
+		}
+		names = append(names, r.putNew(s, size))
+		r.damage(s, names[i], how)
+	}
+	r.audit(s)
+	r.putAs(s, names[0], small)
+	for _, name := range names[1:] {
+		r.deleteFile(s, name)
+	}
+}
+
+// moveDamaged moves a strand with a damaged file that nobody has read yet. The move must name it, and she gives it up.
+func (r *run) moveDamaged() {
+	s := r.furnish(r.strandAt(pick(r, []*vault{r.own, r.database})))
+	name := r.putNew(s, r.anySize())
+	r.damage(s, name, pick(r, harms))
+	s.moving = r.elsewhere(s)
+	r.await(func() error {
+		res := r.try(r.device(), "strand move %s --to %s --yes", s.name, s.moving.id)
+		if namedAsDamaged(res, name) && res.code != 0 {
+			return nil
+		} else if res.code == 0 {
+			r.fail(lostFile, "the move of %s succeeds, and leaves the damaged %s behind", s.name, name)
+		}
+		return res.err()
+	})
+	r.struck("a move that names a damaged file")
+	r.do(r.device(), "strand move %s --to %s --yes --abandon", s.name, s.moving.id)
+	s.files[name].writes = append(s.files[name].writes, &write{content: absent, acked: true})
+	r.arrive(s)
+}
