@@ -180,7 +180,7 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 		return false, err
 	}
 	was := c.copied[f.Name].SHA256
-	if there == "" && (was == want || c.unchanged && was == "") {
+	if there == "" && !f.Damaged && (was == want || c.unchanged && was == "") {
 		if c.late {
 			c.withheld = append(c.withheld, f.Name)
 			return false, nil
