@@ -123,7 +123,7 @@ func TestMistakesOfAShop(t *testing.T) {
 		"AMOUNT/CURRENCY/PER":        {"--pay", "2.50"},
 		"not both":                   {"--pay", "1/EUR/once", "--discount", "5"},
 		"--terms and --terms-file":   {"--terms", "https://shop.example/terms"},
-		"expected read or append":    {"--action", "write"},
+		"expected read, append or subscribe":    {"--action", "write"},
 		"no such purpose":            {"--purpose", "Fun"},
 		"expected 1s to 720h":        {"--valid", "721h"},
 		`--wallet-url "wallet.test"`: {"--wallet-url", "wallet.test"},

@@ -153,15 +153,11 @@ func (c *Content) checkLinks() error {
 // Answers checks that the grant shows exactly the links that were asked for, and no claim beyond them. It does not
 // verify them. The error's kind is Invalid.
 func (c *Content) Answers(asked []LinkAsk) error {
-	shown := c.Shown()
-	for _, l := range asked {
-		i := slices.IndexFunc(shown, func(a *Attestation) bool { return a.Kind == l.Kind })
-		if i < 0 {
-			return invalid("the grant shows no link of the kind %s", l.Kind)
-		}
-		if err := l.Fits(shown[i]); err != nil {
-			return err
-		}
+	shown, err := Ask{Links: asked}.LinksIn(c)
+	if err != nil {
+		return err
+	}
+	for i, l := range asked {
 		if !subset(shown[i].claimNames(), l.all()) {
 			return invalid("the %s link shows a claim that was not asked for", l.Kind)
 		}

@@ -95,6 +95,9 @@ func ParseOffer(text string) (*Offer, error) {
 	if err := o.readDetails(c.Details); err != nil {
 		return nil, err
 	}
+	if o.SignIn {
+		return nil, invalid("an offer is for anybody, so it cannot ask for a sign-in")
+	}
 	asked := o.Ask
 	asked.State, asked.Nonce = "-", "-" // all else has the form that it has in a request
 	if err := asked.check(); err != nil {

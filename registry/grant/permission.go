@@ -18,6 +18,9 @@ type Action string
 const (
 	Read   Action = "read"   // GET and HEAD
 	Append Action = "append" // POST of a new file, whose name the gate chooses
+
+	// Subscribe goes with Read. The gate tells the grantee that what the grant shows has changed.
+	Subscribe Action = "subscribe"
 )
 
 // The values of Permission.Onward.
@@ -134,9 +137,12 @@ func (p Permission) check(open bool) error {
 		return invalid("actions is empty: expected read, append or both")
 	}
 	for i, a := range p.Actions {
-		if a != Read && a != Append || slices.Contains(p.Actions[:i], a) {
-			return invalid("actions[%d] %.16q: expected read or append, once", i, a)
+		if a != Read && a != Append && a != Subscribe || slices.Contains(p.Actions[:i], a) {
+			return invalid("actions[%d] %.16q: expected read, append or subscribe, once", i, a)
 		}
+	}
+	if p.Allows(Subscribe) && !p.Allows(Read) {
+		return invalid("actions has subscribe: expected read too")
 	}
 	if n := len(p.Class); n == 0 || n > registry.MaxClasses {
 		return invalid("class has %d terms: expected 1 to %d", n, registry.MaxClasses)

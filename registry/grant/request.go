@@ -29,6 +29,10 @@ type Ask struct {
 	// Links are identities that she must show, at most one of each kind. For links alone, leave Actions, Class and
 	// Frequency empty.
 	Links []LinkAsk
+
+	// SignIn asks her to prove that she holds her passport. Her wallet then answers with an earlier grant if one covers
+	// the rest: see CoveredBy. For a sign-in alone, leave Permission, Life and Links empty.
+	SignIn bool
 }
 
 // Request is a request object (RFC 9101) of the right form. It may still be forged: see Check. Do not modify
@@ -123,9 +127,15 @@ func ParseRequest(text string) (*Request, error) {
 }
 
 func (a Ask) details() ([]jsontext.Value, error) {
-	all := []any{detail{a.detailType(), a.Permission, a.Life}}
+	var all []any
+	if !a.SignInAlone() {
+		all = append(all, detail{a.detailType(), a.Permission, a.Life})
+	}
 	for _, l := range a.Links {
 		all = append(all, l.detail())
+	}
+	if a.SignIn {
+		all = append(all, signInDetail{SignInDetailType})
 	}
 	details := make([]jsontext.Value, len(all))
 	for i, d := range all {
@@ -148,6 +158,10 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	if len(details) == 0 {
 		return invalid("authorization_details has no entries: expected one of type %s", DetailType)
 	}
+	details, err := a.takeSignIn(details)
+	if err != nil || len(details) == 0 {
+		return err
+	}
 	var d detail // read strictly: a misspelt member must not drop a promise (RFC 9396, section 5)
 	if err := jws.DecodeJSON(details[0], &d); err != nil {
 		return invalid("authorization_details[0]: %v", err)
@@ -163,13 +177,14 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	if d.Type != a.detailType() {
 		return invalid("authorization_details[0].type %.40q: expected %s", d.Type, a.detailType())
 	}
-	return nil
-}
-
-func (a Ask) check() error {
 	if a.Life < 1 || a.Life > MaxLife {
 		return invalid("life: expected P1D to %s", MaxLife)
 	}
+	return nil
+}
+
+// check makes the checks of form that follow readDetails.
+func (a Ask) check() error {
 	if _, err := webURL(a.RedirectURI); err != nil {
 		return invalid("redirect_uri %.80q: %v", a.RedirectURI, err)
 	}
@@ -185,7 +200,10 @@ func (a Ask) check() error {
 	if err := checkLinkAsks(a.Links); err != nil {
 		return err
 	}
-	if a.LinksAlone() {
+	switch {
+	case a.SignInAlone():
+		return nil
+	case a.LinksAlone():
 		return a.Permission.checkAlone()
 	}
 	return a.Permission.check(false)
@@ -216,7 +234,7 @@ func (r *Request) Check(company Party, now time.Time) error {
 	if err := r.jwt.checkTime(now.Unix(), int64(MaxRequestLife/time.Second)); err != nil {
 		return invalid("the request is not valid now, so ask the company for a new link: %v", err)
 	}
-	if p := r.needs(); !p.within(company.Uses, seconds(r.Life)) {
+	if p := r.needs(); !r.SignInAlone() && !p.within(company.Uses, seconds(r.Life)) {
 		return p.notAccredited(r.Company, company.Uses, seconds(r.Life))
 	}
 	if domain := company.Record.Domain; !onDomain(r.RedirectURI, domain) {
@@ -252,7 +270,7 @@ func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, li
 		Exp: now.Unix() + seconds(life), Paths: paths, Permission: r.Permission}
 }
 
-// Approved returns the URL that tells the company where its grant is.
+// Approved returns the URL that tells the company where its grant is. For a request with SignIn, use SignedIn.
 func (r *Request) Approved(g *Grant) string {
 	return r.back("&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name))
 }

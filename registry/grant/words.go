@@ -18,7 +18,12 @@ type Words struct {
 }
 
 // Words returns what the company asks for.
-func (a Ask) Words() Words { return a.words("They", "for "+days(a.Life)).with(a.Links) }
+func (a Ask) Words() Words {
+	if a.SignInAlone() {
+		return Words{Enforced: []string{"They learn which passport is yours, and read none of your files."}}
+	}
+	return a.words("They", "for "+days(a.Life)).with(a.Links)
+}
 
 // Words returns what the grant gives.
 func (c *Content) Words() Words {
@@ -70,6 +75,9 @@ func (p Permission) words(who, howLong string) (w Words) {
 		fmt.Sprintf("%s may %s your data of this kind: %s.", who, what, strings.Join(kinds, ", ")),
 		"That holds " + howLong + ", unless you revoke it earlier.",
 		"They may come " + howOften + ", and you get a receipt each time.",
+	}
+	if p.Allows(Subscribe) {
+		w.Enforced = slices.Insert(w.Enforced, 1, "They are told whenever this data changes, so that they can read it again.")
 	}
 	if len(p.Shapes) > 0 {
 		w.Enforced = slices.Insert(w.Enforced, 1, p.shapesInWords())

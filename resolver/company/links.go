@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -18,13 +19,20 @@ func (c *Company) VerifyLinks(ctx context.Context, g *grant.Grant, asked []grant
 		return nil, grant.Errorf(WrongAnswer, "%v", err)
 	}
 	links := g.Shown()
-	for _, a := range links {
-		err := c.withParty(ctx, a.Iss, func(attestor grant.Party) error { return a.Verify(attestor, g.Iss, time.Now()) })
-		if err != nil {
-			return nil, err
-		}
+	if err := c.verifyAttestations(ctx, g.Iss, links); err != nil {
+		return nil, err
 	}
 	return links, nil
+}
+
+func (c *Company) verifyAttestations(ctx context.Context, passport registry.ID, links []*grant.Attestation) error {
+	for _, a := range links {
+		err := c.withParty(ctx, a.Iss, func(attestor grant.Party) error { return a.Verify(attestor, passport, time.Now()) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // accepted returns the Access of a grant that answers a request, if its links count.

@@ -45,6 +45,9 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 // The reason is Denied if she said no, WrongAnswer, or one that Resume or VerifyLinks gives. It is grant.Replaced if
 // she has replaced the grant already: nothing then shows whose the successor must be, so ask again.
 func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url.Values) (*Access, error) {
+	if request.SignIn {
+		return nil, registry.Errorf(registry.Invalid, "the request asks for a sign-in: pass its answer to SignIn, not to Accept")
+	}
 	provider, name, err := readAnswer(request, answer)
 	if err != nil {
 		return nil, err
@@ -62,19 +65,27 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 	return c.accepted(ctx, conn, request.Links)
 }
 
-func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.Name, error) {
-	for _, name := range []string{"state", "error", "provider", "grant"} {
+// checkAnswer checks that an answer is to this request, and is no refusal.
+func checkAnswer(request *grant.Request, answer url.Values) error {
+	for _, name := range []string{"state", "error", "provider", "grant", "signin"} {
 		if len(answer[name]) > 1 {
-			return "", "", grant.Errorf(WrongAnswer, "the answer has %s twice", name)
+			return grant.Errorf(WrongAnswer, "the answer has %s twice", name)
 		}
 	}
 	switch {
 	case subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(request.State)) != 1:
-		return "", "", grant.Errorf(WrongAnswer, "the answer does not have the state of this request")
+		return grant.Errorf(WrongAnswer, "the answer does not have the state of this request")
 	case answer.Get("error") == "access_denied":
-		return "", "", grant.Errorf(Denied, "the person said no")
+		return grant.Errorf(Denied, "the person said no")
 	case answer.Has("error"):
-		return "", "", grant.Errorf(WrongAnswer, "the wallet answered with the error %.40q", answer.Get("error"))
+		return grant.Errorf(WrongAnswer, "the wallet answered with the error %.40q", answer.Get("error"))
+	}
+	return nil
+}
+
+func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.Name, error) {
+	if err := checkAnswer(request, answer); err != nil {
+		return "", "", err
 	}
 	provider, err := registry.ParseID(answer.Get("provider"))
 	if err != nil {

@@ -1,0 +1,207 @@
+package grant
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// The fixed values of a sign-in.
+const (
+	TypSignIn        = "dcann-signin+jwt"
+	SignInDetailType = "urn:dcann:signin" // the type of the authorization detail that asks for a sign-in
+	MaxSignInLife    = 5 * time.Minute
+)
+
+// SignInContent is the payload of a sign-in. Times are seconds since 1970.
+type SignInContent struct {
+	V     int         `json:"v"`
+	Iss   registry.ID `json:"iss"`   // the passport
+	Aud   registry.ID `json:"aud"`   // the company
+	Nonce string      `json:"nonce"` // of the request
+	Iat   int64       `json:"iat"`
+	Exp   int64       `json:"exp"`
+
+	// Provider and Grant name the grant that covers the request. Both are empty for a sign-in alone.
+	Provider registry.ID `json:"provider,omitzero"`
+	Grant    Name        `json:"grant,omitzero"`
+}
+
+// SignIn is a holder's statement that she is answering a company's request now. It has the right form, and may still
+// be forged: see Verify. Do not modify it.
+type SignIn struct {
+	SignInContent
+	KeyID   string // of the passport's key that is said to have signed
+	message jws.Message
+}
+
+type signInDetail struct {
+	Type string `json:"type"`
+}
+
+// takeSignIn sets SignIn if one of the details asks for it, and returns the others.
+func (a *Ask) takeSignIn(details []jsontext.Value) (others []jsontext.Value, _ error) {
+	for i, text := range details {
+		var d signInDetail
+		if json.Unmarshal(text, &d) != nil || d.Type != SignInDetailType {
+			others = append(others, text)
+			continue
+		}
+		if a.SignIn || jws.DecodeJSON(text, &d) != nil {
+			return nil, invalid("authorization_details[%d]: expected %s once, with no member but type", i, SignInDetailType)
+		}
+		a.SignIn = true
+	}
+	return others, nil
+}
+
+// SignInAlone reports whether the company asks for a sign-in, and for no permission and no link.
+func (a Ask) SignInAlone() bool {
+	return a.SignIn && a.Life == 0 && len(a.Links) == 0 && a.Permission.Equal(Permission{})
+}
+
+// SignedIn returns the URL that signs her in at the company. by is a grant key of her passport. g covers the request,
+// and is nil for a sign-in alone. The errors are those of ParseSignIn.
+func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
+	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}
+	answer := ""
+	if g != nil {
+		c.Provider, c.Grant = g.Aud, g.Name
+		answer = "&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name)
+	}
+	s, err := c.Sign(by)
+	if err != nil {
+		return "", err
+	}
+	return r.back(answer + "&signin=" + s.Text()), nil
+}
+
+// Sign returns the sign-in. It sets V and Iss. The errors are those of ParseSignIn.
+func (c SignInContent) Sign(by Signer) (*SignIn, error) {
+	c.V, c.Iss = 1, by.ID
+	m, err := by.sign(TypSignIn, c)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSignIn(m.Compact())
+}
+
+// ParseSignIn checks the size and form of a sign-in. The error's kind is TooLarge or Invalid.
+func ParseSignIn(text string) (*SignIn, error) {
+	s := new(SignIn)
+	var err error
+	if s.message, err = parseStrict(text, TypSignIn, &s.SignInContent); err != nil {
+		return nil, err
+	}
+	if s.KeyID, err = keyIDIn(s.message.Header().Kid, s.Iss); err != nil {
+		return nil, err
+	}
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (c *SignInContent) check() error {
+	_, badAud := registry.ParseID(string(c.Aud))
+	_, badProvider := registry.ParseID(string(c.Provider))
+	_, badGrant := ParseName(string(c.Grant))
+	switch {
+	case c.V != 1:
+		return invalid("v is %d: expected 1", c.V)
+	case badAud != nil:
+		return invalid("aud: %v", badAud)
+	case c.Iat <= 0 || c.Exp <= c.Iat || c.Exp-c.Iat > int64(MaxSignInLife/time.Second) || c.Exp > lastTime:
+		return invalid("iat is %d and exp %d: expected seconds since 1970, at most 5 minutes apart", c.Iat, c.Exp)
+	case (c.Provider != "" || c.Grant != "") && cmp.Or(badProvider, badGrant) != nil:
+		return invalid("provider and grant: expected a provider's identifier and the name of a grant, or neither")
+	}
+	return checkNonce("nonce", c.Nonce)
+}
+
+// Text returns the sign-in as it was signed.
+func (s *SignIn) Text() string { return s.message.Compact() }
+
+// Until returns the time from which Answers refuses the sign-in.
+func (c *SignInContent) Until() time.Time { return time.Unix(c.Exp+skew, 0) }
+
+// Answers checks that the sign-in is for this request, and valid now. It does not check the signature or the grant. The
+// error is Expired, or of kind Invalid.
+func (c *SignInContent) Answers(r *Request, now time.Time) error {
+	switch {
+	case c.Aud != r.Company:
+		return invalid("the sign-in is for %s: expected one for %s", c.Aud, r.Company)
+	case c.Nonce != r.Nonce:
+		return invalid("the sign-in has the nonce of another request")
+	case c.Grant == "" && !r.SignInAlone():
+		return invalid("the sign-in names no grant, and the request asks for one")
+	case c.Grant != "" && r.SignInAlone():
+		return invalid("the sign-in names a grant, and the request asks for none")
+	case !now.Before(c.Until()):
+		return Errorf(Expired, "the sign-in expired at %s, and the time here is %s: sign in again", date(c.Exp), date(now.Unix()))
+	case c.Iat > now.Unix()+skew:
+		return invalid("the sign-in is dated %s, and the time here is %s: check both clocks", date(c.Iat), date(now.Unix()))
+	}
+	return nil
+}
+
+// Verify checks the signature with a grant key that the passport's proved record lists and has not retired, and
+// returns that key. The error is KeyGone, or of kind BadSignature.
+func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
+	key, public, err := listed(s.Iss, passport, s.KeyID, registry.UseGrant)
+	switch {
+	case err != nil:
+		return "", err
+	case key.Retired != nil:
+		return "", Errorf(KeyGone, "%s has retired its key %s", s.Iss, s.KeyID)
+	}
+	return key.Key, s.message.Verify(public)
+}
+
+// CoveredBy checks that a grant gives what is asked, under the same promises (FORMAT.md, "Sign-in"). The grant may give
+// more. Its first month, its life and its optional claims do not count, because they are the holder's choice.
+// CoveredBy does not check the grantee or the grant's status, and does not verify links. The error's kind is Invalid.
+func (a Ask) CoveredBy(g *Content) error {
+	promised := a.Permission
+	promised.Actions, promised.Class, promised.Shapes, promised.Since = g.Actions, g.Class, g.Shapes, g.Since
+	lacks := func(action Action) bool { return !g.Allows(action) }
+	switch {
+	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, g.Class):
+		return invalid("the grant lacks an action or a class of the request")
+	case !subset(a.Shapes, g.Shapes) || len(a.Shapes) == 0 && len(g.Shapes) > 0:
+		return invalid("the grant has other shapes than the request")
+	case !promised.Equal(g.Permission):
+		return invalid("the grant has another purpose, frequency, promise or terms than the request")
+	}
+	_, err := a.LinksIn(g)
+	return err
+}
+
+// LinksIn returns the grant's link for each one that is asked. It does not verify them. The error's kind is Invalid.
+func (a Ask) LinksIn(g *Content) (links []*Attestation, _ error) {
+	shown := g.Shown()
+	for _, l := range a.Links {
+		i := slices.IndexFunc(shown, func(s *Attestation) bool { return s.Kind == l.Kind })
+		if i < 0 {
+			return nil, invalid("the grant shows no link of the kind %s", l.Kind)
+		}
+		if err := l.Fits(shown[i]); err != nil {
+			return nil, err
+		}
+		links = append(links, shown[i])
+	}
+	return links, nil
+}
+
+// NearItsEnd reports whether the grant is in the last tenth of its life, or in its last hour. A wallet then asks for a
+// new grant at a sign-in.
+func (c *Content) NearItsEnd(now time.Time) bool {
+	return c.Exp-now.Unix() <= max((c.Exp-c.Iat)/10, 3600)
+}

@@ -1,0 +1,133 @@
+package company
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+)
+
+// SignIn is a verified sign-in.
+type SignIn struct {
+	Passport registry.ID
+	Key      jws.Multikey // her grant key that has signed; end her session when her record no longer lists it
+	Nonce    string       // of the request
+	Until    time.Time    // from then on, Company.SignIn refuses the same answer
+
+	// Access is nil for a sign-in alone. Its grant may be an earlier one, which can give more than the request asks for,
+	// from another first month.
+	Access *Access
+}
+
+// SignIn takes the answer to a request with Ask.SignIn, and returns who has answered. It proves her record and the
+// company's anew, and fetches the grant that covers the request, if that asks for one.
+//
+// SignIn keeps no state, so the caller must take each request once: take it from the session of that browser, by its
+// cookie, and remove it there. Never look it up by a value in answer.
+//
+// The reason is Denied, WrongAnswer, grant.Expired, grant.KeyGone, grant.PassportInactive, grant.PassportMoving,
+// grant.GranteeInactive, grant.EpochChanged, one for a record that cannot be proved, or one that Accept gives.
+func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url.Values) (*SignIn, error) {
+	if !request.SignIn || request.Company != c.by.ID {
+		return nil, registry.Errorf(registry.Invalid, "the request is not one of %s for a sign-in: set Ask.SignIn", c.by.ID)
+	}
+	now := time.Now()
+	text, err := readSignIn(request, answer, now)
+	if err != nil {
+		return nil, err
+	}
+	key, err := signerOf(text, c.freshParty(ctx, text.Iss))
+	if err != nil {
+		return nil, err
+	}
+	self := c.freshParty(ctx, c.by.ID)
+	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
+		return nil, grant.Errorf(grant.Expired, "%v", err)
+	} else if err != nil {
+		return nil, err
+	}
+	in := &SignIn{Passport: text.Iss, Key: key, Nonce: text.Nonce, Until: text.Until()}
+	if !request.SignInAlone() {
+		if in.Access, err = c.covering(ctx, request.Ask, text, self.Epoch); err != nil {
+			return nil, err
+		}
+	}
+	return in, nil
+}
+
+func (c *Company) freshParty(ctx context.Context, id registry.ID) grant.Party {
+	return resolver.Party(c.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true}))
+}
+
+// readSignIn makes the checks that need no I/O.
+func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*grant.SignIn, error) {
+	if err := checkAnswer(request, answer); err != nil {
+		return nil, err
+	}
+	if !answer.Has("signin") {
+		return nil, grant.Errorf(WrongAnswer, "the answer has no sign-in, and a grant alone does not prove who is there")
+	}
+	text, err := grant.ParseSignIn(answer.Get("signin"))
+	if err == nil {
+		err = text.Answers(request, now)
+	}
+	switch {
+	case errors.Is(err, grant.Expired):
+		return nil, err
+	case err != nil:
+		return nil, grant.Errorf(WrongAnswer, "signin in the answer: %v", err)
+	case answer.Get("provider") != string(text.Provider) || answer.Get("grant") != string(text.Grant):
+		return nil, grant.Errorf(WrongAnswer, "the answer names another grant than its sign-in")
+	}
+	return text, nil
+}
+
+// signerOf returns the holder's key that has signed a sign-in.
+func signerOf(text *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
+	switch {
+	case holder.Unproved != nil:
+		return "", holder.Unproved
+	case holder.Moving:
+		return "", grant.Errorf(grant.PassportMoving, "%s is between two countries; try again later", text.Iss)
+	case holder.Record == nil || holder.Record.Kind != registry.Passport:
+		return "", grant.Errorf(grant.PassportInactive, "%s is no passport, or was deactivated or erased", text.Iss)
+	}
+	key, err := text.Verify(holder.Record)
+	if err != nil && !errors.Is(err, grant.KeyGone) {
+		return "", grant.Errorf(WrongAnswer, "%s has not signed this sign-in", text.Iss)
+	}
+	return key, err
+}
+
+// covering returns the Access of the grant that a verified sign-in names.
+func (c *Company) covering(ctx context.Context, ask grant.Ask, text *grant.SignIn, epoch uint64) (*Access, error) {
+	conn, err := c.connect(ctx, text.Provider, text.Grant, nil)
+	if errors.Is(err, grant.Replaced) {
+		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: sign in again")
+	}
+	if err != nil {
+		return nil, err
+	}
+	g := conn.grant
+	switch err := ask.CoveredBy(&g.Content); {
+	case g.Iss != text.Iss:
+		return nil, grant.Errorf(WrongAnswer, "the sign-in names a grant of another passport")
+	case g.Grantee.Epoch != epoch:
+		return nil, grant.Errorf(grant.EpochChanged, "the grant is for epoch %d of this company, which is in epoch %d: ask again",
+			g.Grantee.Epoch, epoch)
+	case err != nil:
+		return nil, grant.Errorf(WrongAnswer, "%v", err)
+	}
+	links, _ := ask.LinksIn(&g.Content) // CoveredBy has found them
+	if err := c.verifyAttestations(ctx, g.Iss, links); err != nil {
+		return nil, err
+	}
+	a := newAccess(c, conn)
+	a.links = &links
+	return a, nil
+}
