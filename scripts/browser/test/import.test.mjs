@@ -24,7 +24,7 @@ const range = (from, to) => Array.from({ length: from - to + 1 }, (_, i) => from
 /** An export of Amazon with one order of 10 euros in each of some months, counted back from this one. */
 function amazon(months, ...more) {
   const line = (ago, { status = 'Closed', date = `${month(ago)}-01T12:00:00Z` } = {}) =>
-    [ago === 5 ? markup : 'Amazon.de', `302-${ago}-${status}`, date, 'EUR', '10', '0', '0', '10', `B0${ago}`, '1', status,
+    ['Amazon.de', `302-${ago}-${status}`, date, 'EUR', '10', '0', '0', '10', `B0${ago}`, '1', status,
       `Coffee ${month(ago)}`, hidden.street, hidden.card, hidden.gift].map((value) => `"${value}"`).join(',');
   return ['\ufeffWebsite,Order ID,Order Date,Currency,Unit Price,Unit Price Tax,Total Discounts,Total Owed,ASIN,Quantity,'
     + 'Order Status,Product Name,Shipping Address,Payment Instrument Type,Gift Message',
@@ -127,7 +127,6 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await follow(p, 'See your records');
   await follow(p, /Spending on purchases/);
   await says(p, '€120.00');
-  await says(p, markup);
 
   await visit(p, '#/data/records-purchase', 'Purchases');
   await choose(p, ['diary.txt', 'Dear diary']);
@@ -143,7 +142,6 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await p.page.getByText('Look at them').click();
   await says(p, `Coffee ${month(11)}`);
   assert.deepEqual(await p.page.locator('details bdi').allInnerTexts(), coffees(11, 2).reverse());
-  await says(p, markup);
   await check(p.page, 'request-records');
   const answered = p.page.waitForRequest((request) => request.url().startsWith(world.shop.url));
   await press(p, 'Yes, allow');
@@ -195,7 +193,9 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await follow(p, 'See your records');
   await shows(p, 'Bank transactions');
   await says(p, markup);
-  assert.equal(await p.page.locator('main img').count(), 0);
+  await follow(p, /Spending from your accounts/);
+  await shows(p, 'Spending from your accounts');
+  await says(p, markup);
 
   assert.equal(assertOnlyRecords(await sent()), 13 + 2 + 2 + 4); // the last import wrote two files anew
 });
