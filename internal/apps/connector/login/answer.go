@@ -1,0 +1,114 @@
+package login
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+
+	"github.com/zitadel/oidc/v3/pkg/oidc"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// Anybody can begin a login and burn it, which writes a row. These rates, a second and at once, bound such rows to about
+// 16,000 for each connector.
+const (
+	burnRate, burnBurst       = 1.0 / 60, 10 // from one address
+	allBurnRate, allBurnBurst = 2, 400
+)
+
+var (
+	errDenied = oidc.ErrAccessDenied().WithDescription("the person said no")
+	errUsed   = oidc.ErrAccessDenied().WithDescription("the answer was used before, or has reached another browser: sign in again")
+)
+
+// code is what an authorization code has inside.
+type code struct {
+	Login      login        `json:"l"` // without State
+	Time       int64        `json:"t"`
+	Passport   registry.ID  `json:"p"`
+	Key        jws.Multikey `json:"k"`          // of her sign-in
+	Permission string       `json:"g,omitzero"` // its id
+}
+
+// answer ends a login with what her wallet says.
+func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) error {
+	answer := r.URL.Query()
+	var id string
+	if !keys.open(asState, answer.Get("state"), &id) {
+		return errNoLogin
+	}
+	l, ok := p.loginOf(r, keys, id)
+	if !ok {
+		if err := p.burn(r, id); err != nil {
+			return err
+		}
+		return errNoLogin
+	}
+	p.jar.dropLogin(w, id)
+	c, err := p.admit(r.Context(), l, answer)
+	if err != nil {
+		return p.turnBack(w, r, l, err)
+	}
+	sealed, err := keys.seal(asCode, c)
+	if err != nil {
+		return err
+	}
+	p.signedIn.Add(1)
+	return p.back(w, l, url.Values{"code": {sealed}})
+}
+
+// burn ends a login whose answer has reached a browser without its cookie. Somebody may have begun the login, and sent
+// her the link to the wallet. If he got hold of her answer, his browser would otherwise be signed in as her.
+func (p *Provider) burn(r *http.Request, id string) error {
+	now := p.now()
+	if id < idPrefix(now.Add(-loginLife)) {
+		return nil // it has expired
+	}
+	if p.burns.Take(p.config.Clients.Source(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0 {
+		return nil
+	}
+	_, err := p.rows.end(context.WithoutCancel(r.Context()), id, burnt)
+	return err
+}
+
+// admit verifies the answer, takes it once, and makes her a customer.
+func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*code, error) {
+	request, err := p.request(ctx, l, answer.Get("state"))
+	if err != nil {
+		return nil, err
+	}
+	signIn, err := p.config.Company.SignIn(ctx, request, answer)
+	switch {
+	case errors.Is(err, company.Denied):
+		return nil, errDenied
+	case err != nil:
+		return nil, err
+	}
+	if err := p.checkEpoch(ctx, true); err != nil {
+		return nil, err
+	}
+	switch first, err := p.rows.end(ctx, l.ID, answered); {
+	case err != nil:
+		return nil, err
+	case !first:
+		return nil, errUsed
+	}
+	admission := customers.Admission{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
+	if signIn.Access != nil {
+		admission.Grant = signIn.Access.Grant()
+		for _, name := range l.Scopes {
+			if name != oidc.ScopeOpenID {
+				admission.Scopes = append(admission.Scopes, name)
+			}
+		}
+	}
+	c := &code{Login: *l, Time: p.now().Unix(), Passport: signIn.Passport, Key: signIn.Key}
+	c.Login.State, c.Login.Language = "", ""
+	c.Permission, err = p.config.Store.Admit(ctx, admission)
+	return c, err
+}

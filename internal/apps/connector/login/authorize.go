@@ -1,0 +1,185 @@
+package login
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/zitadel/oidc/v3/pkg/oidc"
+	"github.com/zitadel/oidc/v3/pkg/op"
+	"github.com/zitadel/schema"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+)
+
+// login is an application's checked request.
+type login struct {
+	ID          string   `json:"i"` // also the nonce of the request to her wallet
+	Began       int64    `json:"t"`
+	Application string   `json:"a"`
+	RedirectURI string   `json:"r"`
+	Scopes      []string `json:"o"`
+	Challenge   string   `json:"c"`
+	State       string   `json:"s,omitzero"` // the application's
+	Nonce       string   `json:"n,omitzero"` // the application's
+	Language    string   `json:"l,omitzero"`
+}
+
+func (l *login) expires() time.Time { return time.Unix(l.Began, 0).Add(loginLife) }
+
+var (
+	challengeForm = regexp.MustCompile(`^[A-Za-z0-9_-]{43}$`)
+	printable     = regexp.MustCompile(`^[ -~]*$`)
+)
+
+// authorize begins a login.
+func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySet) error {
+	decoder := schema.NewDecoder()
+	decoder.IgnoreUnknownKeys(true)
+	asked, err := op.ParseAuthorizeRequest(r, decoder)
+	if err != nil {
+		return misconfigured("its request cannot be read")
+	}
+	app, ok := p.application(asked.ClientID)
+	switch {
+	case !ok:
+		return misconfigured("client_id is not an application in the connector's settings")
+	case !slices.Contains(app.RedirectURIs, asked.RedirectURI):
+		return misconfigured("redirect_uri is not listed for this application in the connector's settings")
+	}
+	now := p.now()
+	l := &login{ID: newID(now), Began: now.Unix(), Application: app.ID, RedirectURI: asked.RedirectURI, Challenge: asked.CodeChallenge,
+		State: asked.State, Nonce: asked.Nonce, Language: languageOf(r),
+		Scopes: slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
+	if err := p.begin(w, r, keys, l, app, asked); err != nil {
+		return p.turnBack(w, r, l, err)
+	}
+	p.begun.Add(1)
+	return p.showWallets(w, r, l, nil)
+}
+
+func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l *login, app customers.Application,
+	asked *oidc.AuthRequest,
+) error {
+	if err := checkRequest(r.Form, asked); err != nil {
+		return err
+	}
+	if !slices.Contains(l.Scopes, oidc.ScopeOpenID) {
+		return oidc.ErrInvalidScope().WithDescription("scope must have openid")
+	}
+	for _, name := range l.Scopes {
+		if name != oidc.ScopeOpenID && !slices.Contains(app.Scopes, name) {
+			return oidc.ErrInvalidScope().WithDescription("the connector's settings do not give the scope %.40s to this application: it has %s",
+				name, strings.Join(union(app.Scopes, []string{oidc.ScopeOpenID}), " "))
+		}
+	}
+	sealed, err := keys.seal(asCookie, l)
+	switch {
+	case err != nil:
+		return err
+	case len(sealed) > maxCookies:
+		return oidc.ErrInvalidRequest().WithDescription("state and nonce are too long: keep them within 1,500 characters together")
+	}
+	if _, err := p.request(r.Context(), l, l.ID); err != nil { // so that she chooses no wallet in vain
+		return err
+	}
+	p.jar.addLogin(w, r, l.ID, sealed)
+	return nil
+}
+
+// checkRequest allows the code flow with PKCE alone.
+func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
+	for name, values := range form {
+		if len(values) > 1 {
+			return oidc.ErrInvalidRequest().WithDescription("the request has %.40s twice", name)
+		}
+	}
+	switch {
+	case asked.RequestParam != "":
+		return oidc.ErrRequestNotSupported()
+	case form.Get("request_uri") != "":
+		return &oidc.Error{ErrorType: "request_uri_not_supported"}
+	case asked.ResponseType != oidc.ResponseTypeCode:
+		return &oidc.Error{ErrorType: "unsupported_response_type", Description: "response_type must be code"}
+	case asked.ResponseMode != "" && asked.ResponseMode != oidc.ResponseModeQuery:
+		return oidc.ErrInvalidRequest().WithDescription("response_mode must be query")
+	case asked.CodeChallengeMethod != oidc.CodeChallengeMethodS256 || !challengeForm.MatchString(asked.CodeChallenge):
+		return oidc.ErrInvalidRequest().WithDescription("PKCE is required: send a code_challenge with code_challenge_method=S256")
+	case !printable.MatchString(asked.State + asked.Nonce):
+		return oidc.ErrInvalidRequest().WithDescription("state and nonce must be printable ASCII")
+	case slices.Contains(asked.Prompt, oidc.PromptNone):
+		return oidc.ErrLoginRequired().WithDescription("the connector keeps no session: each login goes through her wallet")
+	}
+	return nil
+}
+
+// request signs the request to her wallet. It is too large for a cookie, so the answer is checked against one that is
+// signed again.
+func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
+	ask, err := p.config.Scopes.Ask(l.Scopes, time.Unix(l.Began, 0))
+	if err != nil {
+		return nil, oidc.ErrInvalidScope().WithDescription("%v", err)
+	}
+	ask.SignIn, ask.RedirectURI, ask.State, ask.Nonce = true, p.config.Issuer+pathAnswer, state, l.ID
+	request, err := p.config.Company.Request(ctx, ask, max(l.expires().Sub(p.now()), time.Second))
+	if err == nil {
+		err = p.checkEpoch(ctx, false)
+	}
+	if err != nil && (grant.ReasonOf(err) == "" || !customers.Passing(err)) {
+		p.config.Log.Warn("the company may not ask for this login", "application", l.Application, "error", err)
+		return nil, oidc.ErrUnauthorizedClient().WithDescription("%v", err)
+	}
+	return request, err
+}
+
+// checkEpoch refuses a company that was sold. A sign-in names no epoch, so it would not show that by itself.
+func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
+	self := resolver.Party(p.config.Resolver.Find(ctx, string(p.config.ID), resolver.Query{RecordOnly: true, Fresh: fresh}))
+	switch {
+	case self.Unproved != nil:
+		return self.Unproved
+	case self.Epoch != p.config.Epoch:
+		return grant.Errorf(grant.EpochChanged, "the company is in epoch %d, and the connector's settings have epoch %d: "+
+			"after a sale or a merger, the new owner sets the new one", self.Epoch, p.config.Epoch)
+	}
+	return nil
+}
+
+// loginOf returns the login with this id, if it has begun in the browser of r, has not expired, and is still allowed.
+func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bool) {
+	l := new(login)
+	if !keys.open(asCookie, p.jar.get(r, cookieLogin+id), l) || l.ID != id || !p.now().Before(l.expires()) {
+		return nil, false
+	}
+	app, _ := p.application(l.Application)
+	return l, slices.Contains(app.RedirectURIs, l.RedirectURI)
+}
+
+// choose sends the browser to her wallet. Another site cannot choose for her: it does not know the login's id.
+func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) error {
+	l, ok := p.loginOf(r, keys, r.PostFormValue("login"))
+	if !ok {
+		return errNoLogin
+	}
+	typed := r.PostFormValue("wallet")
+	wallet, ok := p.config.walletURL(typed)
+	if !ok {
+		return p.showWallets(w, r, l, &typed)
+	}
+	state, err := keys.seal(asState, l.ID)
+	if err != nil {
+		return err
+	}
+	request, err := p.request(r.Context(), l, state)
+	if err != nil {
+		return p.turnBack(w, r, l, err)
+	}
+	p.jar.set(w, cookieWallet, wallet, walletMemory)
+	return redirect(w, request.Link(wallet))
+}

@@ -1,0 +1,78 @@
+package login
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/zitadel/oidc/v3/pkg/oidc"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// turnBack ends a login with an error at the application's redirect URI.
+func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, err error) error {
+	reason := grant.ReasonOf(err)
+	refusal, ok := errors.AsType[*oidc.Error](err)
+	switch {
+	case err == errDenied:
+		p.denied.Add(1)
+	case ok:
+		p.refused.Add(1)
+	case customers.Passing(err):
+		p.failure(r.Context(), err)
+		refusal = &oidc.Error{ErrorType: "temporarily_unavailable", Description: outage(err)}
+	default:
+		p.refused.Add(1)
+		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason) // the message may name her
+		refusal = oidc.ErrAccessDenied().WithDescription("%s: %v", reason, err)
+	}
+	return p.back(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})
+}
+
+// failure counts and logs an outage. Of an error with a reason it logs only that, since the message may name her.
+func (p *Provider) failure(ctx context.Context, err error) {
+	p.failed.Add(1)
+	if reason := grant.ReasonOf(err); reason != "" {
+		p.config.Log.Warn("a login has failed", "reason", reason)
+	} else if ctx.Err() == nil {
+		p.config.Log.Error("a login has failed", "error", err)
+	}
+}
+
+func outage(err error) string {
+	if reason := grant.ReasonOf(err); reason != "" {
+		return string(reason) + ": a registry or her vault does not answer now, so try again later"
+	}
+	return "the connector has failed: see its log"
+}
+
+// describe keeps to the characters that RFC 6749 allows in error_description, and leaves out those of markup.
+func describe(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' || strings.ContainsRune(`"\<>`, r) {
+			return -1
+		}
+		return r
+	}, text[:min(len(text), 400)])
+}
+
+// back sends the browser to the application, with the state and the issuer (RFC 9207).
+func (p *Provider) back(w http.ResponseWriter, l *login, answer url.Values) error {
+	if answer.Set("iss", p.config.Issuer); l.State != "" {
+		answer.Set("state", l.State)
+	}
+	if strings.Contains(l.RedirectURI, "?") {
+		return redirect(w, l.RedirectURI+"&"+answer.Encode())
+	}
+	return redirect(w, l.RedirectURI+"?"+answer.Encode())
+}
+
+func redirect(w http.ResponseWriter, to string) error {
+	w.Header().Set("Location", to)
+	w.WriteHeader(http.StatusSeeOther)
+	return nil
+}

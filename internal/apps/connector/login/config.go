@@ -1,0 +1,125 @@
+package login
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Config is what a Provider needs.
+type Config struct {
+	Issuer  string      // on the company's accredited domain. It may have a path
+	ID      registry.ID // the company's
+	Company *company.Company
+	Store   *customers.Store // also gives the applications and the clock
+	Rows    storage.Rows     // those of Store
+	Scopes  Scopes
+	Wallets []Wallet // that the page suggests
+
+	// Epoch is the company's epoch under the owner who runs this connector. A sale raises it in the registry, and then the
+	// connector signs nobody in. Default: 1.
+	Epoch    uint64
+	Resolver *resolver.Resolver // that of Company
+
+	Clients *limit.Clients // default: no proxy is trusted
+	Log     *slog.Logger   // default: none. zitadel/oidc writes to slog's default logger
+}
+
+// Wallet is a wallet's host.
+type Wallet struct{ Name, URL string }
+
+var (
+	scopeName  = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,64}$`)
+	issuerForm = regexp.MustCompile(`^(https://[a-z0-9.-]+|http://localhost)(:[0-9]+)?(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
+)
+
+// validate does no I/O, so it does not know what the company is accredited for.
+func (c *Config) validate() error {
+	if c.Company == nil || c.Resolver == nil || c.Store == nil || c.Rows == nil {
+		return errors.New("login.Config needs Company, Resolver, Store and Rows")
+	}
+	if !issuerForm.MatchString(c.Issuer) {
+		return fmt.Errorf("url %.80q: expected https://host or https://host/path, with the host in small letters", c.Issuer)
+	}
+	for _, w := range c.Wallets {
+		if _, ok := c.walletURL(w.URL); !ok || w.Name == "" {
+			return fmt.Errorf("wallet %.80q: expected a name and an https URL", w.URL)
+		}
+	}
+	if err := c.validateScopes(); err != nil {
+		return err
+	}
+	for _, a := range c.Store.Applications() {
+		for _, name := range a.Scopes {
+			if _, ok := c.Scopes[name]; !ok && name != "openid" {
+				return fmt.Errorf("application %s has the scope %.40q: define that under scopes", a.ID, name)
+			}
+		}
+		for _, address := range a.RedirectURIs {
+			u, err := url.Parse(address)
+			if err != nil || u.Host == "" || strings.Contains(address, "#") || len(address) > grant.MaxURL ||
+				u.Scheme != "https" && (u.Scheme != "http" || !limit.NamesLoopback(u.Host) && !localhost(u)) {
+				return fmt.Errorf("application %s has the redirect URI %.80q: expected https, or http on localhost, and no fragment",
+					a.ID, address)
+			}
+		}
+	}
+	return nil
+}
+
+// validateScopes signs a request for each scope with a key that it discards, since signing checks the form.
+func (c *Config) validateScopes() error {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Scopes)) {
+		if !scopeName.MatchString(name) || name == "openid" || name == "offline_access" {
+			return fmt.Errorf("scope %.40q: expected a name of letters, digits and ._:/-, other than openid and offline_access", name)
+		}
+		ask, err := c.Scopes.Ask([]string{name}, time.Now())
+		if err != nil {
+			return err
+		}
+		ask.RedirectURI, ask.State, ask.Nonce = c.Issuer+pathAnswer, "state", "nonce"
+		if _, err := ask.Sign(grant.Signer{ID: c.ID, KeyID: "check", Key: key}, time.Now(), time.Minute); err != nil {
+			return fmt.Errorf("scope %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// walletURL returns the address of a wallet that a browser may be sent to. A person may leave "https://" out. Nothing
+// fetches the address.
+func (c *Config) walletURL(typed string) (string, bool) {
+	typed, _, _ = strings.Cut(strings.TrimSpace(typed), "#")
+	if !strings.Contains(typed, "://") {
+		typed = "https://" + typed
+	}
+	u, err := url.Parse(typed)
+	if err != nil || len(typed) > grant.MaxURL || u.Hostname() == "" || u.User != nil ||
+		strings.ContainsFunc(typed, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`\<>"`, r) }) {
+		return "", false
+	}
+	if u.Host = strings.ToLower(u.Host); u.Path == "" {
+		u.Path = "/"
+	}
+	return u.String(), u.Scheme == "https" || u.Scheme == "http" && localhost(u) && c.ID.Country().UserAssigned()
+}
+
+func localhost(u *url.URL) bool { return strings.HasSuffix("."+u.Hostname(), ".localhost") }

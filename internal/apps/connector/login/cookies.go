@@ -1,0 +1,65 @@
+package login
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	cookieLogin  = "dcann-login-" // and its id: a sealed login
+	cookieWallet = "dcann-wallet" // the address that she chose last
+
+	walletMemory = 365 * 24 * time.Hour
+
+	// maxCookies bounds the bytes of a browser's logins. Browsers drop a cookie above 4 KiB, and proxies refuse a header
+	// above 8 KiB, in which the application's cookies must fit too.
+	maxCookies = 3500
+)
+
+// cookies reads and writes the provider's cookies. Each login has its own, so that logins in two tabs both end.
+type cookies struct{ secure bool }
+
+// name has the prefix that keeps other hosts of the domain from setting the cookie.
+func (c cookies) name(name string) string {
+	if c.secure {
+		return "__Host-" + name
+	}
+	return name
+}
+
+// set deletes the cookie if life is negative. Lax lets the cookie come with the wallet's answer, and with no other site's form.
+func (c cookies) set(w http.ResponseWriter, name, value string, life time.Duration) {
+	http.SetCookie(w, &http.Cookie{Name: c.name(name), Value: url.QueryEscape(value), Path: "/", MaxAge: int(life / time.Second),
+		Secure: c.secure, HttpOnly: true, SameSite: http.SameSiteLaxMode})
+}
+
+func (c cookies) get(r *http.Request, name string) string {
+	cookie, err := r.Cookie(c.name(name))
+	if err != nil {
+		return ""
+	}
+	value, _ := url.QueryUnescape(cookie.Value)
+	return value
+}
+
+// addLogin sets a login's cookie, and deletes the oldest of those that no longer fit.
+func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, sealed string) {
+	all := r.Cookies()
+	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })
+	size := len(c.name(cookieLogin)) + len(id) + len(sealed)
+	for _, cookie := range all {
+		if other, ok := strings.CutPrefix(cookie.Name, c.name(cookieLogin)); ok {
+			if size += len(cookie.Name) + len(cookie.Value); size > maxCookies {
+				c.dropLogin(w, other)
+			}
+		}
+	}
+	c.set(w, cookieLogin+id, sealed, loginLife)
+}
+
+func (c cookies) dropLogin(w http.ResponseWriter, id string) {
+	c.set(w, cookieLogin+id, "", -time.Second)
+}

@@ -1,0 +1,143 @@
+package login
+
+import (
+	"bytes"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"errors"
+	"html/template"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/language"
+)
+
+var (
+	//go:embed page.html
+	pageHTML string
+	//go:embed page.css
+	pageCSS string
+
+	pageTemplate = template.Must(template.New("").Parse(pageHTML))
+	styleDigest  = sha256.Sum256([]byte(pageCSS))
+)
+
+// languageOf goes by the application's ui_locales, and then by the browser.
+func languageOf(r *http.Request) string {
+	accepted, _, _ := language.ParseAcceptLanguage(r.Header.Get("Accept-Language"))
+	wanted := strings.Fields(r.Form.Get("ui_locales"))
+	for _, tag := range accepted {
+		wanted = append(wanted, tag.String())
+	}
+	for _, tag := range wanted {
+		if base, _, _ := strings.Cut(tag, "-"); texts[base] != nil {
+			return base
+		}
+	}
+	return "en"
+}
+
+// stop is a refusal that cannot go back to an application, so the page shows it.
+type stop struct {
+	status int
+	text   string // a key of texts
+	detail string // in English, for the operator
+}
+
+func (s *stop) Error() string { return texts["en"][s.text] + s.detail }
+
+var errNoLogin = &stop{http.StatusBadRequest, "noLogin", ""}
+
+func misconfigured(detail string) error { return &stop{http.StatusBadRequest, "setUp", detail} }
+
+// view is what the template shows: a stop, or the wallets.
+type view struct {
+	Language, Host string
+	Text           map[string]string
+	Style          template.CSS
+
+	Stop, Detail string
+
+	Action, Login string
+	Wallets       []choice
+	Typed         *string // an address that was refused
+}
+
+type choice struct {
+	Wallet
+	Last bool
+}
+
+// page makes a handler for a route that browsers visit.
+func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet) error) http.Handler {
+	// form-action also applies to the redirect, which leads to a wallet or an application.
+	policy := "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(styleDigest[:]) + "'; img-src data:; " +
+		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; frame-ancestors 'none'; base-uri 'none'"
+	act := func(w http.ResponseWriter, r *http.Request) error {
+		if wait := p.pages.Take(p.config.Clients.Source(r), 1, p.now()); wait > 0 {
+			w.Header().Set("Retry-After", strconv.Itoa(int(wait.Seconds())+1))
+			return &stop{http.StatusTooManyRequests, "tooMany", ""}
+		}
+		keys, err := p.keys.current(r.Context())
+		if err != nil {
+			return err
+		}
+		return handle(w, r, keys)
+	}
+	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Security-Policy", policy)
+		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("Referrer-Policy", "no-referrer")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		err := act(w, r)
+		s, ok := errors.AsType[*stop](err)
+		switch {
+		case err == nil:
+			return
+		case ok:
+			p.refused.Add(1)
+		default:
+			p.failure(r.Context(), err)
+			s = &stop{http.StatusServiceUnavailable, "notNow", ""}
+		}
+		_ = p.show(w, s.status, view{Language: languageOf(r), Stop: s.text, Detail: s.detail}) // tests show that it renders
+	}), maxForm)
+}
+
+// showWallets shows the choice, with the wallet of her last login first. refused may be nil.
+func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login, refused *string) error {
+	v := view{Language: l.Language, Action: p.issuer.Path + pathWallet, Login: l.ID, Typed: refused}
+	for _, wallet := range p.config.Wallets {
+		wallet.URL, _ = p.config.walletURL(wallet.URL)
+		v.Wallets = append(v.Wallets, choice{Wallet: wallet})
+	}
+	if address, ok := p.config.walletURL(p.jar.get(r, cookieWallet)); ok {
+		u, _ := url.Parse(address)
+		last := choice{Wallet{u.Host, address}, true}
+		if i := slices.IndexFunc(v.Wallets, func(c choice) bool { return c.URL == address }); i >= 0 {
+			last.Name = v.Wallets[i].Name
+			v.Wallets = slices.Delete(v.Wallets, i, i+1)
+		}
+		v.Wallets = slices.Insert(v.Wallets, 0, last)
+	}
+	if refused != nil {
+		return p.show(w, http.StatusBadRequest, v)
+	}
+	return p.show(w, http.StatusOK, v)
+}
+
+func (p *Provider) show(w http.ResponseWriter, status int, v view) error {
+	v.Host, v.Text, v.Style = p.issuer.Host, texts[v.Language], template.CSS(pageCSS)
+	var page bytes.Buffer
+	if err := pageTemplate.Execute(&page, v); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = page.WriteTo(w) // fails only if the browser has left
+	return nil
+}

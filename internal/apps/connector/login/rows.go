@@ -1,0 +1,121 @@
+package login
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// The keys of the rows.
+const (
+	rowKeys     = "login/key/"     // period, in six digits: storedKey in JSON
+	rowOutcomes = "login/outcome/" // a login's id: outcome
+)
+
+// outcome says how far an answered login has come.
+type outcome string
+
+const (
+	open     outcome = ""         // there is no row
+	answered outcome = "answered" // its code can be redeemed
+	redeemed outcome = "redeemed" // its access token is good
+	burnt    outcome = "burnt"    // nothing more comes of it
+)
+
+// newID returns the id of a login. Ids sort by time, so that old rows come first.
+func newID(began time.Time) string { return idPrefix(began) + rand.Text() }
+
+func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
+
+// outcomeLife is how long after its beginning a login's row is needed, with room for the clocks of other connectors.
+const outcomeLife = loginLife + codeLife + tokenLife + 10*time.Minute
+
+// outcomes are the rows of logins.
+type outcomes struct {
+	rows storage.Rows
+	now  func() time.Time
+}
+
+func (o outcomes) get(ctx context.Context, id string) (is outcome, _ error) {
+	err := o.rows.View(ctx, func(r storage.Reader) (err error) {
+		is, err = outcomeIn(r, id)
+		return err
+	})
+	return is, err
+}
+
+func outcomeIn(r storage.Reader, id string) (outcome, error) {
+	value, err := r.Get(rowOutcomes + id)
+	if errors.Is(err, storage.ErrNotFound) {
+		return open, nil
+	}
+	return outcome(value), err
+}
+
+// change stores next(present outcome), and returns the outcome before. A new row removes a few that have expired.
+func (o outcomes) change(ctx context.Context, id string, next func(outcome) outcome) (was outcome, _ error) {
+	err := o.rows.Update(ctx, func(tx storage.Tx) (err error) {
+		if err := tx.Lock(rowOutcomes); err != nil {
+			return err
+		}
+		if was, err = outcomeIn(tx, id); err != nil || next(was) == was {
+			return err
+		}
+		if was == open {
+			if err := deleteBefore(tx, rowOutcomes, idPrefix(o.now().Add(-outcomeLife))); err != nil {
+				return err
+			}
+		}
+		return tx.Put(rowOutcomes+id, []byte(next(was)))
+	})
+	return was, err
+}
+
+// end gives an open login its first outcome, and reports whether it was open.
+func (o outcomes) end(ctx context.Context, id string, as outcome) (bool, error) {
+	was, err := o.change(ctx, id, func(is outcome) outcome {
+		if is == open {
+			return as
+		}
+		return is
+	})
+	return was == open, err
+}
+
+// redeem reports whether this was the first use of a login's code. A later use burns the login.
+func (o outcomes) redeem(ctx context.Context, id string) (bool, error) {
+	was, err := o.change(ctx, id, func(is outcome) outcome {
+		if is == answered {
+			return redeemed
+		}
+		return burnt
+	})
+	return was == answered, err
+}
+
+func (o outcomes) burn(ctx context.Context, id string) error {
+	_, err := o.change(ctx, id, func(outcome) outcome { return burnt })
+	return err
+}
+
+// deleteBefore deletes up to 32 rows whose keys come before prefix+first.
+func deleteBefore(tx storage.Tx, prefix, first string) error {
+	var old []string
+	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
+		if key >= prefix+first {
+			return false
+		}
+		old = append(old, key)
+		return len(old) < 32
+	})
+	for _, key := range old {
+		if err == nil {
+			err = tx.Delete(key)
+		}
+	}
+	return err
+}

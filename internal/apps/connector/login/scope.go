@@ -1,0 +1,127 @@
+package login
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+// Scope is what one name in an application's "scope" asks for.
+type Scope struct {
+	// Actions default to read, unless the scope has links alone. The classes of Shapes are added to Class. Since is
+	// ignored: see Months.
+	grant.Permission
+
+	Months int // of records, before the present month; 0 for all
+	Life   registry.Days
+	Links  []grant.LinkAsk
+}
+
+// Scopes are a connector's scopes by name. "openid" is not among them. "profile", "email" and "address" have their shape
+// without naming it.
+type Scopes map[string]Scope
+
+// standardShapes are the shapes of OpenID Connect's scopes.
+var standardShapes = map[string]string{"profile": "name", "email": "email", "address": "address"}
+
+// Ask returns the one permission that the named scopes ask for together: all their actions, classes, shapes and links,
+// the most months and the shortest life. It fails if they differ in purpose or terms. It is empty for "openid" alone.
+func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
+	var first, firstWithData string
+	var months []int
+	for _, name := range names {
+		if name == "openid" {
+			continue
+		}
+		scope, err := s.complete(name)
+		if err != nil {
+			return ask, fmt.Errorf("scope %.40s: %w", name, err)
+		}
+		if first == "" {
+			first, ask.Permission, ask.Life = name, promises(scope.Permission), scope.Life
+		}
+		if !promises(ask.Permission).Equal(promises(scope.Permission)) {
+			return ask, apart(first, name, "differ in purpose, retention, onward, terms or consideration")
+		}
+		if len(scope.Class) > 0 {
+			switch {
+			case firstWithData == "":
+				firstWithData, ask.Frequency = name, scope.Frequency
+			case ask.Frequency != scope.Frequency:
+				return ask, apart(firstWithData, name, "differ in frequency")
+			case (len(ask.Shapes) == 0) != (len(scope.Shapes) == 0): // shapes would hide the files of the other scope
+				return ask, apart(firstWithData, name, "mix shapes with whole classes")
+			}
+		}
+		if slices.ContainsFunc(scope.Shapes, dated) {
+			months = append(months, scope.Months)
+		}
+		ask.Life, ask.Actions = min(ask.Life, scope.Life), union(ask.Actions, scope.Actions)
+		ask.Class, ask.Shapes = union(ask.Class, scope.Class), union(ask.Shapes, scope.Shapes)
+		for _, link := range scope.Links {
+			switch i := slices.IndexFunc(ask.Links, func(l grant.LinkAsk) bool { return l.Kind == link.Kind }); {
+			case i < 0:
+				ask.Links = append(ask.Links, link)
+			case !reflect.DeepEqual(ask.Links[i], link):
+				return ask, fmt.Errorf("the scopes ask for the link %s in two ways: ask for them in separate logins", link.Kind)
+			}
+		}
+	}
+	if len(months) > 0 && slices.Min(months) > 0 {
+		year, month, _ := now.UTC().Date()
+		ask.Since = time.Date(year, month-time.Month(slices.Max(months)), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
+	}
+	return ask, nil
+}
+
+// complete returns a scope with its defaults.
+func (s Scopes) complete(name string) (Scope, error) {
+	scope, ok := s[name]
+	if !ok {
+		return scope, errors.New("the connector's settings do not define it")
+	}
+	if own, ok := standardShapes[name]; ok {
+		scope.Shapes = union(scope.Shapes, []string{own})
+	}
+	for _, name := range scope.Shapes {
+		sh, ok := shape.Find(name)
+		if !ok {
+			return scope, fmt.Errorf("there is no shape %.40q", name)
+		}
+		scope.Class = union(scope.Class, []string{sh.Class})
+	}
+	switch {
+	case len(scope.Class) == 0 && len(scope.Links) == 0:
+		return scope, errors.New("it asks for nothing: give it shapes, classes or links")
+	case scope.Months < 0 || scope.Months > 1200:
+		return scope, fmt.Errorf("it goes back %d months: expected at most 1200, or 0 for all", scope.Months)
+	case len(scope.Class) > 0 && len(scope.Actions) == 0:
+		scope.Actions = []grant.Action{grant.Read}
+	}
+	return scope, nil
+}
+
+func promises(p grant.Permission) grant.Permission {
+	return grant.Permission{Purpose: p.Purpose, Retention: p.Retention, Onward: p.Onward, Terms: p.Terms, Consideration: p.Consideration}
+}
+
+func apart(a, b, why string) error {
+	return fmt.Errorf("the scopes %s and %s %s: ask for them in separate logins", a, b, why)
+}
+
+func dated(name string) bool {
+	sh, _ := shape.Find(name)
+	return sh.Dated
+}
+
+// union is sorted, and nil if it is empty.
+func union[T cmp.Ordered](a, b []T) []T {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}

@@ -1,0 +1,38 @@
+package login
+
+// texts are the page's words by language.
+var texts = map[string]map[string]string{
+	"en": {
+		"title": "Sign in with your passport",
+		"intro": "Choose your wallet. It shows who asks for what, before you agree. If you have no passport yet, you " +
+			"can make one there.",
+		"last":     "Used last time",
+		"address":  "Address of your wallet",
+		"continue": "Continue",
+		"notHTTPS": "That is not a wallet's address. Type one such as https://wallet.example.",
+		"stopped":  "You are not signed in",
+		"noLogin": "This sign-in is finished, has expired, or began in another browser. Go back to the site and sign in " +
+			"again, with cookies allowed. If somebody sent you the link, do not give them this page's address.",
+		"setUp":     "The site is not set up correctly. Please tell its operator:",
+		"tooMany":   "Too many sign-ins have come from your network. Wait a minute, and load this page again.",
+		"notNow":    "Signing in does not work at the moment. Try again in a few minutes.",
+		"toTheSite": "Signing in to",
+	},
+	"de": {
+		"title": "Mit Ihrem Pass anmelden",
+		"intro": "Wählen Sie Ihre Wallet. Sie zeigt Ihnen, wer was möchte, bevor Sie zustimmen. " +
+			"Wenn Sie noch keinen Pass haben, können Sie dort einen anlegen.",
+		"last":     "Zuletzt benutzt",
+		"address":  "Adresse Ihrer Wallet",
+		"continue": "Weiter",
+		"notHTTPS": "Das ist keine Adresse einer Wallet. Geben Sie eine wie https://wallet.example ein.",
+		"stopped":  "Sie sind nicht angemeldet",
+		"noLogin": "Diese Anmeldung ist beendet, abgelaufen oder wurde in einem anderen Browser begonnen. " +
+			"Gehen Sie zurück zur Website, erlauben Sie Cookies und melden Sie sich neu an. " +
+			"Wenn Ihnen jemand den Link geschickt hat, geben Sie die Adresse dieser Seite nicht weiter.",
+		"setUp":     "Die Website ist nicht richtig eingerichtet. Bitte teilen Sie ihrem Betreiber mit:",
+		"tooMany":   "Aus Ihrem Netz kamen zu viele Anmeldungen. Warten Sie eine Minute und laden Sie diese Seite neu.",
+		"notNow":    "Die Anmeldung funktioniert gerade nicht. Versuchen Sie es in ein paar Minuten noch einmal.",
+		"toTheSite": "Anmeldung bei",
+	},
+}
