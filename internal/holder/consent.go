@@ -115,7 +115,7 @@ func narrowed(ask grant.Ask, company string, life registry.Days, since string) (
 
 // preview checks that the vault can enforce a permission's shapes, and says what they would give.
 func (cs *Consent) preview(ctx context.Context, s *vault.Session, strands picked, p grant.Permission) ([]string, error) {
-	if err := cs.gates.requireShapes(ctx, strands.provider, p); err != nil {
+	if err := cs.gates.requireFeatures(ctx, strands.provider, p); err != nil {
 		return nil, err
 	}
 	return wouldGive(ctx, s, strands.paths, p)

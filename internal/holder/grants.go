@@ -213,7 +213,7 @@ func (gr *Grants) send(ctx context.Context, g *Grant) error {
 	if err != nil {
 		return err
 	}
-	if err := gr.gates.requireShapes(ctx, g.Provider, g.grant.Permission); err != nil {
+	if err := gr.gates.requireFeatures(ctx, g.Provider, g.grant.Permission); err != nil {
 		return err
 	}
 	r, err := s.Deposit(ctx, g.grant)

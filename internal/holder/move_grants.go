@@ -48,7 +48,7 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			if !yes {
 				continue
 			}
-			if err := ms.gates.requireShapes(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
+			if err := ms.gates.requireFeatures(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
 				return nil, fmt.Errorf("grant %s to %s cannot go on at the new vault, so revoke it or stay: %w",
 					g.Name, g.Company, err)
 			}

@@ -12,17 +12,25 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// requireShapes fails if a permission has shapes, and the provider's gate does not enforce them.
-func (gs *gates) requireShapes(ctx context.Context, provider registry.ID, p grant.Permission) error {
-	if len(p.Shapes) == 0 {
+// requireFeatures fails if a permission has shapes or the action subscribe, and the provider's gate lacks that feature.
+func (gs *gates) requireFeatures(ctx context.Context, provider registry.ID, p grant.Permission) error {
+	if len(p.Shapes) == 0 && !p.Allows(grant.Subscribe) {
 		return nil
 	}
 	s, err := gs.session(ctx, provider)
-	if err != nil || s.Gate.Has(vault.FeatureShapes) {
+	var lacks string
+	switch {
+	case err != nil:
 		return err
+	case len(p.Shapes) > 0 && !s.Gate.Has(vault.FeatureShapes):
+		lacks = "limit a grant to certain records and months"
+	case p.Allows(grant.Subscribe) && !s.Gate.Has(vault.FeatureSubscribe):
+		lacks = "tell a company of changes"
+	default:
+		return nil
 	}
-	return registry.Errorf(registry.Conflict, "%s cannot limit a grant to certain records and months: "+
-		"ask that provider to upgrade its vault, or use another", gs.parties.nameOf(ctx, provider))
+	return registry.Errorf(registry.Conflict, "%s cannot %s: ask that provider to upgrade its vault, or use another",
+		gs.parties.nameOf(ctx, provider), lacks)
 }
 
 // nouns has the words for one record and for several.

@@ -43,7 +43,7 @@ func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 	switch typ := t.header.Typ; {
 	case strings.HasPrefix(typ, "dcann") || typ == TypRequest:
 		return nil, invalid("header.typ %.40q: such a text is never an assertion", typ)
-	case err != nil:
+	case err != nil && err != errNoKid:
 		return nil, err
 	case claims.Sub != t.Iss:
 		return nil, invalid("sub %.80q: expected the same as iss", claims.Sub)
@@ -65,7 +65,20 @@ func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 }
 
 // Verify checks the signature with a key that the client's proved record lists for this use and has not
-// retired. It returns that key. The error is KeyGone, or of kind BadSignature.
+// retired. It returns that key. An assertion without a kid may be signed by any such key. The error is KeyGone, or
+// of kind BadSignature.
 func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multikey, error) {
-	return a.jwt.verify(client, use)
+	if a.jwt.keyID != "" {
+		return a.jwt.verify(client, use)
+	}
+	if client != nil {
+		for _, k := range client.Keys {
+			named := a.jwt
+			named.keyID = k.ID
+			if key, err := named.verify(client, use); err == nil {
+				return key, nil
+			}
+		}
+	}
+	return "", Errorf(KeyGone, "the assertion has no kid, and no %s key that %s has in use fits its signature", use, a.Client)
 }

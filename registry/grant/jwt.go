@@ -79,6 +79,9 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 	return t, t.check()
 }
 
+// errNoKid says that only the kid is missing, which an assertion does not need.
+var errNoKid = invalid("header.kid is missing: expected the id of the key that has signed")
+
 func (t *jwt) check() (err error) {
 	h := &t.header
 	if h.Typ = strings.TrimPrefix(strings.ToLower(h.Typ), "application/"); h.Alg == "EdDSA" {
@@ -95,6 +98,9 @@ func (t *jwt) check() (err error) {
 		return invalid("exp, iat and nbf: expected seconds since 1970; exp is required")
 	}
 	kid := h.Kid
+	if _, err := registry.ParseID(string(t.Iss)); kid == "" && err == nil {
+		return errNoKid
+	}
 	if !strings.Contains(kid, "#") {
 		kid = string(t.Iss) + "#" + kid
 	}

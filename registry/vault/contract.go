@@ -15,6 +15,7 @@ const (
 	PathHolder   = "dcann/holder"
 	PathGrants   = "dcann/grants" // + "/" + a grant's name
 	PathReceipts = "dcann/receipts"
+	PathNews     = "dcann/news"
 	PathDeleted  = "dcann/deleted" // + "/" + the id of a Deleted
 )
 
@@ -30,7 +31,7 @@ type Scope string
 // The scopes that are not a grant's.
 const (
 	ScopeHolder  Scope = "holder"  // a passport's places, data, grants and receipts; for an auth key
-	ScopeGrantee Scope = "grantee" // an organisation's receipts, and giving a grant up; for a sign key
+	ScopeGrantee Scope = "grantee" // an organisation's receipts and news, and giving a grant up; for a sign key
 )
 
 // ScopePrefix begins the scope of a grant. Its name follows.
@@ -64,6 +65,10 @@ const (
 	FeatureMoves   Feature = "moves"   // it keeps the state of a move
 	FeatureJournal Feature = "journal" // it notices a store that has gone back, and reports Holder.Lost
 	FeatureShapes  Feature = "shapes"  // it takes and enforces grants with shapes and since
+
+	FeatureNews      Feature = "news"      // it answers PathNews
+	FeatureNotices   Feature = "notices"   // it posts notices to companies
+	FeatureSubscribe Feature = "subscribe" // it takes grants with that action, and counts their changes
 )
 
 // Token is the answer of the token endpoint. Grant and Details belong to the scope of a grant.

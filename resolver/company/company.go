@@ -71,12 +71,21 @@ func (c *Company) withParty(ctx context.Context, id registry.ID, check func(gran
 const rediscover = 10 * time.Minute
 
 type discovered struct {
-	gate  *vault.Gate
-	until time.Time
+	gate    *vault.Gate
+	grantee *vault.Session // shared, so that its token is used again
+	at      time.Time
 }
 
 // gateOf returns the gate of a provider that is proved to be active now.
 func (c *Company) gateOf(ctx context.Context, provider registry.ID) (*vault.Gate, error) {
+	d, err := c.discover(ctx, provider, briefly)
+	return d.gate, err
+}
+
+func briefly(*vault.Gate) time.Duration { return rediscover }
+
+// discover is gateOf, with the company's session there. life says how long an earlier discovery counts.
+func (c *Company) discover(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration) (discovered, error) {
 	var record *registry.Record
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
 		if record = p.Record; !p.ActiveProvider() {
@@ -85,18 +94,20 @@ func (c *Company) gateOf(ctx context.Context, provider registry.ID) (*vault.Gate
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return discovered{}, err
 	}
 	if known, ok := c.gates.Load(provider); ok {
-		if d := known.(discovered); d.gate.Issuer == record.Endpoints[0].URL && time.Now().Before(d.until) {
-			return d.gate, nil
+		if d := known.(discovered); d.gate.Issuer == record.Endpoints[0].URL && time.Since(d.at) < life(d.gate) {
+			return d, nil
 		}
 	}
 	gate, err := vault.Discover(ctx, provider, record, c.transportTo(provider))
-	if err == nil {
-		c.gates.Store(provider, discovered{gate, time.Now().Add(rediscover)})
+	if err != nil {
+		return discovered{}, err
 	}
-	return gate, err
+	d := discovered{gate, gate.As(c.by, vault.ScopeGrantee), time.Now()}
+	c.gates.Store(provider, d)
+	return d, nil
 }
 
 func (c *Company) transportTo(provider registry.ID) http.RoundTripper {

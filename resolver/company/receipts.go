@@ -36,14 +36,13 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, after stri
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	gate, err := c.gateOf(ctx, provider)
+	d, err := c.discover(ctx, provider, briefly)
 	if err != nil {
 		return err
 	}
-	list := receiptList{company: c, provider: provider, resumed: after != "", chains: grant.Chains{}, void: grant.Chains{},
-		proved: map[string]bool{}}
+	list := c.newReceiptList(provider, after != "")
 	var forged error
-	for line, err := range gate.As(c.by, vault.ScopeGrantee).Receipts(ctx, after) {
+	for line, err := range d.grantee.Receipts(ctx, after) {
 		if err != nil {
 			return err
 		}
@@ -70,6 +69,11 @@ type receiptList struct {
 	proved map[string]bool // the ids of keys that have failed against a fresh keyring
 	chains grant.Chains
 	void   grant.Chains // the last void receipt of each grant
+}
+
+func (c *Company) newReceiptList(provider registry.ID, resumed bool) *receiptList {
+	return &receiptList{company: c, provider: provider, resumed: resumed, chains: grant.Chains{}, void: grant.Chains{},
+		proved: map[string]bool{}}
 }
 
 // check verifies a line. The error is WrongGate if no key that the provider ever had has signed it.
@@ -150,11 +154,11 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 
 // revoke ends one grant at its vault, and returns its verified last receipt.
 func (c *Company) revoke(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
-	gate, err := c.gateOf(ctx, g.Aud)
+	d, err := c.discover(ctx, g.Aud, briefly)
 	if err != nil {
 		return nil, err
 	}
-	r, err := gate.As(c.by, vault.ScopeGrantee).Revoke(ctx, g.Name)
+	r, err := d.grantee.Revoke(ctx, g.Name)
 	if err == nil {
 		_, err = c.keysOf(ctx, g.Aud, r)
 	}

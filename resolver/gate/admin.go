@@ -42,9 +42,9 @@ func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) er
 // place, "/" and its name.
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.remove(ctx, route) }
 
-// Upgrade raises the format of the store, and so turns on grants with shapes at all gates that share it. Call it once
-// no gate of an earlier release runs: such a gate no longer starts on the store. It can be repeated, and not undone.
-// A gate with a storage.Exclusive store needs no call.
+// Upgrade raises the format of the store, and so turns on grants with shapes or subscribe at all gates that share it. Call
+// it once no gate of an earlier release runs: such a gate no longer starts on the store.
+// It can be repeated, and not undone. A gate with a storage.Exclusive store needs no call.
 func (g *Gate) Upgrade(ctx context.Context) error { return g.format.raise(ctx) }
 
 // Scrub reads all files now, at full speed, and brings the list of damaged ones up to date. It also gives the files

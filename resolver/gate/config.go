@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"net/netip"
 	"time"
 
+	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/registry"
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -53,6 +55,13 @@ type Config struct {
 	// Invitations lets only passports with an invitation get their first place.
 	Invitations bool
 
+	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations when they ask.
+	NoNotices bool
+
+	// NoticeTransport reaches the domains of companies. The default is fetch.NewTransport(nil): public addresses and
+	// https alone. If the provider and the company are of test countries, http://localhost:PORT is reached in any case.
+	NoticeTransport http.RoundTripper
+
 	// HasRoom reports whether uploads may go on. Use it to keep disk space free for receipts and revocations.
 	// Default: always.
 	HasRoom func() bool
@@ -68,7 +77,7 @@ type Config struct {
 	Log *slog.Logger
 
 	// OnAnswer is called after each request, for metrics. route is one of metadata, token, places, holder,
-	// grants, receipts, deleted, data and other. reason is empty for a success. It must not block.
+	// grants, receipts, news, deleted, data and other. reason is empty for a success. It must not block.
 	OnAnswer func(route string, status int, reason grant.Reason, took time.Duration)
 }
 
@@ -129,6 +138,9 @@ func (c *Config) complete() error {
 	}
 	if c.HasRoom == nil {
 		c.HasRoom = func() bool { return true }
+	}
+	if c.NoticeTransport == nil {
+		c.NoticeTransport = fetch.NewTransport(nil)
 	}
 	r := &c.Resolver
 	r.MaxStale, r.Backoff, r.Timeout = KeepKeys, true, cmp.Or(r.Timeout, 3*time.Second)

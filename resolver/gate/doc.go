@@ -28,7 +28,9 @@
 //	replay.go replay_file.go            replay: applies a journal to a store
 //	trash.go                            trash: what was deleted and can be brought back
 //	grants.go revoke.go                 grantSet: deposits and revocations
-//	format.go                           storeFormat: when the store may hold grants with shapes
+//	format.go                           storeFormat: when the store may hold grants with shapes or subscribe
+//	news.go                             newsFeed: counts changes, and lists them with receipts
+//	notices.go                          notifier: posts notices to companies
 //	tokens.go client.go                 tokens: issues tokens, and authenticates clients
 //	access.go                           access: gathers the facts for grant.Check
 //	bearer.go                           the token format
@@ -37,15 +39,17 @@
 //	parties.go                          parties: proved records of holders and grantees
 //	guard.go compare.go stopped.go      guard: journals each act, and notices a store that has gone back
 //	endings.go                          how an ending changes rows
+//	subscriptions.go                    how a change of a file marks the grants that show it
 //	journal.go acts.go stamps.go        journal: the file of acts; stamps: what the gate has seen committed
 //	rows.go target.go quota.go work.go  row keys, row types and their queries
 //	store.go decoded.go checksum.go     store: typed views and updates
+//	tasks.go                            tasks: gathered background work
 //	config.go                           Config
 //
 // Below call.go, only contents takes an http.ResponseWriter, to stream files and listings to it.
 //
-// Each change of a passport's rows holds the lock of that passport. A change that writes a receipt then takes
-// the lock of one grantee. No change takes them in the other order.
+// Each change of a passport's rows holds the lock of that passport. A change that writes a receipt or a count then
+// takes the lock of one grantee. No change takes them in the other order.
 //
 // A change that takes access away, or undoes that, calls rows.record, and replay.go must know how to repeat it.
 package gate

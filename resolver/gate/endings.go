@@ -23,7 +23,7 @@ func (t *rows) applyEnding(how ending, row *grantRow) {
 	}
 }
 
-// release takes a grant that is about to end out of its holder's quota, and out of the open grants.
+// release takes a grant that is about to end out of its holder's quota, the open grants and the subscribers.
 func (t *rows) release(name grant.Name, row *grantRow) {
 	if row.Content.Iss == "" || !row.counts() {
 		return
@@ -31,6 +31,9 @@ func (t *rows) release(name grant.Name, row *grantRow) {
 	a := t.account(row.Content.Iss)
 	a.Grants--
 	t.putAccount(row.Content.Iss, a)
+	if row.Content.Allows(grant.Subscribe) {
+		t.unsubscribe(name, &row.Content)
+	}
 	for _, path := range row.Content.Paths {
 		if row.Content.Open() {
 			t.delete(openGrants + path + " " + string(name))

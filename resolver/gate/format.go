@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// storeFormat keeps grants with shapes out of a store that a gate of an earlier release may use. That gate would
-// ignore shapes and since, and it refuses to start on a store with formatShapes.
+// storeFormat keeps grants with shapes or subscribe out of a store that a gate of an earlier release may use. That gate
+// would ignore shapes and since, and count no changes. It refuses to start on a store with formatShapes.
 type storeFormat struct {
 	store     store
 	exclusive bool        // no other gate can have the store open
@@ -23,7 +23,7 @@ func (s store) format(ctx context.Context) (int, error) {
 	return own.Format, err
 }
 
-// offersShapes reports whether the gate takes grants with shapes. It asks a shared store until that is raised, since
+// offersShapes reports whether the gate takes such grants. It asks a shared store until that is raised, since
 // the provider raises it through any one gate.
 func (f *storeFormat) offersShapes(ctx context.Context) (bool, error) {
 	if f.exclusive || f.raised.Load() {
@@ -38,15 +38,22 @@ func (f *storeFormat) offersShapes(ctx context.Context) (bool, error) {
 	return found >= formatShapes, err
 }
 
-// admitShapes prepares the store for a grant with shapes, or refuses that. A single gate raises its store only now,
+// admit prepares the store for a grant, or refuses that. A single gate raises its store only with the first such grant,
 // so its provider can go back to an earlier release until then.
-func (f *storeFormat) admitShapes(ctx context.Context) error {
+func (f *storeFormat) admit(ctx context.Context, p grant.Permission) error {
+	lacks := "limit a grant to shapes and months"
+	if len(p.Shapes) == 0 {
+		if !p.Allows(grant.Subscribe) {
+			return nil
+		}
+		lacks = "tell a company of changes"
+	}
 	switch offered, err := f.offersShapes(ctx); {
 	case err != nil:
 		return err
 	case !offered:
-		return grant.Errorf(vault.Invalid, "this vault cannot limit a grant to shapes and months yet: "+
-			`its provider must upgrade all its gates, and then run "dcann gate upgrade"`)
+		return grant.Errorf(vault.Invalid, "this vault cannot %s yet: "+
+			`its provider must upgrade all its gates, and then run "dcann gate upgrade"`, lacks)
 	}
 	return f.raise(ctx)
 }

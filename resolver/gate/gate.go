@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -31,6 +32,7 @@ type Gate struct {
 	damages   *damages
 	customers *customers
 	places    *placeSet
+	news      *newsFeed
 	upkeep    *upkeep
 	router    *router
 	health    storeHealth
@@ -64,12 +66,16 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	if _, err := g.guard.check(ctx); err != nil { // as with a full store; no company is served before the replay
 		c.Log.Error("the gate is not ready", "error", err)
 	}
+	if g.store.counting = newTasks(); !c.NoNotices {
+		g.store.noticing = newTasks()
+	}
 	g.assemble()
 	if last.Issuer != "" && last.Key == c.Key.Public().Multikey() {
 		g.provider.self.Store(&last)
 	}
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
+	g.startNews(ctx)
 	g.stopped.Go(func() { g.guard.stamps.keepSaved(ctx) })
 	g.stopped.Go(func() { // Ready reports a failure
 		g.every(ctx, time.Second, func(ctx context.Context) error { _, _ = g.guard.check(ctx); return nil })
@@ -84,6 +90,22 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		}
 	})
 	return g, nil
+}
+
+// startNews begins to count changes, and to send notices.
+func (g *Gate) startNews(ctx context.Context) {
+	g.stopped.Go(func() { g.store.counting.serve(ctx, g.news.countMarked) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
+	if g.config.NoNotices {
+		return
+	}
+	n := newNotifier(g.config, func(ctx context.Context, company registry.ID) grant.Party {
+		return g.parties.get(ctx, company).aged(g.config.Outage, g.now())
+	})
+	g.stopped.Go(func() {
+		defer n.close()
+		g.store.noticing.serve(ctx, n.deliver)
+	})
 }
 
 // claimStore checks that the store belongs to the provider, and initialises an empty store. It returns the gate's
@@ -119,6 +141,7 @@ func (g *Gate) assemble() {
 	receipts := &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
 	access := &access{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
 		outage: c.Outage}
+	g.news = &newsFeed{store: s, guard: g.guard, access: access, now: now, log: c.Log}
 	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, guard: g.guard}
 	_, exclusive := c.Rows.(storage.Exclusive)
 	g.format = &storeFormat{store: s, exclusive: exclusive}
@@ -145,7 +168,7 @@ func (g *Gate) assemble() {
 	g.router = &router{
 		provider: g.provider,
 		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
-			places: g.places, now: now, features: g.features(), format: g.format},
+			news: g.news, places: g.places, now: now, features: g.features(), format: g.format},
 		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files, moves: moves},
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, 2),
@@ -160,7 +183,10 @@ func (g *Gate) features() (all []vault.Feature) {
 	if g.config.Revocations != "" {
 		all = append(all, vault.FeatureJournal)
 	}
-	all = append(all, vault.FeatureMoves)
+	all = append(all, vault.FeatureMoves, vault.FeatureNews)
+	if !g.config.NoNotices {
+		all = append(all, vault.FeatureNotices)
+	}
 	if g.config.Upstream == nil {
 		all = append(all, vault.FeatureDigests, vault.FeatureTimes, vault.FeatureDeleted)
 	}
@@ -173,9 +199,7 @@ func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context
 		if err := work(ctx); err != nil && ctx.Err() == nil {
 			g.config.Log.Error("background work of the gate failed", "error", err)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !sleep(ctx, pause) {
 			return
 		}
 	}

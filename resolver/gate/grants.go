@@ -46,8 +46,8 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 			return "", false, err
 		}
 	}
-	if !known && len(given.Shapes) > 0 {
-		if err := gs.format.admitShapes(ctx); err != nil {
+	if !known {
+		if err := gs.format.admit(ctx, given.Permission); err != nil {
 			return "", false, err
 		}
 	}
@@ -60,7 +60,6 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		return err
 	})
 	return receipt, known, err
-
 }
 
 // checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
@@ -151,6 +150,9 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 			return "", grant.Errorf(vault.Quota, "a strand may have %d open grants: revoke one", maxOpenGrants)
 		}
 		t.put(openGrants+path+" "+name, true)
+	}
+	if given.Allows(grant.Subscribe) {
+		t.subscribe(given.Name, &given.Content)
 	}
 	a.prove(holder)
 	t.putAccount(holder.id, a)

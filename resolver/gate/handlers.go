@@ -21,6 +21,7 @@ type handlers struct {
 	provider *provider
 	tokens   *tokens
 	receipts *receiptLog
+	news     *newsFeed
 	grants   *grantSet
 	trash    *trash
 	places   *placeSet
@@ -37,7 +38,7 @@ func (h *handlers) metadata(c *call) error {
 	}
 	features := h.features
 	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // while the store is down, no deposit works anyway
-		features = append(slices.Clip(features), vault.FeatureShapes)
+		features = append(slices.Clip(features), vault.FeatureShapes, vault.FeatureSubscribe)
 	}
 	return c.json(http.StatusOK, vault.Metadata{
 		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
@@ -232,6 +233,23 @@ func (h *handlers) listReceipts(c *call) error {
 		lines = append(lines, line...)
 	}
 	return c.send(http.StatusOK, wire.TypeNDJSON, lines)
+}
+
+// listNews answers GET dcann/news.
+func (h *handlers) listNews(c *call) error {
+	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeGrantee)
+	if err != nil {
+		return err
+	}
+	after, err := parseNewsCursor(c.r.URL.Query().Get("after"))
+	if err != nil {
+		return err
+	}
+	news, err := h.news.list(c.r.Context(), who.id, after)
+	if err != nil {
+		return err
+	}
+	return c.json(http.StatusOK, news)
 }
 
 // listDeleted answers GET dcann/deleted.

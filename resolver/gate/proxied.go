@@ -95,6 +95,9 @@ func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *
 	if err != nil {
 		return err
 	}
+	if err := p.store.markChange(r.Context(), at); err != nil {
+		return err
+	}
 	if f.ETag != "" {
 		w.Header().Set("Etag", f.ETag)
 	}
@@ -145,15 +148,18 @@ func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
-	err := p.store.update(ctx, at.holder, commit)
+	err := p.store.update(ctx, at.holder, func(t *rows) error { t.markChange(at); return commit(t) })
 	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
-		_ = p.remove(context.WithoutCancel(ctx), at)
+		_ = p.vault.Delete(context.WithoutCancel(ctx), at.path+"/", at.name, nil)
 	}
 	return err
 }
 
 func (p proxied) remove(ctx context.Context, at target) error {
-	return failed(p.vault.Delete(ctx, at.path+"/", at.name, nil))
+	if err := p.vault.Delete(ctx, at.path+"/", at.name, nil); err != nil {
+		return failed(err)
+	}
+	return p.store.markChange(ctx, at)
 }
 
 func (p proxied) clear(ctx context.Context, path string) error {

@@ -38,6 +38,9 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	if !row.Content.Open() {
 		t.lock(row.Content.Grantee.ID)
 		t.listReceipt(row.Content.Grantee.ID, text, now)
+		if caused := t.actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended; !caused {
+			t.told = append(t.told, row.Content.Grantee.ID)
+		}
 	}
 	return text, nil
 }
@@ -63,14 +66,10 @@ func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptConten
 	return c
 }
 
-// listReceipt appends to a party's list, under that party's lock. Cursors therefore rise in commit order,
-// and a reader skips nothing. Cursors are times, so they keep rising after a restore.
+// listReceipt appends to a party's list, under that party's lock.
 func (t *rows) listReceipt(id registry.ID, receipt string, now time.Time) {
-	var last int64
-	t.get(receiptsOf+string(id)+"~", &last)
-	last = max(last+1, now.UnixMicro())
-	t.put(receiptsOf+string(id)+"~", last)
-	t.put(receiptsOf+string(id)+"/"+timeKey(time.UnixMicro(last)), receipt)
+	list := receiptsOf + string(id)
+	t.put(list+"/"+t.nextCursor(list, now), receipt)
 }
 
 // receiptQuery selects a page of a party's receipts.

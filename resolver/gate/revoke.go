@@ -26,7 +26,7 @@ func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace
 			return "", err
 		}
 	}
-	return gs.end(context.WithoutCancel(ctx), how)
+	return gs.endFor(context.WithoutCancel(ctx), who.id, how)
 }
 
 // checkSuccessor checks a successor as far as this gate can. The grantee checks a successor at another vault.
@@ -56,6 +56,11 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending,
 // end ends a grant for good, and returns its last receipt. A repeated call returns the same receipt, unless that
 // was signed with a key that has ended.
 func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ error) {
+	return gs.endFor(ctx, "", how)
+}
+
+// endFor is end at the request of actor. A grantee that gives a grant up gets no notice.
+func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (receipt string, _ error) {
 	var row grantRow
 	var signed grantTexts
 	key := string(how.Grant)
@@ -79,6 +84,7 @@ func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ erro
 			t.record(row.Content.Iss, gs.now(), act{ending: how})
 			t.applyEnding(how, &row)
 		}
+		t.actor = actor
 		d := row.Deposit
 		signed.Ended, err = gs.receipts.add(t, how.Grant, &row,
 			grant.ReceiptContent{Event: grant.Event(d.Stopped), Provider: d.Provider, Successor: d.Successor})

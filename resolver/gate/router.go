@@ -90,6 +90,8 @@ func (rt *router) route(c *call) error {
 		return c.take("grants", nil, http.MethodDelete)
 	case route == vault.PathReceipts:
 		return c.take("receipts", rt.handlers.listReceipts, http.MethodGet)
+	case route == vault.PathNews:
+		return c.take("news", rt.handlers.listNews, http.MethodGet)
 	case route == vault.PathDeleted:
 		return c.take("deleted", rt.handlers.listDeleted, http.MethodGet)
 	}

@@ -17,7 +17,7 @@ import (
 // The versions of the rows and of their backups. A store begins with formatFirst, and a journal keeps that.
 const (
 	formatFirst  = 1
-	formatShapes = 2 // grants may have shapes and since: see storeFormat
+	formatShapes = 2 // grants may have shapes, since and the action subscribe: see storeFormat
 )
 
 // The keys of all rows. Values are CBOR maps with the names of the fields, so renaming a field needs a new
@@ -30,13 +30,17 @@ const (
 	keyStopped   = "!stopped"   // map[id of a journal]cleanStop
 
 	accounts    = "a/" // + identifier: account
+	subscribers = "b/" // + path + " " + name
+	changesOf   = "c/" // + company + "/" + time: vault.Change; + company + "~": the last such time
 	due         = "d/" // + time + "/" + kind + "/" + subject: work for Sweep
+	uncounted   = "e/" // + path + " " + name: the number of changes that wait for the grant's check
 	files       = "f/" // + path + "/" + name: file
 	grants      = "g/" // + name: grantRow; + name + "/" + path: grant.Accesses
 	placesOf    = "h/" // + passport + "/" + path: the place's id
 	invitations = "i/" // + hash of the code: when it expires
 	texts       = "j/" // + name: grantTexts
 	grantsOf    = "l/" // + passport + "/" + name
+	changes     = "n/" // + name: changeRow
 	openGrants  = "o/" // + path + " " + name
 	places      = "p/" // + path: place
 	receiptsOf  = "r/" // + identifier + "/" + time: the receipt; + identifier + "~": the last such time

@@ -17,9 +17,15 @@ import (
 type store struct {
 	storage.Rows
 	decoded *decodedRows
+
+	// An update starts these once it is committed. Either may be nil.
+	counting *tasks // by the key below uncounted
+	noticing *tasks // by company
 }
 
-func newStore(r storage.Rows) store { return store{r, &decodedRows{seed: maphash.MakeSeed()}} }
+func newStore(r storage.Rows) store {
+	return store{Rows: r, decoded: &decodedRows{seed: maphash.MakeSeed()}}
+}
 
 // rows is one view or update. After a storage failure its methods do nothing, and the view or update returns
 // that failure.
@@ -29,6 +35,10 @@ type rows struct {
 	decoded *decodedRows
 	signed  *grant.Receipt // signed before the update took its lock; used if it is still the next one
 	err     error
+
+	actor  registry.ID   // who has asked for the update, if that may be a company
+	marked []string      // for store.counting
+	told   []registry.ID // for store.noticing
 }
 
 func (t *rows) run(fn func(*rows) error) error {
@@ -44,11 +54,22 @@ func (s store) view(ctx context.Context, fn func(*rows) error) error {
 
 // update runs fn under a lock, which is usually named after a passport.
 func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) error) error {
-	return s.Update(ctx, func(tx storage.Tx) error {
-		t := &rows{reader: tx, tx: tx, decoded: s.decoded}
+	var t *rows
+	err := s.Update(ctx, func(tx storage.Tx) error {
+		t = &rows{reader: tx, tx: tx, decoded: s.decoded}
 		t.lock(lock)
 		return t.run(fn)
 	})
+	if err != nil {
+		return err
+	}
+	for _, key := range t.marked {
+		s.counting.want(key)
+	}
+	for _, company := range t.told {
+		s.noticing.want(string(company))
+	}
+	return nil
 }
 
 // read reads one row.

@@ -62,6 +62,7 @@ func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (k
 		change.add(1, usage{Files: 1, Bytes: f.Size})
 	}
 	t.count(p, change, held)
+	t.markChange(at)
 	return key
 }
 

@@ -32,7 +32,7 @@ func (r *askFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&r.Purpose, "purpose", "", "what the data is wanted for, such as ServicePersonalisation")
 	f.StringSliceVar(&r.Class, "class", nil, "classes of the data, such as PurchasesAndSpendingHabit")
 	r.shapes.Add(f, "only the records of these shapes, such as purchase; adds their classes to --class")
-	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both")
+	f.StringSliceVar(&r.actions, "action", []string{string(grant.Read)}, "read, append or both; with read also subscribe, to be told of changes")
 	f.StringArrayVar(&r.links, "link", nil, "`KIND[:CLAIM,…]`: an identity link, such as mobile:phone_number; once for each kind")
 	f.StringVar(&r.assurance, "assurance", "", "the lowest level of a link that you take: low, substantial or high (default: any)")
 	f.StringVar(&r.life, "life", "", "how long the grant lasts, such as P90D; at most "+grant.MaxLife.String())

@@ -52,7 +52,7 @@ the languages of your customers.`,
 	}
 	cli.Required(c, "key", "id", "title", "tag", "purpose", "life", "redirect-uri")
 	cli.Choices(c, "shape", cli.ShapeNames()...)
-	cli.Choices(c, "action", string(grant.Read), string(grant.Append))
+	cli.Choices(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
 	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
 	return c
 }

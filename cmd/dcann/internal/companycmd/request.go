@@ -60,7 +60,7 @@ alone. Your accredited use needs the class of each claim.`,
 	}
 	cli.Required(c, "key", "purpose", "life", "redirect-uri")
 	cli.Choices(c, "shape", cli.ShapeNames()...)
-	cli.Choices(c, "action", string(grant.Read), string(grant.Append))
+	cli.Choices(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
 	cli.Choices(c, "assurance", cli.AssuranceLevels...)
 	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
 	return c

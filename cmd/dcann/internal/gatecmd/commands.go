@@ -185,10 +185,10 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 func newUpgradeCommand(a *cli.Session) *cobra.Command {
 	return atGate(a, &cobra.Command{
 		Use:   "upgrade",
-		Short: "raise the format of a shared store, which turns on grants with shapes",
+		Short: "raise the format of a shared store, which turns on grants with shapes or subscribe",
 		Long: `Run this at one gate, after you have upgraded all gates that share --store. They then take grants
-that are limited to shapes and months. A gate of an earlier release no longer starts on the store,
-and that cannot be undone. The command can be repeated.
+that are limited to shapes and months, or have the action subscribe. A gate of an earlier release
+no longer starts on the store, and that cannot be undone. The command can be repeated.
 
 A gate without --store needs no such command: it raises its store with the first such grant.`,
 		Example: "  dcann gate upgrade --config gate.yaml",

@@ -45,6 +45,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err := env.OpenRegistries(); err != nil {
 		return nil, err
 	}
+	guarded, err := env.Session.Network().GuardedTransport()
+	if err != nil {
+		return nil, err
+	}
 	data := env.Service.Data
 	stores, err := r.stores.open(ctx, data)
 	if err != nil {
@@ -65,7 +69,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		Provider: env.Signer.ID, Key: env.Signer.Key, KeyID: env.Signer.KeyID,
 		Rows: stores.rows, Blobs: stores.blobs, Upstream: stores.upstream, Revocations: r.revocationsPath(env.Settings),
 		Trust: env.Registries.Trust, Resolver: env.Registries.Options, Outage: r.outage,
-		Invitations: r.invitations, Limits: r.limits,
+		Invitations: r.invitations, Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
 		TrustedProxies: env.Service.TrustedProxies, LimitLoopback: env.Service.LimitLoopback,
 		Log: env.Log, OnAnswer: m.count,
 		HasRoom: func() bool {

@@ -23,6 +23,7 @@ type role struct {
 	limits      gate.Limits
 	revocations string
 	invitations bool
+	noNotices   bool
 	minFree     uint64
 	outage      time.Duration
 }
@@ -36,6 +37,7 @@ func (r *role) Add(s *server.Settings) {
 	f.StringVar(&r.revocations, "revocations", "",
 		"the journal, which gets each revocation, deletion and block; put it on another disk (default DATA/"+revocationsFile+")")
 	f.BoolVar(&r.invitations, "invitations", false, "take new customers only with a code from dcann gate invite")
+	f.BoolVar(&r.noNotices, "no-notices", false, "never call companies: they learn of revocations and changes only when they ask")
 	process.Mark(f, process.IsPath, "revocations")
 }
 

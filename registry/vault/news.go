@@ -1,0 +1,76 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// PathNotices is where gates post a Notice, on a company's accredited domain. The company answers with 2xx. After 404 a
+// gate sends none for a day. After any other answer it tries again, and honours Retry-After.
+const PathNotices = "/.well-known/dcann-notices"
+
+// Notice says that a provider has News for a company. Anybody can send one, so it proves nothing.
+type Notice struct {
+	Provider registry.ID `json:"provider"`
+}
+
+// News is a page of what has happened to a company's grants at one gate.
+type News struct {
+	Receipts []ReceiptLine `json:"receipts"` // oldest first
+	Changed  []Change      `json:"changed"`
+
+	// Next is the value of after= for what follows. Up to its first ".", it is a cursor of the list of receipts.
+	Next string `json:"next"`
+	More bool   `json:"more,omitzero"` // the page is full
+
+	// Reset says that the gate has lost part of what came before the cursor, as in a restore. The page then starts from
+	// the beginning. Any grant may show something else now, without a Change.
+	Reset bool `json:"reset,omitzero"`
+}
+
+// Change says that a grant with the action subscribe shows something else than before.
+type Change struct {
+	Grant grant.Name `json:"grant"`
+	Count int64      `json:"count"` // of its changes so far; it can fall after a Reset
+}
+
+const maxCursor = 128 // bytes
+
+// News returns a grantee's page after a cursor, which is "" at first. That takes one request. A gate without FeatureNews
+// gives only receipts, and never says Reset. The receipts are not verified.
+func (s *Session) News(ctx context.Context, after string) (n News, err error) {
+	if s.Gate.Has(FeatureNews) {
+		err = s.call(ctx, http.MethodGet, PathNews+"?after="+url.QueryEscape(after), "", nil, &n)
+	}
+	if !s.Gate.Has(FeatureNews) || errors.Is(err, NotFound) { // one of the provider's gates may be older
+		n, err = s.receiptsAsNews(ctx, after)
+	}
+	if err != nil {
+		return News{}, err
+	}
+	if len(n.Next) > maxCursor || n.Next == after && !n.Reset && (n.More || len(n.Receipts)+len(n.Changed) > 0) {
+		return News{}, grant.Errorf(WrongGate, "the gate at %s gave news without a new cursor of at most %d bytes",
+			s.Gate.Issuer, maxCursor)
+	}
+	for _, c := range n.Changed {
+		if _, err := grant.ParseName(string(c.Grant)); err != nil {
+			return News{}, grant.Errorf(WrongGate, "the gate at %s lists a change of %.80q, which is no grant", s.Gate.Issuer, c.Grant)
+		}
+	}
+	return n, nil
+}
+
+func (s *Session) receiptsAsNews(ctx context.Context, after string) (News, error) {
+	cursor, _, _ := strings.Cut(after, ".")
+	lines, err := s.receipts(ctx, cursor)
+	if err != nil || len(lines) == 0 {
+		return News{Next: after}, err
+	}
+	return News{Receipts: lines, Next: lines[len(lines)-1].Cursor + after[len(cursor):], More: true}, nil
+}

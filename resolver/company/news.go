@@ -1,0 +1,67 @@
+package company
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// News is a page of what has happened to the company's grants at one provider.
+type News struct {
+	Receipts []Receipt    // oldest first, verified as by Company.Receipts
+	Changed  []grant.Name // grants with the action subscribe that show something else than before
+
+	Next string // the cursor for what follows; store it together with what you have done about the page
+	More bool   // call again at once
+
+	// Reset says that the gate has lost part of what was read before, as in a restore. The page then starts from the
+	// beginning. Check all grants at this provider again, and take those with subscribe as changed.
+	Reset bool
+
+	// Forged is not nil if the page had a line that no key of the provider has signed. Such lines are left out.
+	Forged error
+}
+
+// Changes returns the page after a cursor, which is "" at first. Call it when a vault.Notice comes, and every few
+// minutes in case one was lost. It costs one request beside tokens, and is no access. A gate without vault.FeatureNews
+// gives only receipts.
+//
+// A receipt "granted" may be that of a successor from a vault that is dead. Resume verifies the grant with that Name
+// and Aud, and grant.Grant.Succeeds tells whether it replaces a stored one.
+func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
+	d, err := c.discover(ctx, provider, func(g *vault.Gate) time.Duration {
+		if g.Has(vault.FeatureNews) {
+			return 24 * time.Hour // an idle company asks only for its news
+		}
+		return rediscover
+	})
+	if err != nil {
+		return News{}, err
+	}
+	page, err := d.grantee.News(ctx, after)
+	if err != nil {
+		c.gates.CompareAndDelete(provider, d) // its clock or its features may have changed
+		return News{}, err
+	}
+	n := News{Next: page.Next, More: page.More, Reset: page.Reset}
+	for _, change := range page.Changed {
+		n.Changed = append(n.Changed, change.Grant)
+	}
+	list := c.newReceiptList(provider, after != "" && !page.Reset)
+	for _, line := range page.Receipts {
+		switch r, err := list.check(ctx, line); {
+		case errors.Is(err, vault.WrongGate):
+			n.Forged = cmp.Or(n.Forged, err)
+		case err != nil:
+			return News{}, err
+		default:
+			n.Receipts = append(n.Receipts, r)
+		}
+	}
+	return n, nil
+}

@@ -1,0 +1,117 @@
+package gate
+
+import (
+	"context"
+	"log/slog"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// newsFeed counts the changes to what grants show, and lists them for each grantee together with its receipts.
+type newsFeed struct {
+	store  store
+	guard  *guard
+	access *access
+	now    func() time.Time
+	log    *slog.Logger
+}
+
+// countMarked is the task for a row of uncounted. After a failure the row stays for the next round of countAll.
+func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct{}) {
+	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
+		nf.log.Error("a change could not be counted, and is tried again", "error", err)
+	}
+	sleep(ctx, noticeGap) // gathers the files of an import
+}
+
+// countAll counts the rows that a crash, an outage or a replay has left.
+func (nf *newsFeed) countAll(ctx context.Context) error {
+	return each(ctx, nf.store, uncounted, func(key string, _ anyValue) error { return nf.count(ctx, key) })
+}
+
+// count adds the marked changes to the count of a grant if its check passes, and drops them if that fails. They wait
+// while the check cannot be decided.
+func (nf *newsFeed) count(ctx context.Context, key string) error {
+	path, name, _ := strings.Cut(key, " ")
+	a, refusal := nf.access.allow(ctx, grant.Name(name), "", "", func([]string) string { return path })
+	switch reason := grant.ReasonOf(refusal); {
+	case refusal != nil && reason == "":
+		return refusal
+	case vault.Temporary(refusal) || reason == grant.Paused || reason == grant.PassportMoving || reason == grant.Unverifiable:
+		return nil
+	}
+	var row grantRow
+	if _, err := nf.store.read(ctx, grants+name, &row); err != nil {
+		return err
+	}
+	return nf.store.update(ctx, row.Content.Iss, func(t *rows) error {
+		var n int64
+		if !t.get(uncounted+key, &n) {
+			return nil
+		}
+		t.delete(uncounted + key)
+		if refusal == nil && nf.access.recheck(t, a) == nil {
+			nf.raise(t, a.name, row.Content.Grantee.ID, n)
+		}
+		return nil
+	})
+}
+
+// raise adds to a grant's count, and moves the grant to the end of its grantee's list.
+func (nf *newsFeed) raise(t *rows, name grant.Name, grantee registry.ID, n int64) {
+	t.lock(grantee)
+	list := changesOf + string(grantee)
+	var row changeRow
+	if t.get(changes+string(name), &row) {
+		t.delete(list + "/" + row.Cursor)
+	}
+	row = changeRow{Count: row.Count + n, Cursor: t.nextCursor(list, nf.now())}
+	t.put(changes+string(name), row)
+	t.put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
+	t.told = append(t.told, grantee)
+}
+
+// newsCursor has a grantee's positions in its receipts and its changes, and the store's last restore at that time. A
+// cursor of the list of receipts is one with only the first part.
+type newsCursor struct{ receipt, change, restored string }
+
+var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
+
+func parseNewsCursor(text string) (newsCursor, error) {
+	m := newsCursorPattern.FindStringSubmatch(text)
+	if m == nil {
+		return newsCursor{}, grant.Errorf(vault.Invalid, "after: expected the value of next in the page before")
+	}
+	return newsCursor{m[1], m[2], m[3]}, nil
+}
+
+// list returns a grantee's page after a cursor.
+func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCursor) (n vault.News, _ error) {
+	receipts, changed := receiptsOf+string(grantee), changesOf+string(grantee)
+	read := func(t *rows) error {
+		at, restored := after, strconv.FormatInt(nf.guard.state.Load().restored, 10)
+		var newest int64
+		t.get(changed+"~", &newest)
+		n = vault.News{Reset: at.restored != "" && at.restored != restored || at.change > timeKey(time.UnixMicro(newest)) ||
+			at.receipt != "" && !t.get(receipts+"/"+at.receipt, new(anyValue))}
+		if n.Reset {
+			at = newsCursor{}
+		}
+		for _, e := range scan[string](t, receipts+"/", at.receipt, page) {
+			n.Receipts, at.receipt = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value}), e.key
+		}
+		for _, e := range scan[vault.Change](t, changed+"/", at.change, page) {
+			n.Changed, at.change = append(n.Changed, e.value), e.key
+		}
+		n.Next, n.More = at.receipt+"."+at.change+"."+restored, len(n.Receipts) == page || len(n.Changed) == page
+		return nil
+	}
+	err := nf.guard.believe(ctx, func() error { return nf.store.view(ctx, read) })
+	return n, err
+}

@@ -1,0 +1,150 @@
+package gate
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/maypok86/otter/v2"
+
+	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	noticeGap     = 250 * time.Millisecond // between two notices to one company; the first leaves at once
+	noticeTime    = 10 * time.Second       // for the answer
+	longestRetry  = 15 * time.Minute
+	noticesAtOnce = 256
+	maxResting    = 100_000
+)
+
+// notifier tells companies that the gate has news for them (DESIGN 7). It keeps nothing in the store, so a restart loses
+// the notices that wait. Companies poll for that case.
+type notifier struct {
+	record   func(context.Context, registry.ID) grant.Party
+	provider registry.ID
+	now      func() time.Time
+	log      *slog.Logger
+
+	guarded, local http.RoundTripper
+	sending        chan struct{}                   // holds a value for each request under way
+	resting        *otter.Cache[string, time.Time] // by address: until when, after a 404
+}
+
+func newNotifier(c Config, record func(context.Context, registry.ID) grant.Party) *notifier {
+	return &notifier{record: record, provider: c.Provider, now: c.Resolver.Now, log: c.Log,
+		guarded: c.NoticeTransport, local: fetch.WithLocalhost(c.NoticeTransport), sending: make(chan struct{}, noticesAtOnce),
+		resting: otter.Must(&otter.Options[string, time.Time]{MaximumSize: maxResting})}
+}
+
+func (n *notifier) close() {
+	(&http.Client{Transport: n.local}).CloseIdleConnections()
+	n.resting.StopAllGoroutines()
+}
+
+// deliver sends a company a notice, and tries for a day. Further news cut a long pause short, so a company that is back
+// hears of the next revocation at once.
+func (n *notifier) deliver(ctx context.Context, company string, news <-chan struct{}) {
+	until := n.now().Add(day)
+	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
+		asked, err := n.send(ctx, registry.ID(company))
+		if err == nil {
+			sleep(ctx, noticeGap)
+			return
+		}
+		if n.now().After(until) {
+			n.log.Info("a company has taken no notice for a day", "company", company, "error", err)
+			return
+		}
+		least := min(max(asked, time.Second), longestRetry)
+		if !sleep(ctx, least) {
+			return
+		}
+		select {
+		case <-news:
+			until = n.now().Add(day)
+		case <-time.After(pause - least):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// send makes one attempt. After an error another may help, at the earliest after retryAfter.
+func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter time.Duration, _ error) {
+	p := n.record(ctx, company)
+	if p.Unproved != nil {
+		return p.Unproved.RetryAfter, p.Unproved
+	}
+	address := noticeAddress(p)
+	if until, _ := n.resting.GetIfPresent(address); address == "" || n.now().Before(until) {
+		return 0, nil
+	}
+	select {
+	case n.sending <- struct{}{}:
+		defer func() { <-n.sending }()
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+	answer, err := n.post(ctx, company, address)
+	switch {
+	case err != nil:
+		return 0, err
+	case answer.StatusCode == http.StatusNotFound:
+		n.resting.Set(address, n.now().Add(day))
+	case answer.StatusCode/100 != 2:
+		return vault.RetryAfter(answer.Header), fmt.Errorf("%s answers with status %d", address, answer.StatusCode)
+	}
+	return 0, nil
+}
+
+// post follows no redirect, and reads no body.
+func (n *notifier) post(ctx context.Context, company registry.ID, address string) (*http.Response, error) {
+	ctx, cancel := context.WithTimeout(ctx, noticeTime)
+	defer cancel()
+	body, err := json.Marshal(vault.Notice{Provider: n.provider})
+	if err != nil {
+		return nil, err
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Content-Type", wire.TypeJSON)
+	transport := n.guarded
+	if n.provider.Country().UserAssigned() && company.Country().UserAssigned() {
+		transport = n.local
+	}
+	answer, err := transport.RoundTrip(r)
+	if err == nil {
+		answer.Body.Close()
+	}
+	return answer, err
+}
+
+// noticeAddress returns where a company takes notices, or "". Only an accreditation proves a domain. The names that
+// RFC 2606 reserves have no public address, so no name server is asked for them.
+func noticeAddress(p grant.Party) string {
+	if p.Record == nil || p.Standing != registry.OrgActive {
+		return ""
+	}
+	switch domain := p.Record.Domain; {
+	case domain == "" || slices.Contains([]string{".example", ".invalid", ".test"}, path.Ext(domain)):
+		return ""
+	case strings.HasPrefix(domain, "localhost:"):
+		return "http://" + domain + vault.PathNotices
+	default:
+		return "https://" + domain + vault.PathNotices
+	}
+}

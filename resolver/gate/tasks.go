@@ -1,0 +1,84 @@
+package gate
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// maxTasks bounds the memory of tasks. A key beyond it is dropped.
+const maxTasks = 10_000
+
+// tasks runs work in the background, for each key in a goroutine of its own. It gathers the calls for one key.
+type tasks struct {
+	added chan string // keys that have no goroutine yet
+
+	mu     sync.Mutex
+	wanted map[string]chan struct{} // a channel holds a value while another run is wanted
+}
+
+func newTasks() *tasks {
+	return &tasks{added: make(chan string, maxTasks), wanted: map[string]chan struct{}{}}
+}
+
+// want asks for a run that begins after this call. It never waits. It does nothing if ts is nil.
+func (ts *tasks) want(key string) {
+	if ts == nil {
+		return
+	}
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	if wanted, ok := ts.wanted[key]; ok {
+		select {
+		case wanted <- struct{}{}:
+		default:
+		}
+	} else if len(ts.wanted) < maxTasks {
+		ts.wanted[key] = make(chan struct{}, 1)
+		ts.added <- key
+	}
+}
+
+// serve runs the tasks until ctx ends. A run that receives from again takes the next run on itself.
+func (ts *tasks) serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
+	var all sync.WaitGroup
+	defer all.Wait()
+	for {
+		select {
+		case key := <-ts.added:
+			all.Go(func() {
+				for again := ts.next(key, true); again != nil && ctx.Err() == nil; again = ts.next(key, false) {
+					run(ctx, key, again)
+				}
+			})
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// next returns the channel of a key for another run. If none is wanted, it forgets the key and returns nil.
+func (ts *tasks) next(key string, first bool) <-chan struct{} {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	wanted := ts.wanted[key]
+	select {
+	case <-wanted:
+	default:
+		if !first {
+			delete(ts.wanted, key)
+			return nil
+		}
+	}
+	return wanted
+}
+
+// sleep waits for a time, and reports whether ctx still runs.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
