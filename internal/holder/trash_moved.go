@@ -50,7 +50,8 @@ func (tr *Trash) returnToOldPlace(ctx context.Context, name string, refusal erro
 		err = reopen(ctx, old, s)
 	}
 	if errors.Is(err, fact.MoveUnfinished) {
-		err = registry.Errorf(registry.NotFound, "%s has lost the place of %s, and %s no longer keeps the old one", here.vault, name, old.vault)
+		err = registry.Errorf(registry.NotFound, "%s has lost the place of %s, and %s no longer keeps the old one",
+			here.vault, name, old.vault)
 	}
 	if err == nil {
 		_, err = tr.vaults.setStrands(ctx, s)

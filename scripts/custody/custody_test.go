@@ -30,8 +30,10 @@ type mutant struct {
 }
 
 var mutants = []mutant{
-	{"without the replay", "resolver/gate/replay.go", "func (r *replay) run(ctx context.Context, lines io.Reader) error {", readAfterLoss},
-	{"without the comparison", "internal/holder/move_files.go", "func (c *copier) untilEqual(ctx context.Context) error {", lostInMove},
+	{"without the replay", "resolver/gate/replay.go",
+		"func (r *replay) run(ctx context.Context, lines io.Reader) error {", readAfterLoss},
+	{"without the comparison", "internal/holder/move_files.go",
+		"func (c *copier) untilEqual(ctx context.Context) error {", lostInMove},
 }
 
 // overlay returns the flag with which go builds the mutant.
