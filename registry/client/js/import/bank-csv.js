@@ -12,10 +12,11 @@ import { oneLine } from './words.js'
 /** @import { Columns, LeftOutReason, Reader } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
-const pending = /\bpending|authori[sz]ed|reserv|vorgemerkt|^offen$|en attente|pendiente|in attesa/i
+const pending = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(authori[sz]ed|reserv\w*|offen)$/i
 const cancelled = /^(reverted|declined|failed|cancell?ed|denied|rejected|abgelehnt)$/i
 const summary = /^((opening|closing|beginning|ending) balance|balance \w+ forward|(anfangs|end)saldo|(alter|neuer) kontostand)\b/i
 const total = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
+const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number| no)?$|^rekening$|^iban bban$/
 
 /** A file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function bankCSV(rows, delimiter) {
@@ -57,6 +58,7 @@ function reader(delimiter, header, firstLine) {
 async function entriesOf(rows, header, columns, tally) {
   /** @type {Entry[]} */
   const entries = []
+  const account = header.findIndex((name) => accountName.test(plainName(name)))
   await tally.run.each(rows, (row) => {
     /** @param {keyof Columns} role */
     const cell = (role) => row.cells[columns[role] ?? -1] ?? ''
@@ -76,7 +78,7 @@ async function entriesOf(rows, header, columns, tally) {
     entries.push({
       row: row.line, date: cell('date'), valueDate: cell('valueDate'), written, amount, currency: cell('currency'),
       payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
-      text: cell('text'),
+      text: cell('text'), account: row.cells[account],
     })
   })
   return entries

@@ -1,6 +1,7 @@
 // Makes transactions of the entries of a bank's file, whatever its format.
 import { markOf, moneyText, readCurrency, valueOf } from './amounts.js'
 import { orderOf, readDate } from './dates.js'
+import { digest } from './tally.js'
 import { withoutNumbers } from './words.js'
 
 /** @import { Amount } from './amounts.js' */
@@ -79,10 +80,11 @@ export async function addTransactions(entries, tally, known) {
 
 /**
  * What tells an entry from others of its day and amount. Only ASCII letters and digits count, so the encoding changes no id.
- * An id could be reversed by trying, so it depends on no more than the last four characters of her account.
+ * An id could be reversed by trying, so it depends on only six bits of her account. Those come from its last four characters,
+ * which a bank does not mask.
  * @param {Entry} entry @param {string} words
  */
 function identity({ account = '', reference }, words) {
   const own = reference && account.length > 6 ? reference.replaceAll(account.slice(-8), '') : reference
-  return `${account.slice(-4)}|${own || words.toLowerCase().replace(/[^a-z0-9]/g, '')}`
+  return `${account && digest(account.replace(/[^a-z\d]/gi, '').slice(-4))[1]}|${own || words.toLowerCase().replace(/[^a-z0-9]/g, '')}`
 }

@@ -90,7 +90,9 @@ export function orderOf(texts) {
   })
   const differing = open.find((_, i) => dmy.dates[i] !== mdy.dates[i])
   const fitting = differing ? [dmy, mdy].filter(({ all }) => all) : [dmy]
-  // Few banks begin with a year of two digits. That order is in question only if it brings the dates closer together.
-  if (ymd.all && ymd.span < fitting[0]?.span) fitting.push(ymd)
+  // Few banks begin with a year of two digits. That order is in question only if it brings the dates closer together,
+  // or if a file has one day and no dots in it.
+  const oneDay = ymd.span === 0 && !open[0].includes('.')
+  if (ymd.all && fitting.length > 0 && (oneDay || ymd.span < fitting[0].span)) fitting.push(ymd)
   return { example: differing ?? open[0], order: fitting.length === 1 ? fitting[0].order : undefined }
 }

@@ -75,6 +75,7 @@ export { limits }
  *
  * @typedef {object} Options
  * @property {Record<string, Answers>} [answers] by Questions.key
+ * @property {Record<string, Answers>} [remembered] her answers for earlier files; one that a file speaks against is open again
  * @property {AbortSignal} [signal]
  * @property {(done: number, total: number) => void} [onProgress] in unpacked bytes
  *
@@ -94,7 +95,7 @@ const services = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' 
  * @param {Options} [options]
  * @returns {Promise<{parts: Part[], ignored: string[]}>}
  */
-export async function readExport(files, { answers = {}, signal, onProgress } = {}) {
+export async function readExport(files, { answers = {}, remembered = {}, signal, onProgress } = {}) {
   const run = new Run(signal)
   /** @type {(Input & Reader)[]} */
   const inputs = []
@@ -126,8 +127,9 @@ export async function readExport(files, { answers = {}, signal, onProgress } = {
   /** @type {Map<string, {kind: Kind, tally: Tally}>} */
   const groups = new Map()
   for (const input of inputs) {
-    const group = groups.get(input.key) ?? { kind: input.kind, tally: new Tally(run, input.key, valid(answers[input.key])) }
-    groups.set(input.key, group)
+    const { kind, key } = input, given = valid({ ...remembered[key], ...answers[key] })
+    const group = groups.get(key) ?? { kind, tally: new Tally(run, key, given, valid(answers[key])) }
+    groups.set(key, group)
     group.tally.begin(input.name)
     await naming(input.name, () => input.read(textsOf(input), group.tally))
   }

@@ -21,16 +21,16 @@ async function read(texts, tally) {
   const { transactions, pending } = await transactionsOf(texts)
   if (transactions.length + pending === 0) throw refusal('no_transactions')
   for (let i = 0; i < pending; i++) tally.leave('pending')
-  // The standard wants signed amounts. If debits have no minus, she is asked.
-  const unsigned = !transactions.some((t) => t.TRNAMT?.includes('-')) &&
-    transactions.some((t) => debitTypes.test(t.TRNTYPE?.trim()))
+  // The standard wants signed amounts. If most debits have no minus, she is asked.
+  const debits = transactions.filter((t) => debitTypes.test(t.TRNTYPE?.trim()))
+  const unsigned = debits.filter((t) => !t.TRNAMT?.includes('-')).length * 2 > debits.length
   /** @type {Entry[]} */
   const entries = []
   await tally.run.each(transactions, (t) => {
     /** @param {string} name */
     const value = (name) => t[name]?.trim() ?? ''
     const amount = splitAmount(value('TRNAMT'))
-    if (amount && unsigned && creditTypes.test(value('TRNTYPE'))) amount.direction = 'credit'
+    if (amount && amount.sign !== '-' && unsigned && creditTypes.test(value('TRNTYPE'))) amount.direction = 'credit'
     entries.push({
       row: entries.length + 1, date: value('DTPOSTED').slice(0, 8), valueDate: value('DTAVAIL').slice(0, 8),
       written: value('TRNAMT'), amount, payee: t.NAME, payer: t.NAME, text: t.MEMO, account: value('ACCTID'),

@@ -86,11 +86,14 @@ export class Tally {
   questions
   /** @type {Map<string, number>} how often each key has occurred in this file */
   #seen = new Map()
+  #answered
 
-  /** @param {Run} run @param {string} key @param {Answers} given */
-  constructor(run, key, given) {
+  /** @param {Run} run @param {string} key @param {Answers} given
+   * @param {Answers} answered those of them that she has given for these very files */
+  constructor(run, key, given, answered) {
     this.run = run
     this.given = given
+    this.#answered = answered
     this.questions = { key, open: [], answers: given.account ? { account: given.account } : {} }
   }
 
@@ -138,14 +141,16 @@ export class Tally {
   }
 
   /**
-   * Returns her answer, or else what the file suggests. With neither, the question is open.
+   * Returns her answer, or else what the file suggests. With neither, the question is open. So it is if the file
+   * suggests something else than she has answered for an earlier one: two banks can have the same layout.
    * @template {keyof Answers} Q
    * @param {Q} question @param {Answers[Q]} [suggested]
    * @param {Answers[Q] | null} [given] null if the caller has weighed her answer
    */
   ask(question, suggested, given = this.given[question]) {
     const { open, answers } = this.questions, answer = given ?? suggested
-    if (answer === undefined && !open.includes(question)) open.push(question)
+    const outdated = suggested !== undefined && answer !== suggested && this.#answered[question] === undefined
+    if ((answer === undefined || outdated) && !open.includes(question)) open.push(question)
     if (open.includes(question)) delete answers[question]
     else answers[question] = answer
     return answer

@@ -9,9 +9,10 @@ import { amazon, bankRows, csv, netflix, ofx1, orders, plays, samples, secrets, 
   zip } from './exports.js'
 
 /** Reads files that make one part, and gives the same answers to all questions. */
-async function read(contents, answers = {}) {
+async function read(contents, answers = {}, remembered = {}) {
   const files = [contents].flat().map((content) => new File([content], 'export.pdf'))
-  const { parts, ignored } = await readExport(files, { answers: new Proxy({}, { get: () => answers }) })
+  const always = (value) => new Proxy({}, { get: () => value })
+  const { parts, ignored } = await readExport(files, { answers: always(answers), remembered: always(remembered) })
   assert.equal(parts.length, 1)
   const [part] = parts, records = [...part.months.values()].flat()
   for (const record of records) assert.equal(checkRecord(part.shape, record), undefined)
@@ -59,7 +60,7 @@ for (const [name, text] of Object.entries(samples)) {
 test('ids stay what they are, since vaults have them', async () => {
   const ids = await Promise.all(['bank', 'ofx1', 'camt8', 'amazon', 'spotify', 'netflix'].map(async (name) =>
     (await read(samples[name], ana)).ids[0]))
-  assert.equal(ids.join(' '), 'AuflxYDh5wBL DYFwoUD8F7vJ Bj4xpKAiKh4x DqTdioDHPEFz AdUOpBD0o51B BEni7TBNUt6E')
+  assert.equal(ids.join(' '), 'B5p918CdkekA ClHqa1Ckn72i AAMAo4ALbUVN DqTdioDHPEFz AdUOpBD0o51B BEni7TBNUt6E')
 })
 
 test('a later export adds only what is new, also in the other layout', async () => {
@@ -84,6 +85,28 @@ test('the extended layout wins over the short one, and keeps a private play out 
 test('equal payments from two accounts stay two', async () => {
   assert.equal((await read([ofx1, ofx1.replace('<ACCTID>87654321', '<ACCTID>87654322')])).count, 6)
   assert.equal((await read(samples.bank, { account: 'Gemeinsame Börse' })).source, 'bank-gemeinsame-borse')
+  assert.equal((await read([samples.bank, samples.bank.replaceAll('87654321', '87654322')])).count, 8)
+})
+
+test('an id does not give away the last digits of her account', async () => {
+  const ids = new Set()
+  for (let n = 1000; n < 1100; n++) ids.add((await read(`Date,Amount,Account Number\n2026-03-14,-1 EUR,${n}`)).ids[0])
+  assert.ok(ids.size > 30 && ids.size <= 64, `${ids.size} ids`)
+})
+
+test('an answer for an earlier file is asked again if this file speaks against it', async () => {
+  const text = (day, amount) => `Date,Amount\n03/04/2026,${amount}\n${day}/04/2026,${amount}`
+  const card = { dateOrder: 'mdy', sign: 'spent', currency: 'USD' }
+  assert.deepEqual((await read(text('05', 1), {}, card)).lines, ['2026-03-04|-1.00|USD', '2026-05-04|-1.00|USD'])
+  assert.deepEqual((await read(text(25, -1), {}, card)).open, ['dateOrder', 'sign'])
+  assert.deepEqual((await read(text(25, -1), { dateOrder: 'dmy', sign: 'spent' }, card)).lines,
+    ['2026-04-03|1.00|USD', '2026-04-25|1.00|USD'])
+})
+
+test('an OFX file whose debits are positive is asked about, also if a credit has a minus', async () => {
+  const text = ofx1.replace(/(?<=AMT>)-/g, '').replace('AMT>1,025', 'AMT>-1,025')
+  assert.deepEqual((await read(text)).open, ['sign'])
+  assert.deepEqual((await read(text, { sign: 'spent' })).records, (await read(ofx1)).records)
 })
 
 test('what is ambiguous is asked at once, and gives no record until it is answered', async () => {
@@ -100,7 +123,7 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
     ['2026-04-03|7.00|USD'])
   assert.deepEqual((await read(text, { ...answers, columns: { date: 0, amount: 4 } })).open, ['columns'])
   for (const [dates, open] of [['13/01/2026 01/14/2026', ['dateOrder']], ['26/03/14 26/03/15', ['dateOrder']],
-    ['14/03/26 15/03/26', []],
+    ['14/03/26 15/03/26', []], ['26-03-14', ['dateOrder']],
     ['01/01/2026', []]]) assert.deepEqual((await read(`Date,Amount\n${dates.replace(/ |$/g, ',-1 EUR\n')}`)).open, open, dates)
   assert.deepEqual((await read(ofx1.replace(/<CURDEF>USD|(?<=AMT>)-/g, ''))).open, ['currency', 'sign'])
   assert.deepEqual((await read(samples.netflix)).questions.profiles, ['Ana', 'Kids'])
@@ -137,6 +160,8 @@ test('the layouts of banks', async () => {
     ['Date,Amount,\nPending,1,\n2026-03-14,5,\n2026-03-15,-7,\n2026-03-15,+8,\n2026-03-15,9,CR', { sign: 'spent' },
       '-5.00 7.00 8.00 9.00',
       { pending: 1 }],
+    ['Date,Amount,Info\n2026-03-14,-5,Hotel reservation\n2026-03-14,-6,Pre-authorized debit\n2026-03-15,-7,Reserved', {},
+      '-5.00 -6.00', { pending: 1 }],
     ['03/14/2026,-5.00,*,,Shop\n03/15/2026,-7.00,*,,Bar', {}, '-5.00 -7.00'],
     ['sep=;\nPäev;Selgitus;Kokku\n14.03.2026;a, b, c;-5,00', {}, '-5.00', { no_transaction: 1 }],
   ]) {
