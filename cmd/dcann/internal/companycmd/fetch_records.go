@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -48,21 +47,8 @@ and the exit code is not 0.`,
 	return c
 }
 
-func findShape(typed string) (shape.Shape, error) {
-	var names []string
-	for _, sh := range shape.All() {
-		names = append(names, sh.Name)
-	}
-	name, err := input.OneOf(typed, names...)
-	if err != nil {
-		return shape.Shape{}, cli.Usagef("the shape: %v", err)
-	}
-	sh, _ := shape.Find(name)
-	return sh, nil
-}
-
 func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
-	sh, err := findShape(opts.shape)
+	sh, err := cli.ParseShape(opts.shape)
 	if err != nil {
 		return err
 	}
@@ -110,7 +96,7 @@ func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.location != "" || opts.mediaType != "" {
 		return cli.Usagef("--shape chooses the strand and the media type: leave out --location and --type")
 	}
-	sh, err := findShape(opts.shape)
+	sh, err := cli.ParseShape(opts.shape)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package companycmd
 
 import (
 	"bufio"
-	"bytes"
 	"fmt"
 	"io"
 	"regexp"
@@ -47,7 +46,7 @@ func jsonRecords(w io.Writer) func(*company.RecordFile) error {
 // csvRecords returns a function that writes the records of a file as CSV. Its first call also writes the header, and
 // before that the byte order mark if mark is set. Only the shape's members become columns.
 func csvRecords(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error {
-	columns := columnsOf(sh.Schema())
+	columns := columnsOf(sh)
 	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
 	out.Escape = func(cell string) string { return afterSemicolon.ReplaceAllString(escapeControls(cell), ";'$1") }
 	begun := false
@@ -74,24 +73,13 @@ func csvRecords(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile
 // afterSemicolon matches a formula for a spreadsheet that splits lines at semicolons, as in many languages.
 var afterSemicolon = regexp.MustCompile(`;([\s\p{Z}\p{C}"]*[=+@＝＋－＠-])`)
 
-// columnsOf returns the members that a JSON Schema names, in its order. Those of an inner object are "a.b".
-func columnsOf(schema []byte) (columns []string) {
-	var object struct {
-		Properties jsontext.Value `json:"properties"`
-	}
-	_ = json.Unmarshal(schema, &object) // the schemas are embedded
-	d := jsontext.NewDecoder(bytes.NewReader(object.Properties))
-	for _, _ = d.ReadToken(); d.PeekKind() == '"'; {
-		token, _ := d.ReadToken()
-		name := token.String()
-		member, _ := d.ReadValue()
-		inner := columnsOf(member)
-		for _, column := range inner {
-			columns = append(columns, name+"."+column)
+// columnsOf returns the members of a shape that are no objects. Those of an inner object are "a.b".
+func columnsOf(sh shape.Shape) (columns []string) {
+	for _, m := range sh.Members() {
+		if last := len(columns) - 1; last >= 0 && strings.HasPrefix(m.Name, columns[last]+".") {
+			columns = columns[:last]
 		}
-		if inner == nil {
-			columns = append(columns, name)
-		}
+		columns = append(columns, m.Name)
 	}
 	return columns
 }

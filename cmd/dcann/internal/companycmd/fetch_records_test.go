@@ -48,9 +48,9 @@ func TestInCSVNamesStayTextAndAmountsNumbers(t *testing.T) {
 	}
 
 	transaction, _ := shape.Find("transaction")
-	columns := columnsOf(transaction.Schema())
+	columns := columnsOf(transaction)
 	i := slices.Index(columns, "transactionAmount.amount")
-	if cells := cellsOf([]byte(`{"transactionAmount":{"amount":"-3.20"}}`), columns); i < 0 || cells[i] != "-3.20" {
+	if cells := cellsOf([]byte(`{"transactionAmount":{"amount":"-3.20"}}`), columns); i != 2 || cells[i] != "-3.20" {
 		t.Errorf("got %q in %q", cells, columns)
 	}
 }
