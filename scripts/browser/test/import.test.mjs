@@ -82,7 +82,7 @@ function assertOnlyRecords(requests) {
         count++;
       }
     } else if (method === 'PUT' && url.includes('/imports/')) {
-      assert.match(body, /^\{"v":1,"added":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)+\}\}$/);
+      assert.match(body, /^\{"v":1(,"(added|had)":\{("\d{4}-\d\d":\[("[\w-]{1,64}",?)+\],?)*\}){2}\}$/);
     } else {
       assert.doesNotMatch(all, /Coffee \d|Bakery/, `${method} ${url}`);
     }
@@ -196,6 +196,11 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await follow(p, /Spending from your accounts/);
   await shows(p, 'Spending from your accounts');
   await says(p, markup);
+  await preview(p, bank(3));
+  await press(p, 'Change how it is read');
+  await p.page.getByLabel('Other party').selectOption('');
+  await press(p, 'Continue');
+  await says(p, '2 new transactions have the day and amount of others');
 
   assert.equal(assertOnlyRecords(await sent()), 13 + 2 + 2 + 4); // the last import wrote two files anew
 });
@@ -247,11 +252,15 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await press(p, 'Yes, allow');
   assert.deepEqual(await purchasesUnder((await sentBack(p)).get('grant')), coffees(2, 0));
 
-  // The first import has noted all twelve, but the second has added six of them.
+  // The second import had all twelve, so they stay until she takes that back too.
   await reopen(p, '#/import');
-  await p.page.getByRole('button', { name: /^Take back: Purchases/ }).nth(1).click();
-  await answer(p, 'Take back');
-  await p.page.getByText('6 records are deleted').waitFor();
+  const imports = p.page.getByRole('button', { name: /^Take back: Purchases/ });
+  for (const [at, count] of [[1, 0], [0, 12]]) {
+    await imports.nth(at).click();
+    await answer(p, 'Take back');
+    await p.page.getByText(`${count} records are deleted`).waitFor();
+    await imports.nth(at).waitFor({ state: 'detached' });
+  }
 
   await p.page.route('**/.well-known/oauth-authorization-server', async (route) => {
     const response = await route.fetch();

@@ -3,7 +3,8 @@
 import { deepStrictEqual as same, ok, rejects, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { withChanges } from '../page/model/details.js'
-import { eachFile, rewrite, without } from '../page/model/records.js'
+import { handOver, Known } from '../page/model/overlap.js'
+import { eachFile, rewrite, without, withoutRepeats } from '../page/model/records.js'
 import { matcher, Search } from '../page/model/search.js'
 import { add, addPlays, addSpending, ranked, sumOf, yearUpTo } from '../page/model/sums.js'
 import { countMatches, rules, suggestions } from '../page/model/tag-rules.js'
@@ -18,6 +19,39 @@ const transaction = (amount, more) =>
   ({ id: 't', bookingDate: '2026-03-14', transactionAmount: { amount, currency: 'EUR' }, ...more })
 const play = (name, byArtist) => ({ id: 'l', endTime: '2026-03-14T20:15:00Z', name, byArtist })
 const pairs = (totals) => ranked(totals).map(({ name, value }) => [name, value])
+
+// An export is compared with her records. A transaction that she may have under another id is counted, each of hers once.
+{
+  const paid = (id, amount = '-3.20') => transaction(amount, { id })
+  const part = (source, ...records) => ({ shape: 'transaction', source, months: new Map([['2026-03', records]]) })
+  const compared = (...parts) => {
+    const known = new Known()
+    known.add({ shape: 'transaction', month: '2026-03', source: 'bank' }, [paid('a')])
+    const { counts, batches } = known.compare(parts)
+    return [...[...counts.values()].map(({ fresh, alike }) => [fresh, alike]), batches.map(({ had }) => [...had.values()].flat())]
+  }
+  same(compared(part('bank', paid('a'))), [[0, 0], []])
+  same(compared(part('bank', paid('a'), paid('a-2'))), [[1, 0], [['a']]])
+  same(compared(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), [[3, 1], [[]]])
+  same(compared(part('bank-visa', paid('a'))), [[1, 1], [[]]])
+  same(compared(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), [[1, 0], [1, 1], [[]]])
+}
+
+// Taking an import back leaves what a later one has added or had. The first that had a record takes it over.
+{
+  const noted = (added, had) => ({ added: new Map([['2026-03', [...added]]]), had: new Map([['2026-03', [...had]]]) })
+  const own = noted('abcd', 'z'), later = [noted('e', 'bz'), noted('c', 'bd'), noted('f', 'c')]
+  for (const heirs of [later.slice(0, 2), []]) { // the second time is after an error
+    same(handOver(own, later), { gone: new Map([['2026-03', new Set('a')]]), heirs: new Set(heirs) })
+    same(later.map(({ added }) => added.get('2026-03').join('')), ['be', 'dc', 'f'])
+  }
+}
+
+// An append that a company has repeated counts once.
+{
+  const once = withoutRepeats(), records = [purchase(), purchase({ id: 'q' })]
+  same(['added-a', 'added-b', 'amazon'].map((source) => once({ source }, structuredClone(records)).length), [2, 0, 2])
+}
 
 // Sums.
 for (const [a, b, sum] of [

@@ -52,6 +52,16 @@ export async function ensureStrand(session, shape, { provider = usualVault(sessi
   return addStrand(session, { id, provider, visibility: 'granted', class: [shapes[shape].class] }, invitation)
 }
 
+/** The files in a folder of a strand. @param {Session} session @param {Strand} strand @param {string} folder without a slash */
+export async function listFolder(session, strand, folder) {
+  try {
+    return (await (await filesOf(session, strand)).list(`${folder}/`)).files
+  } catch (error) {
+    if (isAbsent(error)) return [] // an upstream has no folder before its first file
+    throw error
+  }
+}
+
 /**
  * The files of a shape, newest month first.
  * @param {Session} session @param {string} shape @param {Strand[]} [strands]
@@ -59,11 +69,7 @@ export async function ensureStrand(session, shape, { provider = usualVault(sessi
  */
 export async function listFiles(session, shape, strands = strandsOf(session, shape)) {
   const lists = await Promise.all(strands.map(async (strand) => {
-    const { files } = await (await filesOf(session, strand)).list(`${shape}/`).catch((error) => {
-      if (isAbsent(error)) return { files: [] } // an upstream has no folder before its first file
-      throw error
-    })
-    return files.flatMap(({ name, size, sha256 }) => {
+    return (await listFolder(session, strand, shape)).flatMap(({ name, size, sha256 }) => {
       const parts = parseName(name)
       return parts ? [{ strand, name, size, sha256, shape, month: parts.month ?? '', source: parts.source ?? '' }] : []
     })
@@ -92,6 +98,13 @@ function parse(name, text) {
 export async function readFile(session, file) {
   const content = (await fetchFile(session, file))?.content ?? new Blob()
   return { ...parse(file.name, await content.text()), content }
+}
+
+/** Returns a filter for the files of one count. A company repeats an append after a time-out, and its records count once. */
+export function withoutRepeats() {
+  const seen = new Set()
+  return (/** @type {{ source: string }} */ { source }, /** @type {Entry[]} */ records) =>
+    (source.startsWith('added-') ? records.filter((record) => seen.size < seen.add(JSON.stringify(record)).size) : records)
 }
 
 /**

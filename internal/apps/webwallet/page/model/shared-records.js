@@ -4,8 +4,8 @@ import { parseName, shapes } from '../../../../../registry/client/js/shapes.js'
 import { fitting } from './answer.js'
 import { gateOf, nameOf } from './parties.js'
 import { Problem } from './problem.js'
-import { eachFile, findStrand, listFiles, readFile } from './records.js'
-import { filesOf, samePlace } from './vaults.js'
+import { eachFile, findStrand, listFiles, listFolder, readFile } from './records.js'
+import { samePlace } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from './session.js' */
@@ -21,11 +21,7 @@ export async function demandShapes(session, provider) {
 
 /** @param {Session} session @param {Strand} strand @param {string} shape @returns {Promise<ShapedFile[]>} */
 async function shapedFiles(session, strand, shape) {
-  const { files } = await (await filesOf(session, strand)).list(`${shape}/`).catch((error) => {
-    if (error?.status === 404) return { files: [] } // an upstream has no folder before its first file
-    throw error
-  })
-  return files.flatMap(({ name }) => {
+  return (await listFolder(session, strand, shape)).flatMap(({ name }) => {
     const parts = readFileName(name)
     return parts ? [{ strand, name, shape, month: parts.month }] : []
   })

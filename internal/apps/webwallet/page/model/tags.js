@@ -1,6 +1,6 @@
 // Tags from her records. A tag that she confirms becomes a tag of a private strand, where offers are matched with it.
 import { Problem } from './problem.js'
-import { eachFile, ensureStrand, listFiles, readFile } from './records.js'
+import { eachFile, ensureStrand, listFiles, readFile, withoutRepeats } from './records.js'
 import { yearUpTo } from './sums.js'
 import { countMatches, rules, suggestions } from './tag-rules.js'
 import { editStrand } from './vaults.js'
@@ -19,9 +19,9 @@ export async function suggestTags(session, options) {
   const now = new Date(session.now() * 1000).toISOString().slice(0, 7)
   const open = rules.filter((rule) => taggedWith(session, rule.tag).length === 0)
   const files = await Promise.all([...new Set(open.map((rule) => rule.shape))].map((shape) => listFiles(session, shape)))
-  const counts = new Map()
+  const counts = new Map(), once = withoutRepeats()
   await eachFile(files.flat().filter(({ month }) => month >= yearUpTo(now) && month <= now),
-    async (file) => countMatches(counts, file.shape, (await readFile(session, file)).records), options)
+    async (file) => countMatches(counts, file.shape, once(file, (await readFile(session, file)).records)), options)
   return suggestions(counts).filter(({ rule }) => open.includes(rule))
 }
 

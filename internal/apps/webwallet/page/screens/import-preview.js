@@ -28,7 +28,7 @@ export async function previewScreen(flow, found, plan) {
   const { session, next } = flow
   const { parts, ignored } = found
   const change = parts.some((part) => part.questions) && actions(button(t('import.change'), () => flow.ask(found)))
-  const summary = await Promise.all(parts.map((part) => partSummary(part, plan.fresh.get(part) ?? 0)))
+  const summary = await Promise.all(parts.map((part) => partSummary(part, plan.counts.get(part))))
   const others = ignored.length > 0 && folded(t('import.ignored', { count: ignored.length }),
     await paged(ignored, (names) => names.map((title) => row({ title }))))
   const head = { title: t('import.found'), lead: t('import.found.lead') }
@@ -51,8 +51,8 @@ const readAs = ({ profile, dateOrder, decimal, sign, currency }) => dotted(
   profile && t('import.as.profile', { profile }), dateOrder && t(`import.q.dateOrder.${dateOrder}`),
   decimal && (decimal === '.' ? '1,234.56' : '1.234,56'), sign && t(`import.as.${sign}`), currency)
 
-/** @param {Part} part @param {number} fresh */
-async function partSummary(part, fresh) {
+/** @param {Part} part @param {{ fresh?: number, alike?: number }} [counts] */
+async function partSummary(part, { fresh = 0, alike = 0 } = {}) {
   const { shape, source, count, months, leftOut, unread } = part
   const [first, last] = [[...months.keys()][0], [...months.keys()].at(-1)]
   const counted = (/** @type {number} */ n) => t(`count.${shape}`, { count: n })
@@ -71,6 +71,7 @@ async function partSummary(part, fresh) {
       months.size > 1 && folded(t('import.months'),
         await paged([...months], (some) => some.map(([month, { length }]) =>
           row({ title: monthName(month), detail: counted(length) }))))),
+    alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
     count > 0 && [note(t('import.sample')), sample(part)],
     unread.length > 0 && [
       notice('warning', t('import.unread', { count: unread.length }), ' ', t('import.unread.note')),
@@ -122,5 +123,5 @@ const done = (parts, plan, next) =>
   page({ title: t('import.done', { count: plan.count }), lead: t('import.done.lead') },
     actions(
       next ? link(t('import.return'), next, { kind: 'primary' })
-        : link(t('import.see'), `#/records/${parts.find((part) => plan.fresh.get(part))?.shape}`, { kind: 'primary' }),
+        : link(t('import.see'), `#/records/${parts.find((part) => plan.counts.get(part)?.fresh)?.shape}`, { kind: 'primary' }),
       button(t('import.more'), redraw)))

@@ -27,7 +27,8 @@ import { questionScreen } from './import-questions.js'
  * @property {Session} session
  * @property {AbortSignal} signal ends when she leaves the import
  * @property {string} next the route to go on at, or ''
- * @property {Record<string, Answers>} answers
+ * @property {Record<string, Answers>} answers for these files
+ * @property {Record<string, Answers>} remembered from earlier imports
  * @property {(signal: AbortSignal, say?: Say) => Promise<Found>} read reads her files with the present answers
  * @property {(found: Found) => void} ask shows the questions
  * @property {(found: Found, signal: AbortSignal, say: Say) => Promise<void>} preview remembers the answers, and shows the preview
@@ -46,9 +47,9 @@ export default function importScreen({ session, signal, params: [wanted] }) {
     await stop.run(async (running) => {
       const found = await flow.read(running, say)
       const all = found.parts.flatMap(({ questions }) => questions ?? [])
-      const guessed = all.filter(({ key, answers }) => answers.columns && !flow.answers[key]?.columns)
+      const guessed = all.filter(({ key, answers }) => answers.columns && !flow.remembered[key]?.columns)
       // A guess of the columns counts as her answer while she looks at it. It is remembered only when she goes on.
-      for (const { key, answers: { columns } } of guessed) flow.answers[key] = { ...flow.answers[key], columns }
+      for (const { key, answers: { columns } } of guessed) flow.answers[key] = { columns }
       if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(running, say))
       else if (guessed.length > 0 || all.some(({ open }) => open.length > 0)) flow.ask(found)
       else await flow.preview(found, running, say)
@@ -76,16 +77,19 @@ function flowOf(session, files, next, signal) {
   /** @type {Flow} */
   const flow = {
     session, signal, next,
-    answers: session.store.get('import-answers') ?? {},
+    answers: {},
+    remembered: session.store.get('import-answers') ?? {},
     async read(running, say) {
       const { readExport } = await import('../../../../../registry/client/js/import/index.js')
       const onProgress = (/** @type {number} */ done, /** @type {number} */ total) =>
         say?.(t('import.reading', { percent: Math.floor((100 * done) / (total || 1)) }))
-      return readExport(files, { answers: flow.answers, signal: running, onProgress }).catch(inWords)
+      const { answers, remembered } = flow
+      return readExport(files, { answers, remembered, signal: running, onProgress }).catch(inWords)
     },
     ask: (found) => show(questionScreen(flow, found)),
     async preview(found, running, say) {
-      session.store.set('import-answers', flow.answers)
+      for (const key in flow.answers) flow.remembered[key] = { ...flow.remembered[key], ...flow.answers[key] }
+      session.store.set('import-answers', flow.remembered)
       const onProgress = (/** @type {number} */ at, /** @type {number} */ of) => say(t('import.comparing', { at, of }))
       const screen = await previewScreen(flow, found, await Import.plan(session, found.parts, { signal: running, onProgress }))
       running.throwIfAborted()

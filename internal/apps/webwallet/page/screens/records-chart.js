@@ -1,5 +1,5 @@
 // What her records of one shape add up to: her spending, or what she plays most.
-import { eachFile, listFiles, readFile } from '../model/records.js'
+import { eachFile, listFiles, readFile, withoutRepeats } from '../model/records.js'
 import { addPlays, addSpending, ranked, sumOf, yearUpTo } from '../model/sums.js'
 import { link } from '../ui/actions.js'
 import { barChart } from '../ui/chart.js'
@@ -31,12 +31,13 @@ export default async function recordsChart({ session, params: [shape], signal })
     const [from, to] = period.value.split(' ')
     /** @type {[Spending, Plays]} */
     const [spending, plays] = [new Map(), { months: new Map(), titles: new Map(), artists: new Map() }]
+    const once = withoutRepeats()
     let bad = 0
     await eachFile(files.filter(({ month }) => month >= from && month <= to), async (file) => {
       const read = await readFile(session, file)
       bad += read.bad
-      if (isMoney) addSpending(spending, shape, read.records)
-      else addPlays(plays, shape, read.records)
+      if (isMoney) addSpending(spending, shape, once(file, read.records))
+      else addPlays(plays, shape, once(file, read.records))
     }, { signal, onProgress: (at, of) => say(t('file.progress', { at, of })) })
     if (spending.size + plays.months.size === 0) return [skipped(bad), empty('chart', h('p', null, t('chart.none')))]
     return [skipped(bad), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]

@@ -742,6 +742,13 @@ export default {
   'import.change': 'Ändern, wie gelesen wird',
   'import.other': 'Andere Dateien wählen',
   'import.noneNew': 'Es gibt nichts Neues zu importieren.',
+  'import.alike': {
+    one: '1 neuer Umsatz hat Tag und Betrag eines anderen, den Sie schon haben oder gerade importieren.',
+    other: '{count} neue Umsätze haben Tag und Betrag anderer, die Sie schon haben oder gerade importieren.',
+  },
+  'import.alike.note':
+    'Sind es dieselben, zählen sie doppelt. Nehmen Sie dann dieselbe Art von Datei, dieselben Spalten und denselben Namen des ' +
+    'Kontos wie zuvor.',
   'import.readers': {
     one: 'Mit Ihrer Freigabe kann {companies} einige oder alle neuen Einträge lesen.',
     other: 'Mit Ihren Freigaben können {companies} einige oder alle neuen Einträge lesen.',
@@ -762,7 +769,7 @@ export default {
   'import.undo': 'Zurücknehmen',
   'import.undo.title': 'Diesen Import zurücknehmen?',
   'import.undo.body':
-    'Die Einträge, die er hinzugefügt hat, werden gelöscht, auch wenn ein späterer Export sie ebenfalls enthielt. Alle ' +
+    'Die Einträge, die er hinzugefügt hat, werden gelöscht, außer wenn ein späterer Import sie ebenfalls enthielt. Alle ' +
     'anderen bleiben. Unternehmen behalten, was sie schon gelesen haben.',
   'import.undone': { one: '1 Eintrag ist gelöscht', other: '{count} Einträge sind gelöscht' },
   'import.unfinished':

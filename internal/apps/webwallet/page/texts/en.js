@@ -692,6 +692,13 @@ export default {
   'import.change': 'Change how it is read',
   'import.other': 'Choose other files',
   'import.noneNew': 'There is nothing new to import.',
+  'import.alike': {
+    one: '1 new transaction has the day and amount of another that you have or are importing.',
+    other: '{count} new transactions have the day and amount of others that you have or are importing.',
+  },
+  'import.alike.note':
+    'If they are the same, they would count twice. Then use the kind of file, the columns and the name of the account that ' +
+    'you used before.',
   'import.readers': {
     one: 'Your permission lets {companies} read some or all of the new records.',
     other: 'Your permissions let {companies} read some or all of the new records.',
@@ -711,7 +718,7 @@ export default {
   'import.undo': 'Take back',
   'import.undo.title': 'Take this import back?',
   'import.undo.body':
-    'The records that it added are deleted, also if a later export had them too. All others stay. Companies keep what they ' +
+    'The records that it added are deleted, unless a later import had them too. All others stay. Companies keep what they ' +
     'have read already.',
   'import.undone': { one: '1 record is deleted', other: '{count} records are deleted' },
   'import.unfinished':
