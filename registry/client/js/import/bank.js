@@ -86,5 +86,6 @@ export async function addTransactions(entries, tally, known) {
  */
 function identity({ account = '', reference }, words) {
   const own = reference && account.length > 6 ? reference.replaceAll(account.slice(-8), '') : reference
-  return `${account && digest(account.replace(/[^a-z\d]/gi, '').slice(-4))[1]}|${own || words.toLowerCase().replace(/[^a-z0-9]/g, '')}`
+  const bits = account && digest(account.replace(/[^a-z\d]/gi, '').slice(-4))[1]
+  return `${bits}|${own || words.toLowerCase().replace(/[^a-z0-9]/g, '')}`
 }

@@ -92,8 +92,8 @@ export class Import {
 }
 
 /** @param {Noted} noted */
-const noteText = ({ added, had }) =>
-  new Blob([JSON.stringify({ v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) })], { type: 'application/json' })
+const noteText = ({ added, had }) => new Blob(
+  [JSON.stringify({ v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) })], { type: 'application/json' })
 
 /** @param {Session} session @param {Strand} strand @param {Batch} batch */
 async function writeNote(session, strand, { shape, source, months, had }) {
