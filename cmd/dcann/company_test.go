@@ -118,15 +118,15 @@ func TestMistakesOfAShop(t *testing.T) {
 	m := newMarket(t)
 	shop := m.office
 	for text, flags := range map[string][]string{
-		`--life "3M": expected`:      {"--life", "3M"},
-		"expected P1D to P397D":      {"--life", "P398D"},
-		"AMOUNT/CURRENCY/PER":        {"--pay", "2.50"},
-		"not both":                   {"--pay", "1/EUR/once", "--discount", "5"},
-		"--terms and --terms-file":   {"--terms", "https://shop.example/terms"},
-		"expected read, append or subscribe":    {"--action", "write"},
-		"no such purpose":            {"--purpose", "Fun"},
-		"expected 1s to 720h":        {"--valid", "721h"},
-		`--wallet-url "wallet.test"`: {"--wallet-url", "wallet.test"},
+		`--life "3M": expected`:              {"--life", "3M"},
+		"expected P1D to P397D":              {"--life", "P398D"},
+		"AMOUNT/CURRENCY/PER":                {"--pay", "2.50"},
+		"not both":                           {"--pay", "1/EUR/once", "--discount", "5"},
+		"--terms and --terms-file":           {"--terms", "https://shop.example/terms"},
+		"expected read, append or subscribe": {"--action", "write"},
+		"no such purpose":                    {"--purpose", "Fun"},
+		"expected 1s to 720h":                {"--valid", "721h"},
+		`--wallet-url "wallet.test"`:         {"--wallet-url", "wallet.test"},
 	} {
 		shop.fails(cli.ExitUsage, text, m.asks(flags...)...)
 	}

@@ -22,7 +22,12 @@ const day = 24 * 3600 // seconds
 type Answer struct {
 	Link string `json:"link"` // takes the answer to the company
 	*Grant
+
+	SignedIn bool `json:"signedIn,omitzero"` // the link signs her in; Grant is then nil, new, or an earlier one
 }
+
+// Yes reports whether she has agreed.
+func (a Answer) Yes() bool { return a.Grant != nil || a.SignedIn }
 
 // Consent gives grants: it shows her a request, asks her, and signs.
 type Consent struct {
@@ -56,18 +61,40 @@ func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
 	return Answer{Link: r.Denied()}, nil
 }
 
-// Approve shows a request, and grants it if she says yes; the answer has no Grant if she says no. Without names, it
-// picks all strands that the request covers. A life of 0 and an empty since are those that were asked for.
+// Approve shows a request, and grants it if she says yes. Without names, it picks all strands that the request covers.
+// A life of 0 and an empty since are those that were asked for. A sign-in gets no new grant if a live one covers it.
 func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string, life registry.Days, since string,
 	showing Showing) (Answer, error) {
 	company, err := cs.check(ctx, r)
 	if err != nil {
 		return Answer{}, err
 	}
+	who := fmt.Sprintf("%s (%s, accredited in country %s)", company.Record.Name, company.Record.Domain, r.Company.Country())
+	if r.SignInAlone() {
+		if names != nil || life != 0 || since != "" || showing.Links != nil || showing.Claims != nil {
+			return Answer{}, invalid("%s asks only for a sign-in, so you cannot choose what to grant", company.Record.Name)
+		}
+		return cs.confirmSignIn(r, who, nil)
+	}
 	ask, err := narrowed(r.Ask, company.Record.Name, life, since)
 	if err != nil {
 		return Answer{}, err
 	}
+	switch g, found, err := cs.covering(ctx, r, company); {
+	case err != nil:
+		return Answer{}, err
+	case found:
+		if err := g.checkKept(names, life, since); err != nil {
+			return Answer{}, err
+		}
+		return cs.confirmSignIn(r, who, g)
+	}
+	return cs.grantAnew(ctx, r, ask, who, company.Epoch, names, showing)
+}
+
+// grantAnew shows what is left of a request after her choices, and deposits a grant if she says yes.
+func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.Ask, company string, epoch uint64, names []string,
+	showing Showing) (Answer, error) {
 	links, err := cs.links.show(ctx, r.Links, showing)
 	if err != nil {
 		return Answer{}, err
@@ -84,19 +111,24 @@ func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string
 	if err != nil {
 		return Answer{}, err
 	}
-	head := fmt.Sprintf("%s (%s, accredited in country %s) asks", company.Record.Name, company.Record.Domain, r.Company.Country())
-	lines := slices.Concat(inWords(head, p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
+	if r.SignIn {
+		gives = append(gives, "A yes also signs you in. "+samePassport)
+	}
+	lines := slices.Concat(inWords(company+" asks", p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
 		cs.parties.shownLines(&grant.Content{Links: links}), gives)
 	if yes, err := cs.device.Confirm(lines, "Do you grant this?"); err != nil || !yes {
 		return Answer{Link: r.Denied()}, err
 	}
-	c := r.Approve(p.provider, p.paths, company.Epoch, life, s.Gate.Now())
+	c := r.Approve(p.provider, p.paths, epoch, ask.Life, s.Gate.Now())
 	c.Links, c.Since = links, ask.Since
 	g, err := cs.deposit(ctx, c)
 	if err != nil {
 		return Answer{}, err
 	}
-	return Answer{r.Approved(g.grant), g}, nil
+	if r.SignIn {
+		return cs.signIn(r, g)
+	}
+	return Answer{Link: r.Approved(g.grant), Grant: g}, nil
 }
 
 // narrowed returns what is left of an ask with her shorter life and her later month.
@@ -270,7 +302,7 @@ func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []stri
 					"you have accepted this offer already, with earlier months: revoke grant %s first", g.Name)
 			}
 			cs.device.say("you have accepted this offer already")
-			return Answer{r.Approved(g.grant), g}, nil
+			return Answer{Link: r.Approved(g.grant), Grant: g}, nil
 		}
 	}
 	answer, err := cs.Approve(ctx, r, names, life, since, Showing{})

@@ -18,6 +18,7 @@ export class Offer extends GrantRequest {
   /** The reason of an error is invalid or too-large. @param {string} text a compact JWS */
   constructor(text) {
     super(text, checkEnvelope)
+    demand(!this.signIn, 'an offer is for anybody, so it cannot ask for a sign-in')
     const { header, payload, signature } = split(text)
     demand(header.alg !== 'ES256' || String(lowS(signature)) === String(signature), 'the signature has the larger s')
     /** The company's name for it, which a renewal keeps. */

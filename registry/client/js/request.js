@@ -23,24 +23,26 @@ export class GrantRequest {
   constructor(text, envelope = checkEnvelope) {
     const { header, payload } = (this.#signed = split(text))
     envelope(header, payload)
-    const [detail, ...links] = payload.authorization_details
-    // A misspelt member must not drop a promise.
-    demandOnly(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
-    const { type, life, ...permission } = detail
-    const alone = type === 'urn:dcann:purpose' && links.length > 0
-    demand(alone || type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
-    demand(daysOf(life) && daysOf(life) <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
-    checkPermission(permission, false, alone)
+    const details = /** @type {any[]} */ (payload.authorization_details)
+    const signIns = details.filter((detail) => detail?.type === 'urn:dcann:signin')
+    demand(signIns.length < 2, 'authorization_details: expected urn:dcann:signin once')
+    for (const detail of signIns) demandOnly(detail, 'the entry urn:dcann:signin', ['type'])
+    const others = details.filter((detail) => !signIns.includes(detail))
+    const { permission, days } = others.length > 0 ? readDetail(others[0], others.length > 1) : nothing()
 
     this.text = text
     this.keyId = keyIdIn(String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`, payload.iss)
     this.company = /** @type {string} */ (payload.iss)
     this.nonce = /** @type {string} */ (payload.nonce)
-    this.permission = /** @type {Permission} */ (alone ? { actions: [], class: [], ...permission } : permission)
+    this.permission = permission
     /** The identity links that the company asks for. */
-    this.links = readLinkAsks(links)
+    this.links = readLinkAsks(others.slice(1))
     /** For how long the company asks. */
-    this.days = daysOf(life)
+    this.days = days
+    /** The company asks her to sign in: answer with signedIn, not with approved. */
+    this.signIn = signIns.length > 0
+    /** It asks for nothing else. The permission is empty then. */
+    this.signInAlone = others.length === 0
   }
 
   /** The request in a link, or in a text that is only the request. Quotes, brackets and line breaks around and in it are
@@ -71,7 +73,7 @@ export class GrantRequest {
       throw new Refusal('bad-signature', `${this.company} has not signed this request`)
     checkTime(payload, now)
     const claims = this.links.flatMap((ask) => [...ask.claims, ...ask.optional])
-    checkAccredited(withClaims(this.permission, claims), this.days * day, company)
+    if (!this.signInAlone) checkAccredited(withClaims(this.permission, claims), this.days * day, company)
     const domain = company.record?.domain
     if (!onDomain(new URL(payload.redirect_uri), domain))
       throw new Refusal(
@@ -99,6 +101,11 @@ export class GrantRequest {
     return this.#back({ provider: grant.content.aud, grant: grant.name })
   }
 
+  /** The address that signs her in. @param {import('./signin.js').SignIn} signIn */
+  signedIn({ text, content: { provider, grant } }) {
+    return this.#back({ ...(provider && grant && { provider, grant }), signin: text })
+  }
+
   /** The address that tells the company that the answer is no. */
   denied() {
     return this.#back({ error: 'access_denied' })
@@ -109,6 +116,21 @@ export class GrantRequest {
     const { redirect_uri: address, state } = this.#signed.payload
     return `${address}${address.includes('?') ? '&' : '?'}${new URLSearchParams({ ...(state && { state }), ...answer })}`
   }
+}
+
+/** @returns {{permission: Permission, days: number}} */
+const nothing = () => ({ permission: { actions: [], class: [] }, days: 0 })
+
+/** @param {any} detail @param {boolean} hasLinks @returns {{permission: Permission, days: number}} */
+function readDetail(detail, hasLinks) {
+  // A misspelt member must not drop a promise.
+  demandOnly(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
+  const { type, life, ...permission } = detail
+  const alone = type === 'urn:dcann:purpose' && hasLinks
+  demand(alone || type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
+  demand(daysOf(life) && daysOf(life) <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
+  checkPermission(permission, false, alone)
+  return { permission: alone ? { actions: [], class: [], ...permission } : permission, days: daysOf(life) }
 }
 
 /** @param {Record<string, any>} header @param {Record<string, any>} claims */

@@ -10,3 +10,4 @@ export { checkAccredited, covers, daysOf, frequencyOf, isActive } from './permis
 export { Chains, ends, isAccess, owed, readReceipt, verifyReceipt } from './receipts.js'
 export { GrantRequest } from './request.js'
 export { GateSession } from './session.js'
+export { coveredBy, nearItsEnd, readSignIn, signSignIn } from './signin.js'

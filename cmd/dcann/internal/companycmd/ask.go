@@ -46,9 +46,18 @@ func (r *askFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&r.RedirectURI, "redirect-uri", "", "`URL` that gets the answer, on your accredited domain")
 }
 
+// signInAlone reports whether the flags ask for a sign-in, and say nothing of a permission.
+func (r *askFlags) signInAlone() bool {
+	return r.SignIn && !slices.ContainsFunc([]string{"purpose", "class", "shape", "since", "action", "link", "assurance", "life",
+		"frequency", "retention", "onward", "terms", "terms-file", "pay", "discount"}, r.flags.Changed)
+}
+
 // ask returns what the flags ask for. Signing checks the rest.
 func (r *askFlags) ask() (grant.Ask, error) {
 	ask, f := r.Ask, r.flags
+	if r.signInAlone() {
+		return ask, nil
+	}
 	ask.Purpose, ask.Class = cli.Expand(dpv.PurposePrefix, []string{r.Purpose})[0], cli.Expand(dpv.PersonalDataPrefix, r.Class)
 	shapes, classes, since, err := r.shapes.Read()
 	if err != nil {

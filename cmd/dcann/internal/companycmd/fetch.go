@@ -43,7 +43,11 @@ back. The grant is fetched from her vault. It is printed if a proved key of her 
 signed it, and it says what was asked. If she said no, the exit code is 1.
 
 The identity links that were asked for are verified too. Their claims go to standard error, and
-with -o json into the member links.`,
+with -o json into the member links.
+
+If LINK asks for a sign-in, that is verified too, and the grant may be an earlier one that covers
+the request. For a sign-in alone, her passport is printed. The command keeps no state: take each
+LINK only once, and only from the session that you made it for.`,
 		Example: `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
 		Args:    cli.Exactly("LINK", "ANSWER"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -63,6 +67,13 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 		return err
 	}
 	return opts.withCompany(ctx, request.Company, nil, func(c *company.Company) error {
+		if request.SignIn {
+			in, err := c.SignIn(ctx, request, answer)
+			if err != nil {
+				return err
+			}
+			return showSignIn(opts.session, in, request.Links)
+		}
 		access, err := c.Accept(ctx, request, answer)
 		if err != nil {
 			return err
@@ -77,6 +88,16 @@ func answerIn(link string) (url.Values, error) {
 		return nil, cli.Usagef("ANSWER: expected the whole URL at which the person came back, in quotes")
 	}
 	return answer.Query(), nil
+}
+
+func showSignIn(s *cli.Session, in *company.SignIn, asks []grant.LinkAsk) error {
+	s.Say("signed in: %s", in.Passport)
+	if in.Access != nil {
+		return showGranted(s, in.Access, asks)
+	}
+	return s.Show(struct {
+		Passport registry.ID `json:"passport"`
+	}{in.Passport}, func(w io.Writer) { _ = cli.PrintLine(w, "%s", in.Passport) })
 }
 
 func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) error {

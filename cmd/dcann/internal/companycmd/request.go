@@ -38,17 +38,22 @@ those from a month on. She may choose a later month. A wallet of an earlier rele
 
 --link asks for an identity that an attestor has confirmed: a kind, and after a colon the claims
 that you need. With ? at its end, she may withhold a claim. Without --class, you ask for links
-alone. Your accredited use needs the class of each claim.`,
+alone. Your accredited use needs the class of each claim.
+
+--sign-in asks her to prove that she holds her passport. She then gives no new grant if a live one
+covers the request. For a sign-in alone, leave out all flags of a permission.`,
 		Example: `  dcann request --key sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit \
       --life P90D --redirect-uri https://shop.example/back --wallet-url https://wallet.example/ did:dcann:xz:b…
   dcann request --key sign.pem --purpose ServicePersonalisation --shape purchase --since 2026-01 \
       --life P90D --redirect-uri https://shop.example/back did:dcann:xz:b…
   dcann request --key sign.pem --purpose AgeVerification --link 'passport:age_over_18,given_name?' \
-      --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…`,
+      --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…
+  dcann request --key sign.pem --sign-in --redirect-uri https://shop.example/back did:dcann:xz:b…`,
 		Args: cli.Exactly("DID"),
 	}
 	f := c.Flags()
 	opts.add(f)
+	f.BoolVar(&opts.SignIn, "sign-in", false, "ask her to sign in; dcann fetch grant verifies that")
 	f.StringVar(&opts.State, "state", "", "comes back in the answer (default: random)")
 	f.StringVar(&opts.walletURL, "wallet-url", "",
 		"`URL` of a wallet that the link opens (default: print the request alone, to be copied)")
@@ -58,7 +63,16 @@ alone. Your accredited use needs the class of each claim.`,
 		opts.company = args[0]
 		return runRequest(c.Context(), opts)
 	}
-	cli.Required(c, "key", "purpose", "life", "redirect-uri")
+	alone := c.RunE
+	cli.Required(c, "purpose", "life")
+	withPermission := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if opts.signInAlone() {
+			return alone(c, args)
+		}
+		return withPermission(c, args)
+	}
+	cli.Required(c, "key", "redirect-uri")
 	cli.Choices(c, "shape", cli.ShapeNames()...)
 	cli.Choices(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
 	cli.Choices(c, "assurance", cli.AssuranceLevels...)

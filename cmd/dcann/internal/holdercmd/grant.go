@@ -89,6 +89,9 @@ With --since you give fewer months.
 If the request asks for one of your identity links, you see the values that it would show. A
 claim that the company calls optional is left out, unless you agree to it or name it with --show.
 
+If the request asks for a sign-in, the answer proves that you hold your passport. You give no new
+grant if a live one covers the request.
+
 It prints a link: open that in your browser to tell the company. If you say no, the link
 says so, and the exit code is 1. LINK may be - for standard input.`,
 		Example: `  dcann grant approve 'https://wallet.example/#request=eyJ…'
@@ -124,7 +127,7 @@ func runGrantApprove(ctx context.Context, opts *grantApproveOptions, p *holder.P
 	if err != nil {
 		return err
 	}
-	if err := showAnswer(opts.session, answer); err != nil || answer.Grant != nil {
+	if err := showAnswer(opts.session, answer); err != nil || answer.Yes() {
 		return err
 	}
 	return holder.ErrDeclined
@@ -134,7 +137,11 @@ func showAnswer(s *cli.Session, answer holder.Answer) error {
 	if g := answer.Grant; g != nil {
 		s.Say("granted. To take it back: dcann grant revoke %s", short(g))
 	}
-	s.Say("to tell the company, open this link:")
+	if answer.SignedIn {
+		s.Say("to sign in, open this link within 5 minutes, in the browser where you began. Give it to nobody:")
+	} else {
+		s.Say("to tell the company, open this link:")
+	}
 	return s.Show(answer, func(w io.Writer) { _ = cli.PrintLine(w, "%s", answer.Link) })
 }
 

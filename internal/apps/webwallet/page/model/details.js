@@ -1,7 +1,7 @@
 // Her name, email address and postal address. Each is one record in a strand of its own, so that she can share them apart.
 import { checkRecord } from '../../../../../registry/client/js/shapes.js'
 import { Problem } from './problem.js'
-import { changeFile, ensureStrand, listFiles, readFile } from './records.js'
+import { changeFile, ensureStrand, listFiles, readFile, strandsOf } from './records.js'
 
 /** @import { Entry } from './records.js' */
 /** @import { Session } from './session.js' */
@@ -59,10 +59,13 @@ export async function saveDetails(session, seen, typed, vault) {
   const changes = Object.fromEntries(Object.entries(typed).filter(([field, text]) => text !== seen[field]))
   const changed = small.filter((shape) => fields[shape].some((field) => field in changes))
   for (const shape of changed) withChanges(shape, undefined, typed)
+  // One grant is for one vault, and a login asks for all three shapes.
+  const beside = small.flatMap((shape) => strandsOf(session, shape)).find((strand) => strand.visibility !== 'public')
+  const home = { ...vault, provider: vault.provider ?? beside?.provider }
   for (const shape of changed) {
     const name = `${shape}/current.ndjson`
     const found = await listFiles(session, shape)
-    for (const file of found.length > 0 ? found : [{ strand: await ensureStrand(session, shape, vault), name }]) {
+    for (const file of found.length > 0 ? found : [{ strand: await ensureStrand(session, shape, home), name }]) {
       await changeFile(session, file, ([first, ...others]) => {
         const record = withChanges(shape, first, first ? changes : typed)
         return record ? [record, ...others] : []

@@ -226,9 +226,10 @@ export class Session {
     return this.#signer(this.device.auth, 'auth')
   }
 
-  /** Asks the passkey, and signs grants. Do not keep it. */
-  async grantSigner() {
-    return this.#signer((await this.askPasskey()).grant, 'grant')
+  /** Asks the passkey, and signs grants and sign-ins. Do not keep it.
+   * @param {Device} [asked] what the passkey has given for this same action, so that it is not asked again */
+  async grantSigner(asked) {
+    return this.#signer((asked ?? (await this.askPasskey())).grant, 'grant')
   }
 
   /** Has her confirm with the passkey that opened this session. */

@@ -1,6 +1,7 @@
 // A company's request. Nothing of it is shown, and she is sent nowhere, unless it has passed every check.
 import { GrantRequest, Refusal } from '../../../../../registry/client/js/index.js'
 import { checkRequest, earlierYes, fitting, sayYes } from '../model/answer.js'
+import { signedIn, withoutConsent } from '../model/company-login.js'
 import { gateOf, nameOf } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
 import { ensureStrand } from '../model/records.js'
@@ -9,10 +10,11 @@ import { addStrand, strandOf } from '../model/vaults.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { badge, choices, field, list, note, notice, page, row, select } from '../ui/parts.js'
+import { choices, field, note, notice, page, select } from '../ui/parts.js'
 import { redraw, show } from '../ui/router.js'
-import { countryName, hasText, t } from '../ui/text.js'
+import { hasText, t } from '../ui/text.js'
 import { days, dotted, folderName, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
+import { companyRow, loginScreen } from './company-login.js'
 import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
 import { shapeChoices, wholeChoices } from './record-choices.js'
 
@@ -34,21 +36,28 @@ export default async function question({ session, host, signal }) {
       note(t('request.refused.note')),
       actions(link(t('request.home'), '#/data', { kind: 'primary' })))
   }
-  const { name, domain } = company.record
-  const earlier = await earlierYes(session, request)
+  const { name } = company.record
+  const found = await withoutConsent(session, request)
+  if (found) return loginScreen(request, company, found.grant, () => signIn(session, request, found.grant))
+  const earlier = !request.signIn && (await earlierYes(session, request))
   if (earlier) return answered(request, name, earlier)
   return page({ title: t('request.title', { company: name }), lead: linksAsked(request) },
-    list(row({
-      icon: 'building',
-      title: name,
-      detail: [h('div', null, domain),
-        h('span', { class: 'marks' },
-          badge(t('request.accredited', { country: countryName(company.id.split(':')[2]) }), 'good'))],
-    })),
+    companyRow(company),
     terms(request.permission, {
       company: name, classes: (await vocabulary).classes, howLong: t('request.long', { days: days(request.days) }),
     }),
     await answerForm(session, request, name, signal))
+}
+
+/** @param {Session} session @param {GrantRequest} request @param {Grant} [grant] */
+async function signIn(session, request, grant) {
+  const signer = await session.grantSigner()
+  location.replace(await signedIn(session, request, signer, grant).catch(inWords))
+}
+
+/** Throws the error again, as a Problem if the request is at fault. @param {unknown} error @returns {never} */
+function inWords(error) {
+  throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
 }
 
 /** A line that names the identity links that are asked for. @param {GrantRequest} request */
@@ -62,7 +71,7 @@ export const isFault = (error) => error instanceof Refusal && !error.status && h
 export async function answerForm(session, request, company, signal) {
   const links = request.links.length > 0 ? await (await import('./link-choices.js')).linkChoices(session, request) : undefined
   const no = async () => {
-    const earlier = await earlierYes(session, request)
+    const earlier = !request.signIn && (await earlierYes(session, request))
     if (earlier) show(answered(request, company, earlier))
     else location.replace(request.denied())
   }
@@ -82,11 +91,12 @@ export async function answerForm(session, request, company, signal) {
       const since = String(data.get('since') ?? '')
       const choice = { signer, strands, since, days: Number(data.get('days')), links: links?.chosen(data) }
       const { grant, earlier } = await sayYes(session, request, choice)
-      if (earlier) show(answered(request, company, grant))
+      if (request.signIn) location.replace(await signedIn(session, request, signer, grant))
+      else if (earlier) show(answered(request, company, grant))
       else location.replace(request.approved(grant))
     } catch (error) {
       if (isFault(error) && error.reason === 'too-large') throw new Problem('error.request.tooMuch')
-      throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
+      inWords(error)
     }
   }
   const lives = [request.days, ...[365, 180, 90, 30, 7, 1].filter((count) => count < request.days)]
@@ -96,7 +106,7 @@ export async function answerForm(session, request, company, signal) {
     folders?.element,
     field({ label: t('request.days') },
       select(lives.map((count) => ({ value: String(count), label: days(count) })), { name: 'days' })),
-    note(t('request.note')))
+    note(t(request.signIn ? 'login.note' : 'request.note')))
   element.classList.add('answer')
   element.addEventListener('change', ({ target }) =>
     ['folder', 'since'].includes(/** @type {HTMLInputElement} */ (target).name) && folders?.update(new FormData(element)))

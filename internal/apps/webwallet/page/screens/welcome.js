@@ -10,7 +10,7 @@ import { t } from '../ui/text.js'
 import { localWarning, openSession } from './sign-in.js'
 
 /** @param {import('../ui/router.js').Context} context */
-export default function welcome({ host }) {
+export default async function welcome({ host }) {
   const known = Boolean(new Store('settings').get('passport'))
   const begin = link(t('welcome.begin'), '#/begin', { kind: known ? 'secondary' : 'primary' })
   const open = button(t('welcome.open'), async (say) => {
@@ -19,6 +19,14 @@ export default function welcome({ host }) {
     await enter(await openSession(host, device))
   }, { kind: known ? 'primary' : 'secondary' })
 
+  const ways = list(
+    row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
+    row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' }))
+  const login = requestWaits() && (await (await import('./company-login.js')).lockedLoginScreen(host, {
+    beside: !known && link(t('welcome.begin'), '#/begin'), below: [ways, localWarning(host)],
+  }))
+  if (login) return login
+
   const [title, lead] = known ? [t('welcome.back'), t('welcome.back.lead')] : [t('welcome.title'), t('welcome.lead')]
   const screen = page({ title, lead },
     requestWaits() && notice('info', t('welcome.request')),
@@ -26,9 +34,7 @@ export default function welcome({ host }) {
     !known && !requestWaits() &&
       card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),
     actions(known ? [open, begin] : [begin, open]),
-    list(
-      row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
-      row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' })),
+    ways,
     localWarning(host))
   screen.classList.add('welcome')
   screen.prepend(h('div', { class: 'cover' }, icon('globe')))

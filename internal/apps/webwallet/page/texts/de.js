@@ -565,6 +565,15 @@ export default {
   'request.answered.lead': '{company} hat Ihre Freigabe für diese Anfrage. Sie können sie jederzeit widerrufen.',
   'request.return': 'Zurück zu {company}',
   'request.see': 'Freigabe ansehen',
+  'login.title': 'Bei {company} anmelden',
+  'login.alone': 'Das Unternehmen erhält dadurch keine Ihrer Dateien.',
+  'login.covered': 'Was das Unternehmen erbittet, haben Sie schon erlaubt. Die Anmeldung ändert daran nichts.',
+  'login.maybe': 'Bittet das Unternehmen um Daten, die Sie noch nicht freigegeben haben, sehen Sie das zuerst.',
+  'login.same': 'Das Unternehmen erfährt Ihre Passnummer. Alle Unternehmen sehen dieselbe und können Sie daran wiedererkennen.',
+  'login.yes': 'Anmelden',
+  'login.note':
+    'Ein Ja meldet Sie auch an, und das Unternehmen erfährt Ihre Passnummer. Alle Unternehmen sehen dieselbe. ' +
+    'Sie können die Freigabe jederzeit unter Freigaben widerrufen.',
   'paste.title': 'Anfrage öffnen',
   'paste.hint': 'Den Link eines Unternehmens einfügen',
   'paste.lead': 'Führt der Link eines Unternehmens zu einer anderen Wallet, kopieren Sie ihn und fügen Sie ihn hier ein.',

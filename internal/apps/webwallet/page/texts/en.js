@@ -523,6 +523,15 @@ export default {
   'request.answered.lead': '{company} has your permission for this request. You can take it back at any time.',
   'request.return': 'Go back to {company}',
   'request.see': 'See the permission',
+  'login.title': 'Sign in to {company}',
+  'login.alone': 'They get none of your files by this.',
+  'login.covered': 'You have allowed what they ask for. Signing in changes nothing in that.',
+  'login.maybe': 'If they ask for data that you have not allowed yet, you see that first.',
+  'login.same': 'They learn your passport number. All companies see the same one, so they can tell that you are one person.',
+  'login.yes': 'Sign in',
+  'login.note':
+    'A yes also signs you in, and tells the company your passport number. All companies see the same one. ' +
+    'You can take the permission back at any time under Permissions.',
   'paste.title': 'Open a request',
   'paste.hint': 'Paste a link that a company gave you',
   'paste.lead': 'If a company’s link leads to another wallet, copy it and paste it here.',

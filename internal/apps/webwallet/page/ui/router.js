@@ -80,7 +80,16 @@ const destination = {
 /** Whether a company's request waits for her to sign in. */
 export const requestWaits = () => destination.get().startsWith('#request=')
 
-/** Whether an attestor's answer does. */
+/** The link of that request, or an empty text. */
+export const waitingRequest = () => (requestWaits() ? destination.get() : '')
+
+/** Takes her answer to a company. No request waits after that. @param {string} address */
+export function leaveFor(address) {
+  destination.set('')
+  location.replace(address)
+}
+
+/** Whether an attestor's answer waits. */
 export const loginWaits = () => /^#(\w+=[^&]*&)*state=/.test(destination.get())
 
 /** Goes where she wanted to go before she signed in, or else home. */
