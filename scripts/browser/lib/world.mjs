@@ -95,6 +95,12 @@ export class Server {
     await once(child, 'exit');
   }
 
+  /** Ends it for good, so that the next journey does not start it. */
+  async remove() {
+    servers.delete(this);
+    await this.stop();
+  }
+
   /** Makes it accept connections and never answer, until start. */
   freeze() { this.process?.kill('SIGSTOP'); }
 
@@ -134,7 +140,7 @@ export async function startDemo() {
   const demo = new Server('demo', ['dcann', 'demo', '--http', '127.0.0.1:0', '--data', join(dir, 'demo')],
     () => links().explorer);
   await demo.start();
-  return { links: links(), stop: () => demo.stop().finally(() => servers.delete(demo)) };
+  return { links: links(), stop: () => demo.remove() };
 }
 
 /**

@@ -5,17 +5,20 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/zitadel/oidc/v3/pkg/oidc"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Anybody can begin a login and burn it, which writes a row. These rates, a second and at once, bound such rows to about
-// 16,000 for each connector.
+// Anybody can begin a login and burn it, which writes a row. These rates, a second and at once, bound the rows that no
+// passport has signed for to about 16,000 for each connector.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // from one address
 	allBurnRate, allBurnBurst = 2, 400
@@ -69,11 +72,27 @@ func (p *Provider) burn(r *http.Request, id string) error {
 	if id < idPrefix(now.Add(-loginLife)) {
 		return nil // it has expired
 	}
-	if p.burns.Take(p.config.Clients.Source(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0 {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), time.Minute) // she may close the page
+	defer cancel()
+	limited := p.burns.Take(p.config.Clients.Source(r), 1, now) > 0 || p.allBurns.Take(struct{}{}, 1, now) > 0
+	if limited && !p.signedByAPassport(ctx, r.URL.Query().Get("signin"), id) { // a flood must not keep a real answer alive
 		return nil
 	}
-	_, err := p.rows.end(context.WithoutCancel(r.Context()), id, burnt)
+	_, err := p.rows.end(ctx, id, burnt)
 	return err
+}
+
+func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool {
+	signIn, err := grant.ParseSignIn(text)
+	if err != nil || signIn.Nonce != id {
+		return false
+	}
+	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), resolver.Query{RecordOnly: true, Fresh: true}))
+	if holder.Record == nil {
+		return false
+	}
+	_, err = signIn.Verify(holder.Record)
+	return err == nil
 }
 
 // admit verifies the answer, takes it once, and makes her a customer.

@@ -54,8 +54,8 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 		return misconfigured("redirect_uri is not listed for this application in the connector's settings")
 	}
 	now := p.now()
-	l := &login{ID: newID(now), Began: now.Unix(), Application: app.ID, RedirectURI: asked.RedirectURI, Challenge: asked.CodeChallenge,
-		State: asked.State, Nonce: asked.Nonce, Language: languageOf(r),
+	l := &login{ID: newID(now), Began: now.Unix(), Application: app.ID, RedirectURI: asked.RedirectURI,
+		Challenge: asked.CodeChallenge, State: asked.State, Nonce: asked.Nonce, Language: languageOf(r),
 		Scopes: slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
 	if err := p.begin(w, r, keys, l, app, asked); err != nil {
 		return p.turnBack(w, r, l, err)
@@ -75,7 +75,7 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	}
 	for _, name := range l.Scopes {
 		if name != oidc.ScopeOpenID && !slices.Contains(app.Scopes, name) {
-			return oidc.ErrInvalidScope().WithDescription("the connector's settings do not give the scope %.40s to this application: it has %s",
+			return oidc.ErrInvalidScope().WithDescription("this application does not have the scope %.40s: it has %s",
 				name, strings.Join(union(app.Scopes, []string{oidc.ScopeOpenID}), " "))
 		}
 	}

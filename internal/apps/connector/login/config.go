@@ -90,7 +90,7 @@ func (c *Config) validateScopes() error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Scopes)) {
 		if !scopeName.MatchString(name) || name == "openid" || name == "offline_access" {
-			return fmt.Errorf("scope %.40q: expected a name of letters, digits and ._:/-, other than openid and offline_access", name)
+			return fmt.Errorf("scope %.40q: expected letters, digits and ._:/-, and not openid and offline_access", name)
 		}
 		ask, err := c.Scopes.Ask([]string{name}, time.Now())
 		if err != nil {

@@ -76,7 +76,8 @@ type choice struct {
 func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet) error) http.Handler {
 	// form-action also applies to the redirect, which leads to a wallet or an application.
 	policy := "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(styleDigest[:]) + "'; img-src data:; " +
-		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; frame-ancestors 'none'; base-uri 'none'"
+		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; " +
+		"frame-ancestors 'none'; base-uri 'none'"
 	act := func(w http.ResponseWriter, r *http.Request) error {
 		if wait := p.pages.Take(p.config.Clients.Source(r), 1, p.now()); wait > 0 {
 			w.Header().Set("Retry-After", strconv.Itoa(int(wait.Seconds())+1))

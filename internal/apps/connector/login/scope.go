@@ -100,6 +100,8 @@ func (s Scopes) complete(name string) (Scope, error) {
 	switch {
 	case len(scope.Class) == 0 && len(scope.Links) == 0:
 		return scope, errors.New("it asks for nothing: give it shapes, classes or links")
+	case scope.Life == 0:
+		return scope, errors.New("life is missing: say how long a permission lasts, such as P90D")
 	case scope.Months < 0 || scope.Months > 1200:
 		return scope, fmt.Errorf("it goes back %d months: expected at most 1200, or 0 for all", scope.Months)
 	case len(scope.Class) > 0 && len(scope.Actions) == 0:
@@ -109,7 +111,8 @@ func (s Scopes) complete(name string) (Scope, error) {
 }
 
 func promises(p grant.Permission) grant.Permission {
-	return grant.Permission{Purpose: p.Purpose, Retention: p.Retention, Onward: p.Onward, Terms: p.Terms, Consideration: p.Consideration}
+	return grant.Permission{Purpose: p.Purpose, Retention: p.Retention, Onward: p.Onward, Terms: p.Terms,
+		Consideration: p.Consideration}
 }
 
 func apart(a, b, why string) error {

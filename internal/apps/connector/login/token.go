@@ -86,7 +86,8 @@ func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentia
 	app, _ := s.p.application(r.Data.ClientID)
 	_, raw, _ := (&http.Request{Header: r.Header}).BasicAuth() // many clients do not form-encode it, as RFC 6749 demands
 	if app.Secret == "" || !same(app.Secret, r.Data.ClientSecret) && !same(app.Secret, raw) {
-		return nil, op.NewStatusError(oidc.ErrInvalidClient().WithDescription("client_id or the secret is wrong"), http.StatusUnauthorized)
+		return nil, op.NewStatusError(oidc.ErrInvalidClient().WithDescription("client_id or the secret is wrong"),
+			http.StatusUnauthorized)
 	}
 	return client{id: app.ID}, nil
 }
@@ -101,7 +102,8 @@ func (s server) CodeExchange(ctx context.Context, r *op.ClientRequest[oidc.Acces
 	return op.NewResponse(tokens), s.refusal(ctx, err)
 }
 
-func (s server) exchange(ctx context.Context, application string, asked *oidc.AccessTokenRequest) (*oidc.AccessTokenResponse, error) {
+func (s server) exchange(ctx context.Context, application string, asked *oidc.AccessTokenRequest,
+) (*oidc.AccessTokenResponse, error) {
 	keys, err := s.p.keys.current(ctx)
 	if err != nil {
 		return nil, err
@@ -174,7 +176,7 @@ func issue(keys *keySet, c *code, access *accessClaims, claims map[string]any) (
 func (s server) UserInfo(ctx context.Context, r *op.Request[oidc.UserInfoRequest]) (*op.Response, error) {
 	claims, err := s.userinfo(ctx, r.Data.AccessToken)
 	if errors.Is(err, customers.ErrNotFound) {
-		return nil, op.NewStatusError(&oidc.Error{ErrorType: "invalid_token", Description: "the access token is false, or has ended"},
+		return nil, op.NewStatusError(&oidc.Error{ErrorType: "invalid_token", Description: "the token is false, or has ended"},
 			http.StatusUnauthorized)
 	}
 	return op.NewResponse(claims), s.refusal(ctx, err)
@@ -206,5 +208,6 @@ func (s server) refusal(ctx context.Context, err error) error {
 		return err
 	}
 	s.p.failure(ctx, err)
-	return op.NewStatusError(&oidc.Error{ErrorType: "temporarily_unavailable", Description: outage(err)}, http.StatusServiceUnavailable)
+	return op.NewStatusError(&oidc.Error{ErrorType: "temporarily_unavailable", Description: outage(err)},
+		http.StatusServiceUnavailable)
 }

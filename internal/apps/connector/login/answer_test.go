@@ -1,0 +1,166 @@
+package login_test
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+func TestFalseAnswersSignNobodyIn(t *testing.T) {
+	s := newScene(t)
+	b, bob := s.browser(), s.Passport()
+	bobs := s.give(bob, b.begin("openid email"))
+	removed := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
+	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
+	s.alice.Update()
+	edited := func(edit func(*grant.Request)) func(*grant.Request) string {
+		return func(r *grant.Request) string {
+			edit(r)
+			return yes(s.alice, r, nil)
+		}
+	}
+	for _, c := range []struct {
+		scope, refusal string
+		answer         func(*grant.Request) string
+	}{
+		{"", "the person said no", (*grant.Request).Denied},
+		{"", "expired", func(r *grant.Request) string {
+			return rogue.Must(r.SignedIn(s.alice.Grant, nil, time.Now().Add(-time.Hour)))
+		}},
+		{"", "the sign-in is for " + string(s.vault.ID), edited(func(r *grant.Request) { r.Company = s.vault.ID })},
+		{"", "nonce of another request", edited(func(r *grant.Request) { r.Nonce = s.browser().begin("openid").Nonce })},
+		{"", "key-gone", func(r *grant.Request) string { return rogue.Must(r.SignedIn(removed, nil, time.Now())) }},
+		{" email", "grant of another passport", func(r *grant.Request) string { return yes(s.alice, r, bobs) }},
+		{" email", "no sign-in", func(r *grant.Request) string { return r.Approved(bobs) }},
+		{" email", "names no grant", func(r *grant.Request) string { return yes(s.alice, r, nil) }},
+		{" email address", "lacks", func(r *grant.Request) string { return yes(bob, r, bobs) }},
+	} {
+		s.turnedBack(b.send(c.answer(b.begin("openid"+c.scope)), nil), "access_denied", c.refusal)
+	}
+	s.Fail(s.alice.ID, gatetest.Down)
+	s.turnedBack(b.send(yes(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
+	if rows := append(s.rows("customer/"), s.rows("login/outcome/")...); len(rows) > 0 {
+		t.Error("a refused answer has left", rows)
+	}
+	if log := s.log.String(); strings.Contains(log, "did:") || !strings.Contains(log, "key-gone") {
+		t.Error("the log should give reasons, and name nobody:", log)
+	}
+	if got := s.provider.Stats(); got.Denied != 1 || got.Refused != 8 || got.Failed != 1 || got.SignedIn != 0 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestALoginEndsOnceInTheBrowserThatBeganIt(t *testing.T) {
+	s := newScene(t)
+	const elsewhere = "began in another browser"
+	his, hers := s.browser(), s.browser()
+	own := hers.begin("openid")
+	answer := yes(s.alice, his.begin("openid"), nil)
+	s.says(hers.send(answer, nil), 400, elsewhere)
+	s.restart()
+	s.turnedBack(his.send(answer, nil), "access_denied", "has reached another browser")
+	s.says(hers.choose(his.authorize(), wallet), 400, elsewhere)
+	if len(s.rows("customer/")) > 0 {
+		t.Error("a burnt login has made a customer")
+	}
+
+	second := hers.begin("openid") // in another tab
+	answer, twin := yes(s.alice, own, nil), hers.twin()
+	code := hers.code(answer)
+	s.says(hers.send(answer, nil), 400, "is finished")
+	s.turnedBack(twin.send(answer, nil), "access_denied", "used before")
+	s.says(s.redeem(code), 200, "id_token") // a reload has not ended her login
+	hers.code(yes(s.alice, second, nil))
+
+	s.says(hers.send(issuer+"/answer?state=x", nil), 400, elsewhere)
+	late := hers.begin("openid")
+	s.wait(time.Hour)
+	s.says(hers.send(yes(s.alice, late, nil), nil), 400, "has expired")
+}
+
+// signsNobodyIn changes the company's standing during a login.
+func (s *scene) signsNobodyIn(status registry.OrgStatus, epoch uint64, refusal string) {
+	b := s.browser()
+	underWay := b.begin("openid")
+	s.shop.Accredit(status, epoch)
+	query := s.atApplication(b.send(yes(s.alice, underWay, nil), nil))
+	if query.Has("code") || !strings.Contains(query.Get("error_description"), refusal) {
+		s.Error(query)
+	}
+	s.turnedBack(b.authorize(), "unauthorized_client", refusal)
+}
+
+func TestASuspendedCompanySignsNobodyIn(t *testing.T) {
+	newScene(t).signsNobodyIn(registry.OrgSuspended, 1, "is suspended")
+}
+
+func TestASoldCompanySignsNobodyIn(t *testing.T) {
+	s := newScene(t)
+	b := s.browser()
+	old := s.give(s.alice, b.begin("openid email"))
+	s.signsNobodyIn(registry.OrgActive, 2, "is in epoch 2")
+
+	s.config.Epoch = 2 // the new owner's connector
+	s.restart()
+	s.signIn()
+	s.Refresh()
+	s.turnedBack(b.send(yes(s.alice, b.begin("openid email"), old), nil), "access_denied", "epoch-changed")
+}
+
+func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
+	s := newScene(t)
+	b := s.browser()
+	var answers []string
+	for range 450 {
+		answers = append(answers, b.begin("openid").Denied())
+	}
+	if cookies := fmt.Sprint(b.client.Jar.Cookies(rogue.Must(url.Parse(issuer)))); len(cookies) > 4000 {
+		t.Errorf("the browser has %d bytes of cookies", len(cookies))
+	}
+	burn := func(address func(int) string, least, most int) {
+		t.Helper()
+		stranger, began := s.browser(), time.Now()
+		for i, answer := range answers {
+			stranger.address = address(i)
+			stranger.send(answer, nil)
+		}
+		if n := len(s.rows("login/outcome/")); n < least || n > most+2*int(time.Since(began).Seconds()) {
+			t.Errorf("there are %d rows: expected %d to %d", n, least, most)
+		}
+	}
+	if len(s.rows("login/outcome/")) > 0 {
+		t.Error("logins that nobody has answered have rows")
+	}
+	burn(func(int) string { return "192.0.2.1:1" }, 10, 11)
+	b.address = "192.0.2.1:1"
+	for i := 0; b.authorize().StatusCode != 429; i++ {
+		if i > 1000 {
+			t.Fatal("one address has no limit")
+		}
+	}
+	burn(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390, 402)
+	his, hers := s.browser(), s.browser()
+	hers.address = "192.0.2.2:1"
+	answer := yes(s.alice, his.begin("openid"), nil)
+	for _, spent := range answers[:11] {
+		hers.send(spent, nil)
+	}
+	hers.send(answer, nil)
+	s.turnedBack(his.send(answer, nil), "access_denied", "has reached another browser")
+
+	s.wait(3 * time.Hour)
+	for range 15 {
+		s.signIn()
+	}
+	if n := len(s.rows("login/outcome/")); n != 15 {
+		t.Errorf("there are %d rows: expected the old ones to be gone", n)
+	}
+}

@@ -1,0 +1,145 @@
+package login_test
+
+import (
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+func TestWrongRequestsAreRefused(t *testing.T) {
+	s := newScene(t)
+	b := s.browser()
+	for _, unlisted := range []string{"", callback + "&x", "https://app.shop.example/back", "https://forum.shop.example/back"} {
+		s.says(b.authorize("redirect_uri", unlisted, "prompt", "none"), 400, "redirect_uri is not listed")
+	}
+	s.says(b.authorize("client_id", "nobody"), 400, "client_id is not")
+	for _, c := range [][4]string{
+		{"code_challenge", "", "invalid_request", "PKCE"},
+		{"code_challenge_method", "", "invalid_request", "PKCE"},
+		{"code_challenge_method", "plain", "invalid_request", "PKCE"},
+		{"response_type", "id_token token", "unsupported_response_type", "code"},
+		{"response_mode", "form_post", "invalid_request", "query"},
+		{"request", "a.b.c", "request_not_supported", ""},
+		{"request_uri", "https://app.shop.example/request", "request_uri_not_supported", ""},
+		{"prompt", "none", "login_required", ""},
+		{"state", "the state" + strings.Repeat("x", 3000), "invalid_request", "too long"},
+		{"nonce", "\xff", "invalid_request", "ASCII"},
+		{"scope", "email", "invalid_scope", "must have openid"},
+		{"scope", "openid emial", "invalid_scope", "emial"},
+		{"scope", "openid email kept", "invalid_scope", "email and kept differ"},
+		{"scope", "openid viewing", "unauthorized_client", "no accredited use"},
+	} {
+		s.turnedBack(b.authorize(c[0], c[1]), c[2], c[3])
+	}
+	forum := b.authorize("client_id", "forum", "redirect_uri", "https://forum.shop.example/back", "scope", "openid email")
+	if to := forum.Header.Get("Location"); !strings.HasPrefix(to, "https://forum.shop.example/back?error=invalid_scope") {
+		t.Error("an application may ask for another's scope:", to)
+	}
+	if r := b.begin("openid"); !r.SignInAlone() || r.RedirectURI != issuer+"/answer" {
+		t.Errorf("%+v", r.Ask)
+	}
+}
+
+func TestThePageTakesOnlyHTTPSWalletsAndRemembersTheLast(t *testing.T) {
+	s := newScene(t)
+	b := s.browser()
+	page := b.authorize()
+	policy := page.Header.Get("Content-Security-Policy")
+	if !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") || strings.Contains(page.body, "<b>") {
+		t.Error(policy, page.body)
+	}
+	if c := page.Cookies()[0]; !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || !c.HttpOnly {
+		t.Error(c)
+	}
+	for _, wrong := range []string{"", "http://wallet.example", "javascript:alert(1)", "javascript://wallet.example/%0aalert(1)",
+		"data:text/html,x", "https://me@wallet.example", `https://wallet.example\.other.example`, "http://localhost.example",
+		"https://", `"><b>`} {
+		again := b.choose(page, wrong)
+		if s.says(again, 400, `role="alert"`); strings.Contains(again.body, "<b>") {
+			t.Error("typed text has become markup")
+		}
+	}
+	first := regexp.MustCompile(`name="wallet" value="(.*?)"`)
+	for typed, want := range map[string]string{" Mine.Example ": "https://mine.example/", wallet + "#/data": wallet,
+		"http://wallet.localhost:8": "http://wallet.localhost:8/"} {
+		if to := b.choose(page, typed).Header.Get("Location"); !strings.HasPrefix(to, want+"#request=") {
+			t.Errorf("%q leads to %.60s", typed, to)
+		}
+		if next := b.authorize().body; first.FindStringSubmatch(next)[1] != want || strings.Count(next, `value="`+want) != 1 {
+			t.Errorf("%s does not come first, and once: %s", want, next)
+		}
+	}
+	b.header.Set("Accept-Language", "fr, de-AT;q=0.8, en;q=0.5")
+	s.says(b.authorize(), 200, "Mit Ihrem Pass anmelden")
+	s.says(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your passport")
+
+	s.config.ID = registry.ID(strings.Replace(string(s.shop.ID), ":"+string(rogue.Country)+":", ":fr:", 1))
+	s.restart()
+	s.says(b.choose(page, "http://localhost:8"), 400, `role="alert"`)
+}
+
+func TestSettingsAreChecked(t *testing.T) {
+	s := newScene(t)
+	good := s.config
+	for want, edit := range map[string]func(*login.Config){
+		"url":               func(c *login.Config) { c.Issuer = "http://shop.example" },
+		"wallet":            func(c *login.Config) { c.Wallets = []login.Wallet{{Name: "Plain", URL: "http://wallet.example"}} },
+		"define that":       func(c *login.Config) { c.Scopes = nil },
+		"no shape":          func(c *login.Config) { c.Scopes = login.Scopes{"x": scope("purchases")} },
+		"asks for nothing":  func(c *login.Config) { c.Scopes = login.Scopes{"x": scope()} },
+		"scope email: life": func(c *login.Config) { c.Scopes = login.Scopes{"email": {Permission: scope().Permission}} },
+		"redirect URI": func(*login.Config) {
+			s.list(customers.Application{ID: "shop", RedirectURIs: []string{"http://shop.example/back"}})
+		},
+	} {
+		s.config = good
+		edit(&s.config)
+		if _, err := login.New(s.config); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v: expected %q", err, want)
+		}
+	}
+}
+
+func TestScopesMakeOnePermission(t *testing.T) {
+	with := func(s login.Scope, edit func(*login.Scope)) login.Scope {
+		edit(&s)
+		return s
+	}
+	mobile := []grant.LinkAsk{{Kind: grant.LinkMobile}}
+	scopes := login.Scopes{"email": scope(), "ever": scope("listening"),
+		"year":   with(scope("purchase"), func(s *login.Scope) { s.Months, s.Life = 12, 30 }),
+		"month":  with(scope("purchase"), func(s *login.Scope) { s.Months, s.Actions = 1, []grant.Action{grant.Append} }),
+		"mobile": with(scope(), func(s *login.Scope) { s.Links = mobile }),
+		"number": with(scope(), func(s *login.Scope) { s.Links = []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"x"}}} }),
+		"files":  with(scope(), func(s *login.Scope) { s.Class = []string{gatetest.Interest} }),
+		"rare":   with(scope("name"), func(s *login.Scope) { s.Frequency = registry.Frequency{N: 1, Per: 30} }),
+		"terms":  with(scope("name"), func(s *login.Scope) { s.Terms = &grant.Terms{URI: "https://shop.example/terms"} }),
+	}
+	now := time.Date(2026, 3, 31, 12, 0, 0, 0, time.UTC)
+	ask := func(names string) (grant.Ask, error) { return scopes.Ask(strings.Fields(names), now) }
+	want := grant.Ask{Life: 30, Links: mobile, Permission: grant.Permission{Actions: []grant.Action{grant.Append, grant.Read},
+		Class: []string{"https://w3id.org/dpv/pd#EmailAddress", gatetest.Purchases}, Purpose: gatetest.Purpose,
+		Shapes: []string{"email", "purchase"}, Since: "2025-03"}}
+	if got, err := ask("openid mobile email month year"); !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v %v", got, err)
+	}
+	for names, since := range map[string]string{"month": "2026-02", "year ever": "", "email": ""} {
+		if got, err := ask(names); got.Since != since || err != nil {
+			t.Errorf("%s: %q %v", names, got.Since, err)
+		}
+	}
+	for _, names := range []string{"email files", "email rare", "email terms", "mobile number", "unknown"} {
+		if _, err := ask(names); err == nil {
+			t.Errorf("%s make one permission", names)
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package login_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+func (s *scene) equal(got map[string]any, want string) {
+	s.Helper()
+	var wanted map[string]any
+	if err := json.Unmarshal([]byte(want), &wanted); err != nil || !reflect.DeepEqual(got, wanted) {
+		s.Errorf("got %v: expected %s (%v)", got, want, err)
+	}
+}
+
+// idToken verifies the ID token with another library, and returns the claims about her.
+func (s *scene) idToken(tokens map[string]any) (claims map[string]any) {
+	s.Helper()
+	ctx := oidc.ClientContext(s.Context(), &http.Client{Transport: s})
+	verifier := rogue.Must(oidc.NewProvider(ctx, issuer)).VerifierContext(ctx, &oidc.Config{ClientID: "shop"})
+	id, err := verifier.Verify(ctx, fmt.Sprint(tokens["id_token"]))
+	if err != nil || id.Nonce != "the nonce" || id.VerifyAccessToken(tokens["access_token"].(string)) != nil ||
+		id.Claims(&claims) != nil {
+		s.Fatal(err, tokens)
+	}
+	for _, name := range []string{"iss", "aud", "exp", "iat", "auth_time", "nonce", "at_hash"} {
+		delete(claims, name)
+	}
+	return claims
+}
+
+func TestClaimsComeFromHerVaultAndStayOutOfTheStore(t *testing.T) {
+	s := newScene(t)
+	b := s.browser()
+	request := b.begin("openid profile email address offline_access")
+	g := s.give(s.alice, request, `{"id":"a","address":{"locality":"Bonn","floor":"second"}}`,
+		`{"id":"e","email":"ada@example.org","email_verified":true,"EMAIL":"x@y","name":"Eve"}`,
+		`{"id":"n","name":"Ada Byron","sub":"eve"}`)
+	code := b.code(yes(s.alice, request, g))
+
+	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
+	s.says(s.redeem(code), 503, "temporarily_unavailable")
+	s.vault.Serve(s.vault.Gate)
+	tokens := s.redeem(code).json()
+	customer := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID))
+	who := fmt.Sprintf(`{"sub":%q,"dcann_permission":%q`, s.alice.ID, customer.Permissions[0].ID)
+	const email = `,"email":"ada@example.org","email_verified":false`
+	s.equal(s.idToken(tokens), who+email+`,"name":"Ada Byron","address":{"locality":"Bonn"}}`)
+	s.put(s.alice, g.Paths[0], "address", `{"id":"a","address":{"locality":"Leipzig"}}`)
+	s.equal(s.userinfo(tokens["access_token"]).json(), who+email+`,"name":"Ada Byron","address":{"locality":"Leipzig"}}`)
+
+	// She comes back on another device, and her grant covers more than this login asks for.
+	b = s.browser()
+	s.equal(s.idToken(s.redeem(b.code(yes(s.alice, b.begin("openid email"), g))).json()), who+email+"}")
+	s.equal(s.idToken(s.redeem(s.signIn()).json()), fmt.Sprintf(`{"sub":%q}`, s.alice.ID))
+
+	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
+	s.equal(s.userinfo(tokens["access_token"]).json(), who+"}")
+	kept := strings.Join(s.rows(""), "\n") + s.log.String()
+	for _, hers := range []string{"Ada Byron", "ada@example.org", `"Bonn"`, "Leipzig"} {
+		if strings.Contains(kept, hers) {
+			t.Errorf("the store or the log has %s", hers)
+		}
+	}
+	if own := strings.Join(s.rows("login/"), "\n") + s.log.String(); strings.Contains(own, string(s.alice.ID)) {
+		t.Error("the rows of logins or the log name her")
+	}
+	if err := s.config.Store.Forget(t.Context(), "shop", s.alice.ID); err != nil {
+		t.Fatal(err)
+	}
+	s.says(s.userinfo(tokens["access_token"]), 401, "invalid_token")
+}
+
+func TestACodeIsForOneApplicationAndOneUse(t *testing.T) {
+	s := newScene(t)
+	code := s.signIn()
+	s.says(s.redeem(code, "client_id", "forum", "client_secret", "another"), 400, "not issued to this application")
+	s.says(s.redeem(code[:len(code)-2]), 400, "invalid_grant")
+	s.says(s.redeem(code, "client_secret", "another"), 401, "invalid_client")
+	s.says(s.redeem(code, "client_secret", ""), 401, "invalid_client")
+	s.says(s.redeem(code, "client_id", "nobody", "client_secret", ""), 401, "invalid_client")
+	first := s.redeem(code)
+	tokens := first.json()
+	s.says(s.userinfo(tokens["access_token"]), 200, string(s.alice.ID))
+	s.says(s.userinfo(tokens["id_token"]), 401, "invalid_token")
+	s.restart()
+	s.says(s.redeem(code), 400, "used before")
+	ended := s.userinfo(tokens["access_token"])
+	s.says(ended, 401, "invalid_token")
+	if first.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(ended.Header.Get("WWW-Authenticate"), "Bearer") {
+		t.Error(first.Header, ended.Header)
+	}
+
+	for _, wrong := range [][]string{{"code_verifier", verifier + "x"}, {"code_verifier", ""}, {"redirect_uri", callback + "x"}} {
+		code := s.signIn()
+		s.says(s.redeem(code, wrong...), 400, wrong[0])
+		s.says(s.redeem(code), 400, "used before")
+	}
+	for _, sent := range []string{secret, url.QueryEscape(secret)} {
+		app := s.browser()
+		(&http.Request{Header: app.header}).SetBasicAuth("shop", sent)
+		s.says(app.send(issuer+"/token", url.Values{"grant_type": {"authorization_code"}, "code": {s.signIn()},
+			"redirect_uri": {callback}, "code_verifier": {verifier}}), 200, "id_token")
+	}
+
+	code = s.signIn()
+	var wg sync.WaitGroup
+	var redeemed atomic.Int32
+	for range 8 {
+		wg.Go(func() {
+			if s.redeem(code).StatusCode == 200 {
+				redeemed.Add(1)
+			}
+		})
+	}
+	if wg.Wait(); redeemed.Load() != 1 {
+		t.Errorf("one code gave tokens %d times", redeemed.Load())
+	}
+
+	code, tokens = s.signIn(), s.redeem(s.signIn()).json()
+	s.wait(62 * time.Second)
+	s.says(s.redeem(code), 400, "expired")
+	s.says(s.userinfo(tokens["access_token"]), 200, "sub")
+	s.wait(time.Hour)
+	s.says(s.userinfo(tokens["access_token"]), 401, "invalid_token")
+}
+
+func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
+	s := newScene(t)
+	found := s.browser().send(issuer+"/.well-known/openid-configuration", nil).json()
+	maps.DeleteFunc(found, func(name string, _ any) bool { return name == "claims_supported" })
+	s.equal(found, strings.ReplaceAll(`{"issuer":"@","authorization_endpoint":"@/authorize","token_endpoint":"@/token",
+		"userinfo_endpoint":"@/userinfo","jwks_uri":"@/keys",
+		"scopes_supported":["address","email","kept","openid","profile","viewing"],
+		"response_types_supported":["code"],"response_modes_supported":["query"],"grant_types_supported":["authorization_code"],
+		"code_challenge_methods_supported":["S256"],"subject_types_supported":["public"],"request_uri_parameter_supported":false,
+		"id_token_signing_alg_values_supported":["RS256"],"authorization_response_iss_parameter_supported":true,
+		"token_endpoint_auth_methods_supported":["client_secret_basic","client_secret_post"]}`, "@", issuer))
+	const urn = "urn:ietf:params:oauth:grant-type:"
+	for _, kind := range []string{"refresh_token", "client_credentials", "password", urn + "device_code", urn + "token-exchange",
+		urn + "jwt-bearer"} {
+		s.says(s.redeem("x", "grant_type", kind, "assertion", "x"), 400, "error")
+	}
+}
+
+func TestKeysRotateAndAreShared(t *testing.T) {
+	s := newScene(t)
+	published := func() (ids []string) {
+		set := s.browser().send(issuer+"/keys", nil).json()
+		for _, key := range set["keys"].([]any) {
+			if key.(map[string]any)["d"] != nil {
+				t.Fatal("a private key is published")
+			}
+			ids = append(ids, key.(map[string]any)["kid"].(string))
+		}
+		return ids
+	}
+	const period = 30 * 24 * time.Hour
+	s.wait(period - time.Duration(time.Now().UnixNano())%period - 20*time.Minute)
+	first, b := published(), s.browser()
+	old, request := s.redeem(s.signIn()).json(), b.begin("openid")
+
+	s.wait(30 * time.Minute)
+	second := published()
+	if len(first) != 2 || len(second) != 3 || second[0] != first[1] || second[2] != first[0] {
+		t.Fatalf("the keys were %v, and are %v: expected the announced one to sign, and the old one to stay", first, second)
+	}
+	if s.restart(); !slices.Equal(published(), second) {
+		t.Error("another connector has other keys")
+	}
+	s.idToken(old)
+	s.says(s.userinfo(old["access_token"]), 200, "sub")
+	s.idToken(s.redeem(b.code(yes(s.alice, request, nil))).json())
+
+	if s.wait(period); slices.Contains(published(), first[0]) || len(s.rows("login/key/")) != 3 {
+		t.Error("the oldest key is still there")
+	}
+}
