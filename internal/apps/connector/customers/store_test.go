@@ -1,0 +1,95 @@
+package customers_test
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+// The tests of package news cover what needs a vault or a registry.
+
+func newRows(t *testing.T) storage.Rows {
+	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+	t.Cleanup(func() { rows.Close() })
+	return rows
+}
+
+func did(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d", n)) }
+
+// newStore returns a store with three customers of the shop, each with a grant at the vault did(0), and its clock.
+func newStore(t *testing.T) (*customers.Store, *time.Time) {
+	now := new(time.Now())
+	s := rogue.Must(customers.Open(t.Context(), newRows(t), nil, customers.Options{Now: func() time.Time { return *now },
+		Applications: []customers.Application{{ID: "shop"}, {ID: "shop-2"}}}))
+	for n := 1; n <= 3; n++ {
+		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: now.Unix() + 1e7}}
+		rogue.Must(s.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
+		*now = now.Add(time.Hour)
+	}
+	return s, now
+}
+
+func TestOpenRefusesOtherStores(t *testing.T) {
+	for says, row := range map[string][2]string{
+		"not a connector's": {"gate", "x"},
+		"upgrade dcann":     {"connector", `{"format":2,"more":true}`},
+		"belongs to":        {"connector", `{"format":1,"company":"` + string(did(2)) + `"}`},
+		"damaged":           {"connector", `{"format`},
+	} {
+		rows := newRows(t)
+		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(row[0], []byte(row[1])) }))
+		if _, err := customers.Open(t.Context(), rows, nil, customers.Options{Company: did(1)}); !strings.Contains(fmt.Sprint(err), says) {
+			t.Errorf("got %v: expected %q", err, says)
+		}
+	}
+}
+
+func TestPagesAreOfOneApplication(t *testing.T) {
+	s, _ := newStore(t)
+	if got := rogue.Must(s.List(t.Context(), "shop", did(1), 1)); len(got) != 1 || got[0].Passport != did(2) {
+		t.Errorf("the second page is %v", got)
+	}
+	_, err := s.Customer(t.Context(), "shop-2", did(1))
+	seen := len(rogue.Must(s.List(t.Context(), "shop-2", "", 9))) + len(rogue.Must(s.Events(t.Context(), "shop-2", "", 9)))
+	if seen > 0 || !errors.Is(err, customers.ErrNotFound) || !errors.Is(s.Forget(t.Context(), "shop-2", did(1)), customers.ErrNotFound) {
+		t.Errorf("another application sees %d rows, and gets %v", seen, err)
+	}
+}
+
+func TestACursorBeforeRemovedEventsIsRefused(t *testing.T) {
+	s, now := newStore(t)
+	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
+	*now = now.Add(customers.DefaultKeep - 90*time.Minute)
+	rogue.Must(0, s.Prune(t.Context()))
+	for after, want := range map[string]error{"": nil, all[0].ID: customers.ErrOldCursor, all[1].ID: nil, "7": customers.ErrBadCursor} {
+		if got, err := s.Events(t.Context(), "shop", after, 9); err != want || err == nil && (len(got) != 1 || got[0].ID != all[2].ID) {
+			t.Errorf("after %q: got %v and %v", after, got, err)
+		}
+	}
+}
+
+func TestNewsCountOnceAndOnlyForTheirVault(t *testing.T) {
+	s, now := newStore(t)
+	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
+	page := customers.News{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
+	rogue.Must(0, s.Sources().Apply(t.Context(), did(9), page))
+	if got := rogue.Must(s.Events(t.Context(), "shop", "", 9)); len(got) != 3 {
+		t.Fatalf("another vault has raised %v", got[3:])
+	}
+	rogue.Must(0, s.Sources().Apply(t.Context(), did(0), page))
+	again := s.Sources().Apply(t.Context(), did(0), page)
+	got := rogue.Must(s.Events(t.Context(), "shop", "", 9))[3:]
+	if again != customers.ErrOvertaken || len(got) != 2 || got[0].Data.DeleteBy.After(*now) || got[1].Type != customers.EventChanged {
+		t.Errorf("got %v and %+v", again, got)
+	}
+}

@@ -1,0 +1,226 @@
+package news_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/postgres"
+)
+
+func TestNoticesOfStrangers(t *testing.T) {
+	s := newScene(t)
+	for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, strings.Repeat(" ", 2000) + "{}"} {
+		if got := s.serve("POST", "/.well-known/dcann-notices", body).Code; got != http.StatusBadRequest {
+			t.Errorf("%.40q got %d", body, got)
+		}
+	}
+	suspended := s.Vault(nil)
+	suspended.Accredit(registry.OrgSuspended, 1)
+	for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, gatetest.New(t).Passport().ID} {
+		if got := s.notify(id); got != http.StatusAccepted || strings.Contains(s.dump(), "vault/") {
+			t.Errorf("%s got %d, and the store has:\n%s", id, got, s.dump())
+		}
+	}
+	s.World.Fail(s.vault.ID, gatetest.Down)
+	if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
+		t.Errorf("a notice that cannot be judged got %d, so the gate does not send it again", got)
+	}
+}
+
+func TestANoticeLeadsToNoPrivateAddress(t *testing.T) {
+	s := newScene(t)
+	var reached atomic.Bool
+	private := httptest.NewUnstartedServer(nil)
+	private.Config.ConnState = func(net.Conn, http.ConnState) { reached.Store(true) }
+	private.StartTLS()
+	defer private.Close()
+	s.notify(s.Provider(private.URL + "/").ID)
+	if testkit.Eventually(t, "the fetch fails", func() bool { return s.news.Stats().FetchFailures > 0 }); reached.Load() {
+		t.Error("the connector has connected to a private address")
+	}
+}
+
+func TestAFloodOfNotices(t *testing.T) {
+	s := newScene(t)
+	h, stranger := s.customer(s.vault), s.Passport().ID
+	s.drain(s.vault)
+	requests, began := count(s.vault), time.Now()
+	for range 20_000 {
+		s.notify(stranger)
+		if got := s.notify(s.vault.ID); got != http.StatusAccepted {
+			t.Fatalf("the notice of a known vault got %d", got)
+		}
+	}
+	asked, lookups := int(requests.Load()), s.Lookups(stranger)
+	if seconds := int(time.Since(began).Seconds()) + 1; asked > 12+2*seconds || lookups > 10+seconds {
+		t.Errorf("in %d s the vault got %d requests, and the registry %d", seconds, asked, lookups)
+	}
+	s.revoke(h)
+	s.notify(s.vault.ID)
+	s.expect(h, "granted", "revoked")
+}
+
+func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
+	t.Parallel()
+	s := stoppedScene(t)
+	s.poll = 100 * time.Millisecond
+	s.start()
+	h := s.customer(s.vault)
+	s.customer(s.vault)
+	s.revoke(h)
+	s.expect(h, "granted", "revoked")
+	requests, began, before := count(s.vault), time.Now(), s.news.Stats().Fetches
+	testkit.Eventually(t, "ten polls", func() bool { return s.news.Stats().Fetches >= before+10 })
+	s.stop()
+	fetches, intervals := int64(s.news.Stats().Fetches-before), int64(time.Since(began)/s.poll)
+	if requests.Load() > fetches+1 || fetches > intervals+2 {
+		t.Errorf("%d requests and %d fetches in %d intervals", requests.Load(), fetches, intervals)
+	}
+}
+
+func TestAHangingVaultDelaysNoOther(t *testing.T) {
+	s := newScene(t)
+	slow, other := s.Vault(nil), s.Vault(nil)
+	revoked, moved := s.customer(s.vault), s.customer(s.vault)
+	var leaving []*holder
+	for range 9 { // more than a lane runs at a time
+		leaving = append(leaving, s.customer(s.vault))
+	}
+	s.stop()
+	for _, h := range leaving {
+		s.replace(h, slow)
+	}
+	var hanging, ended atomic.Int64
+	slow.Serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		hanging.Add(1)
+		<-r.Context().Done()
+		ended.Add(1)
+	}))
+	s.start()
+	s.notify(slow.ID)
+	testkit.Eventually(t, "the jobs and the fetch hang", func() bool { return hanging.Load() >= 9 })
+	s.revoke(revoked)
+	s.replace(moved, other)
+	s.notify(s.vault.ID)
+	s.expect(revoked, "granted", "revoked")
+	if s.expect(moved, "granted", "replaced"); ended.Load() > 0 {
+		t.Error("the events came only after a request to the hanging vault had timed out")
+	}
+}
+
+// dying is the rows of a process that is killed at its second write, after that has committed. The first is that of Open.
+type dying struct {
+	storage.Rows
+	writes atomic.Int64
+}
+
+func (*dying) Exclusive() {}
+
+func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
+	killed := errors.New("killed")
+	last := false
+	err := d.Rows.Update(ctx, func(tx storage.Tx) error {
+		if d.writes.Load() == 2 {
+			return killed
+		}
+		spy := &spyTx{Tx: tx}
+		err := fn(spy)
+		if err == nil && (spy.wrote || d.writes.Load() == 0) {
+			last = d.writes.Add(1) == 2
+		}
+		return err
+	})
+	if last {
+		return killed
+	}
+	return err
+}
+
+type spyTx struct {
+	storage.Tx
+	wrote bool
+}
+
+func (s *spyTx) Put(key string, value []byte) error { s.wrote = true; return s.Tx.Put(key, value) }
+func (s *spyTx) Delete(key string) error            { s.wrote = true; return s.Tx.Delete(key) }
+
+func TestACrashAfterEveryCommitLosesNothing(t *testing.T) {
+	s := newScene(t)
+	revoked, moved := s.customer(s.vault), s.customer(s.vault)
+	s.stop()
+	s.revoke(revoked)
+	moved = s.replace(moved, s.Vault(nil))
+	accepted := s.accept(s.vault)
+	crashes := 0
+	for finished := false; !finished; crashes++ {
+		rows := &dying{Rows: s.rows}
+		c := s.startOn(rows)
+		testkit.Eventually(t, "a crash, or the end", func() bool {
+			finished = len(rogue.Must(c.store.Events(s.Context(), "shop", "", 10))) >= 5 && !strings.Contains(s.dump(), "outbox/")
+			return finished || rows.writes.Load() == 2
+		})
+		c.stop()
+	}
+	if crashes < 6 {
+		t.Errorf("only %d crashes", crashes)
+	}
+	s.expect(revoked, "granted", "revoked")
+	s.expect(moved, "granted", "replaced")
+	s.expect(accepted, "granted")
+}
+
+func TestTwoConnectorsOnPostgres(t *testing.T) {
+	t.Parallel()
+	database := storagetest.Postgres(t)(t)
+	s := stoppedScene(t)
+	var both []*connector
+	for range 2 {
+		rows := rogue.Must(postgres.Open(t.Context(), database))
+		t.Cleanup(func() { rows.Close() })
+		s.rows = rows
+		s.start()
+		both = append(both, s.connector)
+		s.expect(s.customer(s.vault), "granted") // so the first one leads
+	}
+	var holders []*holder
+	for i := range 6 {
+		s.connector = both[i%2]
+		holders = append(holders, s.admit("shop", s.give(s.vault)))
+	}
+	for _, h := range holders {
+		s.revoke(h)
+		var notices sync.WaitGroup
+		for _, c := range both {
+			notices.Go(func() { c.notify(s.vault.ID) })
+		}
+		notices.Wait()
+	}
+	for _, h := range holders {
+		s.expect(h, "granted", "revoked")
+	}
+	testkit.Until(t, func() error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if len(s.taken) != 2+2*len(holders) {
+			return fmt.Errorf("%d webhooks: expected each once", len(s.taken))
+		}
+		return nil
+	})
+	both[0].stop()
+	s.drain(s.vault) // needs jobs and webhooks, so the second one leads now
+}

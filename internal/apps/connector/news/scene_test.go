@@ -1,0 +1,281 @@
+package news_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/news"
+	"github.com/dcann/dcann/internal/apps/connector/webhooks"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+// scene is a real gate, a shop with its connector's rows, and the shop's application, which collects webhooks.
+type scene struct {
+	testing.TB
+	*gatetest.World
+	*connector // the one that runs
+
+	vault   *gatetest.Vault
+	shop    gatetest.Organisation
+	rows    storage.Rows
+	webhook string
+	poll    time.Duration
+	feed    chan http.HandlerFunc // what the registry says next on its stream of events
+
+	mu    sync.Mutex
+	taken []customers.Event
+	log   bytes.Buffer
+}
+
+type connector struct {
+	store *customers.Store
+	news  *news.News
+	mux   *http.ServeMux
+	stop  func()
+}
+
+func newScene(t *testing.T) *scene {
+	t.Parallel()
+	s := stoppedScene(t)
+	s.start()
+	return s
+}
+
+func stoppedScene(t testing.TB) *scene {
+	s := &scene{TB: t, World: gatetest.New(t), poll: time.Hour, feed: make(chan http.HandlerFunc)}
+	s.vault, s.shop = s.Vault(nil), s.Company(nil)
+	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+	t.Cleanup(func() { rows.Close() })
+	application := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var e customers.Event
+		if json.UnmarshalRead(r.Body, &e) == nil {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.taken = append(s.taken, e)
+		}
+	}))
+	t.Cleanup(application.Close)
+	s.rows, s.webhook = rows, application.URL
+	s.World.Fail("", func(w http.ResponseWriter, r *http.Request) { // the path of events names no record
+		select {
+		case answer := <-s.feed:
+			answer(w, r)
+		case <-r.Context().Done():
+		}
+	})
+	return s
+}
+
+// Write takes the connector's log.
+func (s *scene) Write(line []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.log.Write(line)
+}
+
+var coffee = grant.Listing{ID: "coffee", Title: "Coffee for less", Tags: []string{"coffee"}, Ask: grant.Ask{
+	Life: 90, RedirectURI: "https://shop.example/thanks",
+	Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}}
+
+func (s *scene) start() { s.connector = s.startOn(s.rows) }
+
+func (s *scene) startOn(rows storage.Rows) *connector {
+	r, log := s.Resolver(), slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	shop := company.New(s.shop.Signer, r, company.Options{})
+	c := &connector{mux: http.NewServeMux()}
+	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{Company: s.shop.ID, Now: s.Now,
+		Applications: []customers.Application{{ID: "shop", WebhookURL: s.webhook, WebhookSecret: webhooks.NewSecret()}, {ID: "club"}}}))
+	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r, Trust: s.Trust, Poll: s.poll,
+		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id", Log: log}))
+	c.news.Mount(c.mux)
+	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Log: log}))
+	ctx, cancel := context.WithCancel(s.Context())
+	var running sync.WaitGroup
+	running.Go(func() { c.news.Run(ctx) })
+	running.Go(func() { sender.Run(ctx) })
+	c.stop = func() { cancel(); running.Wait(); shop.Close() }
+	s.Cleanup(c.stop)
+	return c
+}
+
+func (c *connector) serve(method, target, body string) *httptest.ResponseRecorder {
+	answer := httptest.NewRecorder()
+	c.mux.ServeHTTP(answer, httptest.NewRequest(method, target, strings.NewReader(body)))
+	return answer
+}
+
+func (c *connector) notify(provider registry.ID) int {
+	return c.serve("POST", "/.well-known/dcann-notices", fmt.Sprintf(`{"provider":%q}`, provider)).Code
+}
+
+// holder is a passport with purchases at a vault, and her grant for them.
+type holder struct {
+	gatetest.Passport
+	vault      *gatetest.Vault
+	strand     registry.Disclosure
+	grant      *grant.Grant
+	permission string
+}
+
+// give makes a holder who has given a grant, of which the connector knows nothing.
+func (s *scene) give(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
+	h := &holder{Passport: s.Passport(), vault: v}
+	h.strand = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases)
+	c := s.Draft(v, s.shop, h.strand.Strand.Path)
+	c.Retention = 30
+	for _, edit := range edits {
+		edit(&c)
+	}
+	h.grant = h.Give(v, c)
+	return h
+}
+
+func (s *scene) admit(application string, h *holder) *holder {
+	h.permission = rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: application, Passport: h.ID,
+		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: []string{"purchases"}}))
+	return h
+}
+
+// customer makes a customer of the shop, and waits until her checks are done.
+func (s *scene) customer(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
+	h := s.admit("shop", s.give(v, edits...))
+	s.settle()
+	return h
+}
+
+// accept makes a holder who has accepted the offer.
+func (s *scene) accept(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
+	offer := rogue.Must(grant.ParseOffer(strings.TrimSpace(s.serve("GET", grant.PathOffers, "").Body.String())))
+	answer := func(c *grant.Content) { *c = offer.Request().Approve(v.ID, c.Paths, 1, 0, s.Now()) }
+	return s.give(v, append([]func(*grant.Content){answer}, edits...)...)
+}
+
+func (s *scene) revoke(h *holder) { rogue.Must(h.At(h.vault).Revoke(s.Context(), h.grant.Name)) }
+
+// move deposits a successor at another vault. It tells the old vault nothing.
+func (s *scene) move(h *holder, to *gatetest.Vault) *holder {
+	next := &holder{Passport: h.Passport, vault: to, permission: h.permission}
+	next.strand = h.AddStrand(to, "purchases", registry.Granted, gatetest.Purchases)
+	c := h.grant.Successor(s.Now())
+	c.Aud, c.Paths = to.ID, []string{next.strand.Strand.Path}
+	next.grant = h.Give(to, c)
+	return next
+}
+
+func (s *scene) replace(h *holder, to *gatetest.Vault) *holder {
+	next := s.move(h, to)
+	rogue.Must(h.At(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
+	return next
+}
+
+// settle waits until no job is due.
+func (s *scene) settle() {
+	s.Helper()
+	testkit.Eventually(s, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().Lanes(s.Context()))) == 0 })
+}
+
+// drain waits until the connector has acted on all that a vault has to say now. It uses one more customer for that.
+func (s *scene) drain(v *gatetest.Vault) {
+	s.Helper()
+	last := s.customer(v)
+	s.revoke(last)
+	s.notify(v.ID)
+	s.expect(last, "granted", "revoked")
+	s.settle()
+}
+
+// expect waits for the webhooks about a holder, and fails if the store has other events about her. It returns the last.
+func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
+	s.Helper()
+	about := func(all []customers.Event) (got []string) {
+		seen := map[string]bool{}
+		for _, e := range all {
+			if _, kind, _ := strings.Cut(string(e.Type), "."); e.Data.Customer == h.ID && !seen[e.ID] {
+				got, last, seen[e.ID] = append(got, kind), e.Data, true
+			}
+		}
+		return got
+	}
+	testkit.Until(s, func() error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if got := about(s.taken); len(got) < len(types) {
+			return fmt.Errorf("webhooks %v: expected %v\n%s", got, types, &s.log)
+		} else if !slices.Equal(got, types) {
+			s.Fatalf("webhooks %v: expected %v", got, types)
+		}
+		return nil
+	})
+	if got := about(rogue.Must(s.store.Events(s.Context(), "shop", "", 1000))); len(got) > len(types) {
+		s.Fatalf("events %v: expected %v", got, types)
+	}
+	return last
+}
+
+func (s *scene) access(h *holder) (*company.Access, error) {
+	return s.store.Access(s.Context(), "shop", h.ID, h.permission)
+}
+
+// reads fails unless the connector reads her file at her vault.
+func (s *scene) reads(h *holder) {
+	s.Helper()
+	a := rogue.Must(s.access(h))
+	answer := rogue.Must(a.Client().Get(a.Locations()[0] + "a.txt"))
+	defer answer.Body.Close()
+	if text := rogue.Must(io.ReadAll(answer.Body)); string(text) != "hello" || a.Grant().Name != h.grant.Name {
+		s.Fatalf("read %q under %s: expected hello under %s", text, a.Grant().Name, h.grant.Name)
+	}
+}
+
+var position atomic.Uint64
+
+// announce lets the registry's events name a passport, and waits until the connector asks for the next.
+func (s *scene) announce(id registry.ID) {
+	s.feed <- func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", wire.TypeNDJSON)
+		e := wire.Event{Position: 1e6 + position.Add(1), Type: "update", Subject: wire.Subject(id.Subject())}
+		_, _ = w.Write(append(rogue.Must(json.Marshal(e)), '\n'))
+	}
+	s.feed <- func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Type", wire.TypeNDJSON) }
+}
+
+// dump returns all keys and values of the rows.
+func (s *scene) dump() string {
+	var all strings.Builder
+	rogue.Must(0, s.rows.View(s.Context(), func(r storage.Reader) error {
+		return r.Scan("", "", func(key string, value []byte) bool { fmt.Fprintf(&all, "%s %s\n", key, value); return true })
+	}))
+	return all.String()
+}
+
+// count counts a vault's requests from now on.
+func count(v *gatetest.Vault) *atomic.Int64 {
+	n := new(atomic.Int64)
+	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.Add(1); v.Gate.ServeHTTP(w, r) }))
+	return n
+}
+
+func kill(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.Down)) }

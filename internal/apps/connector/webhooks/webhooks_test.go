@@ -1,0 +1,163 @@
+package webhooks_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/webhooks"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+// scene is a store, and an application that verifies each webhook. It runs on the clock of synctest.
+type scene struct {
+	*testing.T
+	store  *customers.Store
+	sender *webhooks.Sender
+	secret string
+	grants int
+
+	mu       sync.Mutex
+	status   func(registry.ID) int
+	attempts int
+	taken    []customers.Event
+}
+
+func open(t *testing.T, a customers.Application) *customers.Store {
+	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+	t.Cleanup(func() { rows.Close() })
+	return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}, Keep: time.Hour}))
+}
+
+func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &scene{T: t, secret: webhooks.NewSecret(), status: status}
+		s.store = open(t, customers.Application{ID: "shop", WebhookURL: "http://application.test/hook", WebhookSecret: s.secret + "\n"})
+		s.sender = rogue.Must(webhooks.New(s.store, webhooks.Config{Transport: s}))
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer func() { cancel(); running.Wait() }()
+		running.Go(func() { s.sender.Run(ctx) })
+		test(s)
+	})
+}
+
+func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
+	body, e := rogue.Must(io.ReadAll(r.Body)), customers.Event{}
+	rogue.Must(0, json.Unmarshal(body, &e))
+	if err := rogue.Must(standardwebhooks.NewWebhook(s.secret)).Verify(body, r.Header); err != nil || r.Header.Get("webhook-id") != e.ID {
+		s.Errorf("the webhook %s with the id %s: %v", body, r.Header.Get("webhook-id"), err)
+	}
+	s.mu.Lock()
+	s.attempts++
+	status := s.status(e.Data.Customer)
+	if status/100 == 2 {
+		s.taken = append(s.taken, e)
+	}
+	s.mu.Unlock()
+	if status == hang {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	answer := httptest.NewRecorder()
+	answer.Header().Set("Location", "http://application.test/login")
+	answer.WriteHeader(status)
+	return answer.Result(), nil
+}
+
+const hang = 0
+
+func passport(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d", n)) }
+
+// raise adds an event about a customer.
+func (s *scene) raise(customer int) {
+	s.grants++
+	g := &grant.Grant{Name: grant.Name(fmt.Sprint(s.grants)), Content: grant.Content{Iss: passport(customer), Aud: passport(-1),
+		Iat: time.Now().Unix(), Exp: time.Now().AddDate(1, 0, 0).Unix()}}
+	rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
+}
+
+// after lets time pass, and returns what was taken until then.
+func (s *scene) after(d time.Duration) []customers.Event {
+	time.Sleep(d)
+	synctest.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.taken)
+}
+
+func (s *scene) recover() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.status = func(registry.ID) int { return http.StatusNoContent }
+}
+
+func TestAnApplicationThatWasDownForADayGetsAllInOrder(t *testing.T) {
+	play(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *scene) {
+		for i := range 20 {
+			s.raise(i % 4)
+		}
+		s.after(24 * time.Hour)
+		rogue.Must(0, s.store.Prune(s.Context()))
+		if got := s.sender.Stats()["shop"]; got.Pending != 20 || got.Oldest.Round(time.Hour) != 24*time.Hour || got.Failed > 4*300 {
+			s.Errorf("%+v", got)
+		}
+		s.recover()
+		taken, last := s.after(5*time.Minute+time.Second), map[registry.ID]string{}
+		for _, e := range taken {
+			if e.ID <= last[e.Data.Customer] {
+				s.Errorf("%s came after %s", e.ID, last[e.Data.Customer])
+			}
+			last[e.Data.Customer] = e.ID
+		}
+		if got := s.sender.Stats()["shop"]; len(taken) != 20 || got.Pending != 0 {
+			s.Errorf("%d were taken: %+v", len(taken), got)
+		}
+	})
+}
+
+func TestFailingCustomersBlockNoOther(t *testing.T) {
+	for _, failure := range []int{hang, http.StatusFound, http.StatusGone} {
+		status := func(id registry.ID) int { return map[bool]int{true: http.StatusOK, false: failure}[id == passport(0)] }
+		play(t, status, func(s *scene) {
+			for i := range 100 {
+				s.raise(1 + i)
+			}
+			s.after(2 * time.Minute)
+			s.raise(0)
+			if taken := s.after(0); len(taken) != 1 || s.attempts > 100+16*121 {
+				s.Errorf("after status %d: %d were taken in %d attempts", failure, len(taken), s.attempts)
+			}
+		})
+	}
+}
+
+func TestBadSettings(t *testing.T) {
+	for _, c := range []struct{ url, secret, says string }{
+		{"application.test/hook?key=hidden", webhooks.NewSecret(), "must begin with"},
+		{"http://application.test/", "", "whsec_"},
+		{"http://application.test/", "whsec_c2hvcnQ=", "24 random bytes"},
+		{"http://application.test/", "my hidden password, which is no base64", "base64"},
+	} {
+		_, err := webhooks.New(open(t, customers.Application{ID: "shop", WebhookURL: c.url, WebhookSecret: c.secret}), webhooks.Config{})
+		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "hidden") {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
