@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -58,6 +59,9 @@ func New(t testing.TB) *World {
 
 func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/records/"), "/")
+	if r.URL.Path == wire.PathEvents {
+		id = string(Events)
+	}
 	w.mu.Lock()
 	w.lookups[registry.ID(id)]++
 	view, fault := w.view, w.faults[registry.ID(id)]
@@ -94,6 +98,9 @@ func (w *World) Resolver() *resolver.Resolver {
 	w.T.Cleanup(r.Close)
 	return r
 }
+
+// Events stands for the registry's events in Fail. The registry serves none by itself.
+const Events registry.ID = "events"
 
 // Fail makes the registry answer for one record with a fault. nil ends that.
 func (w *World) Fail(id registry.ID, fault http.HandlerFunc) {

@@ -33,6 +33,7 @@ type Job struct {
 	Subject  string      `json:"subject,omitzero"`  // a grant's name, a passport's subject, or where a scan goes on
 	Provider registry.ID `json:"provider,omitzero"` // of the grant
 	Tries    int         `json:"tries,omitzero"`    // that have failed
+	Size     uint64      `json:"size,omitzero"`     // that the log in the lane's country has with the event that led to the job
 
 	// Version tells a job from an equal one that was scheduled while it ran, and that must run too.
 	Version int64 `json:"version"`
@@ -64,7 +65,7 @@ func (j Job) Key() string {
 func (t *tx) schedule(j Job) {
 	var old Job
 	if j.Version = 0; t.get(j.Key(), &old) {
-		j.Version = old.Version + 1
+		j.Version, j.Size = old.Version+1, max(j.Size, old.Size)
 	}
 	t.put(j.Key(), j)
 	t.woke = true

@@ -169,8 +169,9 @@ func (c *account) age() {
 }
 
 func (c *account) signIn(key jws.Multikey) {
-	if !c.SignedIn(key) { // the registry's event that removes it may have passed since the caller verified it
-		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
+	// The event that removes the key may have passed already. Proofs show a change only once it is sealed.
+	if !c.SignedIn(key) {
+		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
 	c.SignIns = append(slices.DeleteFunc(c.SignIns, func(s SignIn) bool { return s.Key == key }), SignIn{key, c.t.now})
 }

@@ -169,8 +169,7 @@ func (s Sources) Advance(ctx context.Context, country registry.Country, e wire.E
 		if !t.get(subjects+e.Subject.String(), &passport) {
 			return
 		}
-		t.schedule(passportJob(CheckPassport, passport, t.now))
-		t.schedule(passportJob(CheckPassport, passport, t.now.Add(settle))) // the node that is asked may lag
+		t.schedule(Job{Kind: CheckPassport, Lane: string(country), Due: t.now, Subject: subjectOf(passport), Size: e.Position + 1})
 		for _, ref := range t.load(passport).held() {
 			t.schedule(grantJob(CheckGrant, ref, t.now.Add(settle)))
 		}

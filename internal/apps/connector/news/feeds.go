@@ -116,16 +116,24 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 			return holder.Unproved
 		case holder.Moving:
 			return grant.PassportMoving
-		case err == nil:
-			home, _ := proof.SplitOrigin(result.Proof.Origin)
-			if _, ok := followed[home]; !ok {
-				// Another job may add the feed first, at a later position than this proof. So her record is fetched again.
-				if err := c.Store.Sources().AddFeed(ctx, home, wire.Cursor{Next: uint64(result.Proof.Size)}); err != nil {
-					return err
-				}
-				continue
-			}
 		}
-		return c.Store.Jobs().SignOut(ctx, j, holder, asked)
+		if err := c.Store.Jobs().SignOut(ctx, j, holder, asked); err != nil || holder.Record == nil {
+			return err
+		}
+		home, _ := proof.SplitOrigin(result.Proof.Origin)
+		size := uint64(result.Proof.Size)
+		if string(home) == j.Lane && size < j.Size {
+			return errUnsealed
+		}
+		if _, ok := followed[home]; ok {
+			return nil
+		}
+		// Another job may add the feed first, at a later position than this proof. So her record is fetched again.
+		if err := c.Store.Sources().AddFeed(ctx, home, wire.Cursor{Next: size}); err != nil {
+			return err
+		}
 	}
 }
+
+// errUnsealed says that a registry has told an event that its proofs do not have yet.
+var errUnsealed = grant.Errorf("unsealed", "the proof is older than the event")

@@ -52,10 +52,13 @@ func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
 	rogue.Must(nodes.Submit(ctx, create.Bytes()))
 
 	shop := company.New(grant.Signer{}, r, company.Options{})
-	store := rogue.Must(customers.Open(ctx, rows, shop, customers.Options{Applications: []customers.Application{{ID: "shop"}}}))
+	ago := time.Minute // so that the checks which follow a sign-in are due at once
+	store := rogue.Must(customers.Open(ctx, rows, shop, customers.Options{Applications: []customers.Application{{ID: "shop"}},
+		Now: func() time.Time { return time.Now().Add(-ago) }}))
 	for _, key := range []jws.Multikey{phone, laptop} {
 		rogue.Must(store.Admit(ctx, customers.Admission{Application: "shop", Passport: create.ID, Key: key}))
 	}
+	ago = 0
 	reader := rogue.Must(news.New(news.Config{Store: store, Company: shop, Resolver: r, Trust: trust}))
 	running.Go(func() { reader.Run(ctx) })
 	testkit.Eventually(t, "her first check is done", func() bool {
@@ -63,11 +66,14 @@ func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
 	})
 
 	record.Keys = record.Keys[:1]
-	update := rogue.Must(registry.Content{Act: registry.Update, Sub: create.ID, Seq: 1, Prev: create.ID.Create(), Iat: time.Now().Unix(),
+	update := rogue.Must(registry.Content{Act: registry.Update, ID: create.ID, Seq: 1, Prev: create.ID.Create(), Iat: time.Now().Unix(),
 		Record: record}.Sign(owner))
 	rogue.Must(nodes.Submit(ctx, update.Bytes()))
 	var events []customers.Event
-	testkit.Eventually(t, "an event", func() bool { events = rogue.Must(store.Events(ctx, "shop", "", 9)); return len(events) > 0 })
+	testkit.Eventually(t, "an event", func() bool {
+		events = rogue.Must(store.Events(ctx, "shop", "", 9))
+		return len(events) > 0
+	})
 	c := rogue.Must(store.Customer(ctx, "shop", create.ID))
 	if len(events) != 1 || events[0].Type != customers.EventSignedOut || c.SignedIn(phone) || !c.SignedIn(laptop) {
 		t.Errorf("events %v, sign-ins %v", events, c.SignIns)
@@ -77,6 +83,8 @@ func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
 func TestARestoredRegistryHidesNoSignOut(t *testing.T) {
 	s := newScene(t)
 	gone, stays := s.customer(s.vault), s.customer(s.vault)
+	s.Pass(11 * time.Second) // past the checks that follow a sign-in
+	s.settle()
 	gone.Deactivate()
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Conflict) }
 	s.expect(gone, "granted", "signed-out")

@@ -79,7 +79,7 @@ func stoppedScene(t testing.TB) *scene {
 	}))
 	t.Cleanup(application.Close)
 	s.rows, s.webhook = rows, application.URL
-	s.World.Fail("", func(w http.ResponseWriter, r *http.Request) { // the path of events names no record
+	s.World.Fail(gatetest.Events, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case answer := <-s.feed:
 			answer(w, r)
@@ -194,7 +194,7 @@ func (s *scene) replace(h *holder, to *gatetest.Vault) *holder {
 // settle waits until no job is due.
 func (s *scene) settle() {
 	s.Helper()
-	testkit.Eventually(s, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().Lanes(s.Context()))) == 0 })
+	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().Lanes(s.Context()))) == 0 })
 }
 
 // drain waits until the connector has acted on all that a vault has to say now. It uses one more customer for that.
@@ -219,7 +219,7 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 		}
 		return got
 	}
-	testkit.Until(s, func() error {
+	testkit.Until(s.TB, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if got := about(s.taken); len(got) < len(types) {
@@ -256,7 +256,7 @@ var position atomic.Uint64
 func (s *scene) announce(id registry.ID) {
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
-		e := wire.Event{Position: 1e6 + position.Add(1), Type: "update", Subject: wire.Subject(id.Subject())}
+		e := wire.Event{Position: position.Add(1) + 1e6, Type: "update", Subject: wire.Subject(id.Subject())}
 		_, _ = w.Write(append(rogue.Must(json.Marshal(e)), '\n'))
 	}
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Type", wire.TypeNDJSON) }
