@@ -21,6 +21,7 @@ const (
 	CheckCountry  JobKind = "check-country"  // schedules CheckPassport for all customers, after a registry's restore
 	CheckGrant    JobKind = "check-grant"    // asks the vault about a grant that a permission has
 	CheckVault    JobKind = "check-vault"    // schedules CheckGrant for all grants at a vault
+	ResetVault    JobKind = "reset-vault"    // does that after a restore, which may have changed her files too
 	InspectGrant  JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or accept an offer
 	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission has any more
 )
@@ -138,7 +139,7 @@ func (q Jobs) Do(ctx context.Context, j Job) error {
 		return q.checkGrant(ctx, j.Ref())
 	case GiveUpGrant:
 		return q.giveUp(ctx, j.Ref())
-	case CheckVault, CheckCountry:
+	case CheckVault, ResetVault, CheckCountry:
 		return q.store.db.update(ctx, func(t *tx) { t.fanOut(j) })
 	case Timer:
 		return q.editSubject(ctx, j, (*account).age)
@@ -202,22 +203,28 @@ func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
 	return held, err
 }
 
+const fanOutPage = 100
+
 // fanOut schedules one page of checks, and then itself for the next page. The pages are a few seconds apart, so that
 // newer jobs of the lane do not wait for all of them.
 func (t *tx) fanOut(j Job) {
 	prefix := subjects
-	if j.Kind == CheckVault {
+	if j.Kind != CheckCountry {
 		prefix = Ref{Provider: j.Provider}.key()
 	}
-	some := scan[registry.ID](t, prefix, j.Subject, page/5)
+	some := scan[registry.ID](t, prefix, j.Subject, fanOutPage)
 	for _, r := range some {
-		if j.Kind == CheckVault {
-			t.schedule(grantJob(CheckGrant, Ref{j.Provider, grant.Name(r.key)}, t.now))
-		} else {
+		switch ref := (Ref{j.Provider, grant.Name(r.key)}); j.Kind {
+		case CheckCountry:
 			t.schedule(passportJob(CheckPassport, r.value, t.now))
+		case ResetVault:
+			t.changed(ref)
+			fallthrough
+		default:
+			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
-	if t.finish(j) && len(some) == page/5 {
+	if t.finish(j) && len(some) == fanOutPage {
 		j.Subject, j.Due, j.Tries = some[len(some)-1].key, t.now.Add(2*time.Second), 0
 		t.schedule(j)
 	}

@@ -79,6 +79,7 @@ func (s Sources) Stand(ctx context.Context, provider registry.ID, standing strin
 type News struct {
 	After, Next string           // the cursors before and after the page
 	Receipts    []*grant.Receipt // verified
+	Doubted     []grant.Name     // the grants of receipts that prove nothing, as after the theft of a key
 	Changed     []grant.Name     // the grants that show something else than before
 	Reset       bool             // the gate has lost news that were read
 }
@@ -96,13 +97,24 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 		v.Cursor = n.Next
 		t.put(vaults+string(provider), v)
 		if n.Reset {
-			t.schedule(grantJob(CheckVault, Ref{Provider: provider}, t.now))
+			t.schedule(grantJob(ResetVault, Ref{Provider: provider}, t.now))
 		}
 		for _, r := range n.Receipts {
 			t.receipt(Ref{provider, r.Grant}, r)
 		}
+		for _, name := range n.Doubted {
+			t.schedule(grantJob(CheckGrant, Ref{provider, name}, t.now))
+		}
 		for _, name := range n.Changed {
-			t.editGrant(Ref{provider, name}, func(c *account, p *Permission) { c.raise(EventChanged, p) })
+			t.changed(Ref{provider, name})
+		}
+	})
+}
+
+func (t *tx) changed(ref Ref) {
+	t.editGrant(ref, func(c *account, p *Permission) {
+		if p.Content.Allows(grant.Subscribe) {
+			c.raise(EventChanged, p)
 		}
 	})
 }

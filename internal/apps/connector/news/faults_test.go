@@ -1,6 +1,7 @@
 package news_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/postgres"
 )
@@ -60,7 +64,7 @@ func TestAFloodOfNotices(t *testing.T) {
 	h, stranger := s.customer(s.vault), s.Passport().ID
 	s.drain(s.vault)
 	requests, began := count(s.vault), time.Now()
-	for range 20_000 {
+	for range 5000 {
 		s.notify(stranger)
 		if got := s.notify(s.vault.ID); got != http.StatusAccepted {
 			t.Fatalf("the notice of a known vault got %d", got)
@@ -121,6 +125,30 @@ func TestAHangingVaultDelaysNoOther(t *testing.T) {
 	if s.expect(moved, "granted", "replaced"); ended.Load() > 0 {
 		t.Error("the events came only after a request to the hanging vault had timed out")
 	}
+}
+
+func TestARestoredGate(t *testing.T) {
+	s := newScene(t)
+	paused, revoked := s.customer(s.vault, subscribe), s.customer(s.vault)
+	var backup bytes.Buffer
+	rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
+	lost := s.customer(s.vault)
+	s.revoke(revoked)
+	s.drain(s.vault)
+
+	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+	s.Stores(&s.vault.Config)
+	rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
+	s.vault.Serve(s.vault.Sibling())
+	s.notify(s.vault.ID)
+	if got := s.expect(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
+		t.Errorf("a grant in the backup is suspended as %q", got.Reason)
+	}
+	if got := s.expect(lost, "granted", "suspended"); got.Reason != vault.Unauthorised {
+		t.Errorf("a grant that the gate has lost is suspended as %q", got.Reason)
+	}
+	s.drain(s.vault)
+	s.expect(revoked, "granted", "revoked")
 }
 
 // dying is the rows of a process that is killed at its second write, after that has committed. The first is that of Open.

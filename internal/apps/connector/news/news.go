@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -75,7 +76,7 @@ func New(c Config) (*News, error) {
 
 // Mount adds the public routes: that of notices, and those of offers if there are any.
 func (n *News) Mount(mux *http.ServeMux) {
-	mux.Handle("POST "+pathNotices, n.notices)
+	mux.Handle("POST "+vault.PathNotices, n.notices)
 	n.offers.mount(mux)
 }
 

@@ -12,10 +12,9 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 )
-
-const pathNotices = "/.well-known/dcann-notices"
 
 // notices is the handler of notices. A notice proves nothing, and names no address: it only makes the connector read the news of a
 // provider that its registry proves to be accredited.
@@ -34,12 +33,10 @@ func newNotices(c Config, v *vaults, n *counts) *notices {
 }
 
 func (n *notices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	var notice struct {
-		Provider string `json:"provider"`
-	}
+	var notice vault.Notice
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(10 * time.Second)) // not every server has deadlines
 	err := json.UnmarshalRead(io.LimitReader(r.Body, 1024), &notice)
-	provider, badID := registry.ParseID(notice.Provider)
+	provider, badID := registry.ParseID(string(notice.Provider))
 	if err != nil || badID != nil {
 		http.Error(w, `expected {"provider":"<DID>"}`, http.StatusBadRequest)
 		return

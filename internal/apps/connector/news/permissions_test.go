@@ -37,6 +37,16 @@ func TestARevocationSaysByWhenToDelete(t *testing.T) {
 	}
 }
 
+func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
+	s := newScene(t)
+	s.listen()
+	h := s.customer(s.vault, subscribe)
+	rogue.Must(0, h.At(s.vault).Put(s.Context(), h.strand.Strand.Path, "b.txt", vault.Upload{Body: strings.NewReader("new"), Size: 3}))
+	s.expect(h, "granted", "changed")
+	s.revoke(h)
+	s.expect(h, "granted", "changed", "revoked")
+}
+
 func TestALoginRacesWithItsReceipts(t *testing.T) {
 	s := newScene(t)
 	receiptFirst, loginFirst, revoked, unasked := s.give(s.vault), s.admit("shop", s.give(s.vault)), s.give(s.vault), s.give(s.vault)

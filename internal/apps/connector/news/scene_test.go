@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -45,9 +46,10 @@ type scene struct {
 	poll    time.Duration
 	feed    chan http.HandlerFunc // what the registry says next on its stream of events
 
-	mu    sync.Mutex
-	taken []customers.Event
-	log   bytes.Buffer
+	mu      sync.Mutex
+	taken   []customers.Event
+	takenAt []time.Time
+	log     bytes.Buffer
 }
 
 type connector struct {
@@ -74,7 +76,7 @@ func stoppedScene(t testing.TB) *scene {
 		if json.UnmarshalRead(r.Body, &e) == nil {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			s.taken = append(s.taken, e)
+			s.taken, s.takenAt = append(s.taken, e), append(s.takenAt, time.Now())
 		}
 	}))
 	t.Cleanup(application.Close)
@@ -119,6 +121,15 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	c.stop = func() { cancel(); running.Wait(); shop.Close() }
 	s.Cleanup(c.stop)
 	return c
+}
+
+// listen gives the shop a domain on this machine, so that gates send their notices to the connector that runs.
+func (s *scene) listen() {
+	server := httptest.NewServer(s.mux)
+	s.Cleanup(server.Close)
+	s.shop.Domain = fmt.Sprintf("localhost:%d", server.Listener.Addr().(*net.TCPAddr).Port)
+	s.shop.Update()
+	s.shop.Accredit(registry.OrgActive, 1)
 }
 
 func (c *connector) serve(method, target, body string) *httptest.ResponseRecorder {
@@ -172,6 +183,8 @@ func (s *scene) accept(v *gatetest.Vault, edits ...func(*grant.Content)) *holder
 	answer := func(c *grant.Content) { *c = offer.Request().Approve(v.ID, c.Paths, 1, 0, s.Now()) }
 	return s.give(v, append([]func(*grant.Content){answer}, edits...)...)
 }
+
+func subscribe(c *grant.Content) { c.Actions = append(c.Actions, grant.Subscribe) }
 
 func (s *scene) revoke(h *holder) { rogue.Must(h.At(h.vault).Revoke(s.Context(), h.grant.Name)) }
 

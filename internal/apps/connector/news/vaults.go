@@ -143,17 +143,20 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 }
 
 func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (_ customers.News, more bool, _ error) {
-	news := customers.News{After: after, Next: after}
-	for r, err := range v.config.Company.Receipts(ctx, provider, after) {
-		if err != nil {
-			return news, false, err
-		}
-		if news.Next = r.Cursor; !r.Void {
+	page, err := v.config.Company.Changes(ctx, provider, after)
+	if err != nil {
+		return customers.News{}, false, err
+	}
+	if page.Forged != nil {
+		v.config.Log.Warn("a vault lists a receipt that its provider has not signed", "provider", provider)
+	}
+	news := customers.News{After: after, Next: page.Next, Changed: page.Changed, Reset: page.Reset}
+	for _, r := range page.Receipts {
+		if r.Void {
+			news.Doubted = append(news.Doubted, r.Grant)
+		} else {
 			news.Receipts = append(news.Receipts, r.Receipt)
 		}
-		if len(news.Receipts) == 500 {
-			return news, true, nil
-		}
 	}
-	return news, false, nil
+	return news, page.More, nil
 }

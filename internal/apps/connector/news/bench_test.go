@@ -1,0 +1,136 @@
+package news_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// BenchmarkRevocation measures the time from the start of her request to the application's webhook, at 20 revocations a
+// second over ten real gates. It then counts the gates' requests while nothing happens.
+//
+// The b.N customers who revoke are real. The others are written into the connector's store alone: no gate or registry
+// knows them. The run without them is the reference. With -short they are 1,000.
+func BenchmarkRevocation(b *testing.B) {
+	others := 100_000
+	if testing.Short() {
+		others = 1000
+	}
+	for _, n := range []int{0, others} {
+		b.Run(fmt.Sprintf("others=%d", n), func(b *testing.B) { revocations(b, n) })
+	}
+}
+
+func revocations(b *testing.B, others int) {
+	s := stoppedScene(b)
+	vaults := []*gatetest.Vault{s.vault}
+	for len(vaults) < 10 {
+		vaults = append(vaults, s.Vault(nil))
+	}
+	s.fill(others, vaults)
+	s.start()
+	s.listen()
+	s.Refresh()
+	holders, sessions := make([]*holder, b.N), make([]*vault.Session, b.N)
+	for i := range holders {
+		holders[i] = s.admit("shop", s.give(vaults[i%len(vaults)]))
+	}
+	for i, h := range holders {
+		sessions[i] = h.At(h.vault)
+		rogue.Must(sessions[i].Token(b.Context()))
+	}
+	s.Pass(11 * time.Second)
+	s.settle()
+
+	began, pace := map[registry.ID]time.Time{}, time.NewTicker(time.Second/20)
+	defer pace.Stop()
+	var revoking sync.WaitGroup
+	for i, h := range holders {
+		<-pace.C
+		began[h.ID] = time.Now()
+		revoking.Go(func() { rogue.Must(sessions[i].Revoke(b.Context(), h.grant.Name)) })
+	}
+	revoking.Wait()
+	var took []time.Duration
+	testkit.Eventually(b, "all webhooks", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		took = nil
+		for i, e := range s.taken {
+			if e.Type == customers.EventRevoked {
+				took = append(took, s.takenAt[i].Sub(began[e.Data.Customer]))
+			}
+		}
+		return len(took) >= b.N
+	})
+	slices.Sort(took)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(took[len(took)/2].Seconds(), "p50-s")
+	b.ReportMetric(took[len(took)*99/100].Seconds(), "p99-s")
+	b.ReportMetric(s.idle(vaults), "requests/vault/interval")
+}
+
+// fill writes customers with a grant and an event each, and drops the checks that would ask servers about them.
+func (s *scene) fill(n int, vaults []*gatetest.Vault) {
+	store := rogue.Must(customers.Open(s.Context(), s.rows, nil, customers.Options{Company: s.shop.ID,
+		Applications: []customers.Application{{ID: "shop"}}}))
+	model := *rogue.Must(s.Draft(s.vault, s.shop, "purchases").Sign(s.Passport().Grant))
+	var writers sync.WaitGroup
+	const width = 500
+	for first := range width {
+		writers.Go(func() {
+			for i := first; i < n; i += width {
+				g := model
+				g.Iss, g.Aud = registry.ID(fmt.Sprintf("did:dcann:xz:%056d", i)), vaults[i%len(vaults)].ID
+				g.Name = grant.Name(fmt.Sprintf("%056d", i))
+				rogue.Must(store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: &g}))
+			}
+		})
+	}
+	writers.Wait()
+	rogue.Must(0, s.rows.Update(s.Context(), func(tx storage.Tx) error {
+		var checks []string
+		err := tx.Scan("job/", "", func(key string, _ []byte) bool {
+			if strings.Contains(key, "/check-") {
+				checks = append(checks, key)
+			}
+			return true
+		})
+		for _, key := range checks {
+			rogue.Must(0, tx.Delete(key))
+		}
+		return err
+	}))
+}
+
+// idle returns the requests for each vault and polling interval, once the connector has its tokens.
+func (s *scene) idle(vaults []*gatetest.Vault) float64 {
+	const intervals = 3
+	s.stop()
+	s.poll = time.Second
+	s.start()
+	time.Sleep(s.poll * 3 / 2)
+	var counts []*atomic.Int64
+	for _, v := range vaults {
+		counts = append(counts, count(v))
+	}
+	time.Sleep(intervals * s.poll)
+	var sum int64
+	for _, n := range counts {
+		sum += n.Load()
+	}
+	return float64(sum) / float64(len(vaults)*intervals)
+}
