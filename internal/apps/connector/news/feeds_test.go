@@ -50,6 +50,7 @@ func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
 		{ID: "phone", Key: phone, Use: []registry.Use{registry.UseGrant}}}}
 	create := rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(), Record: record}.Sign(owner))
 	rogue.Must(nodes.Submit(ctx, create.Bytes()))
+	testkit.Until(t, func() error { _, err := r.Find(ctx, string(create.ID), resolver.Query{Fresh: true}); return err })
 
 	shop := company.New(grant.Signer{}, r, company.Options{})
 	ago := time.Minute // so that the checks which follow a sign-in are due at once
