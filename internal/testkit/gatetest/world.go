@@ -179,8 +179,11 @@ func (w *World) organisation(content registry.Record) Organisation {
 }
 
 // Company returns a recipient with the domain shop.example. Its use has these bounds, which may be nil.
-func (w *World) Company(most *registry.Bounds) Organisation {
-	return w.organisation(registry.Record{Name: "Shop", Domain: "shop.example", Roles: []registry.Role{registry.RoleRecipient},
+func (w *World) Company(most *registry.Bounds) Organisation { return w.CompanyAt("shop.example", most) }
+
+// CompanyAt is Company with another domain. Gates send their notices to localhost:PORT.
+func (w *World) CompanyAt(domain string, most *registry.Bounds) Organisation {
+	return w.organisation(registry.Record{Name: "Shop", Domain: domain, Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
 }
 

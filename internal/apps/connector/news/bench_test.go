@@ -40,10 +40,10 @@ func revocations(b *testing.B, others int) {
 	for len(vaults) < 10 {
 		vaults = append(vaults, s.Vault(nil))
 	}
-	s.fill(others, vaults)
-	s.start()
 	s.listen()
+	s.fill(others, vaults)
 	s.Refresh()
+	s.start()
 	holders, sessions := make([]*holder, b.N), make([]*vault.Session, b.N)
 	for i := range holders {
 		holders[i] = s.admit("shop", s.give(vaults[i%len(vaults)]))

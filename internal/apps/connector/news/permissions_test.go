@@ -38,8 +38,10 @@ func TestARevocationSaysByWhenToDelete(t *testing.T) {
 }
 
 func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
-	s := newScene(t)
+	t.Parallel()
+	s := stoppedScene(t)
 	s.listen()
+	s.start()
 	h := s.customer(s.vault, subscribe)
 	rogue.Must(0, h.At(s.vault).Put(s.Context(), h.strand.Strand.Path, "b.txt", vault.Upload{Body: strings.NewReader("new"), Size: 3}))
 	s.expect(h, "granted", "changed")

@@ -43,6 +43,7 @@ type scene struct {
 	shop    gatetest.Organisation
 	rows    storage.Rows
 	webhook string
+	public  atomic.Pointer[http.ServeMux]
 	poll    time.Duration
 	feed    chan http.HandlerFunc // what the registry says next on its stream of events
 
@@ -113,6 +114,7 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r, Trust: s.Trust, Poll: s.poll,
 		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id", Log: log}))
 	c.news.Mount(c.mux)
+	s.public.Store(c.mux)
 	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Log: log}))
 	ctx, cancel := context.WithCancel(s.Context())
 	var running sync.WaitGroup
@@ -123,13 +125,11 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	return c
 }
 
-// listen gives the shop a domain on this machine, so that gates send their notices to the connector that runs.
+// listen makes the shop one with a domain on this machine, so that gates send it notices. Call it before start.
 func (s *scene) listen() {
-	server := httptest.NewServer(s.mux)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 	s.Cleanup(server.Close)
-	s.shop.Domain = fmt.Sprintf("localhost:%d", server.Listener.Addr().(*net.TCPAddr).Port)
-	s.shop.Update()
-	s.shop.Accredit(registry.OrgActive, 1)
+	s.shop = s.CompanyAt(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
 }
 
 func (c *connector) serve(method, target, body string) *httptest.ResponseRecorder {
