@@ -34,7 +34,7 @@ func TestASignInMakesNoSecondGrant(t *testing.T) {
 	}
 	p.fails(cli.ExitRefused, "revoke grant "+string(first), "grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
 	p.hasGrants("live")
-	p.must("grant", "revoke", "--yes", string(first))
+	p.must("grant", "revoke", string(first))
 	signIn(since("2026-02"))
 	p.hasGrants("live", "revoked")
 }
