@@ -73,7 +73,7 @@ func (c *account) raise(kind EventType, p *Permission) {
 	}
 	t.put(events+c.application+"/"+e.ID, e)
 	t.put(aboutKey(c.application, c.Passport)+e.ID, true)
-	if a, _ := t.application(c.application); a.WebhookURL != "" {
+	if a, _ := t.application(c.application); a.WebhookURL != "" || t.webhooks()[c.application] {
 		t.put(outbox+c.application+"/"+e.ID, c.Passport)
 	}
 	t.woke = true

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
 )
 
 // JobKind says what a job does.
@@ -26,7 +27,7 @@ const (
 	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission has any more
 )
 
-// Job is stored work. No job names a passport, so none is left of her when she is forgotten.
+// Job is stored work. It names a passport only by its hash, since it may outlast Forget until it is due.
 type Job struct {
 	Kind     JobKind     `json:"kind"`
 	Lane     string      `json:"lane"`              // the provider or the country that it waits for
@@ -191,10 +192,13 @@ func (q Jobs) giveUp(ctx context.Context, ref Ref) error {
 		return err
 	}
 	_, err := q.store.company.GiveUp(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
-	if Passing(err) || errors.Is(err, vault.Unauthorised) {
-		return err
+	switch grant.ReasonOf(err) {
+	case grant.Revoked, grant.Expired, vault.NotFound:
+		return nil
+	case company.FalseSuccessor: // she has replaced it meanwhile, and without her passport no successor can be verified
+		return nil
 	}
-	return nil
+	return err
 }
 
 // Holds reports whether a permission that has not ended has this grant.

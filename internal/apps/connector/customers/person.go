@@ -3,6 +3,7 @@ package customers
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"maps"
 	"slices"
 	"time"
 
@@ -31,8 +32,8 @@ type account struct {
 
 func (t *tx) load(passport registry.ID) *person {
 	p := &person{t: t, passport: passport}
-	for _, a := range t.options.Applications {
-		if c := (&account{t: t, application: a.ID}); t.get(customerKey(a.ID, passport), &c.Customer) {
+	for _, id := range slices.Sorted(maps.Keys(t.webhooks())) {
+		if c := (&account{t: t, application: id}); t.get(customerKey(id, passport), &c.Customer) {
 			p.accounts = append(p.accounts, c)
 		}
 	}
@@ -165,7 +166,8 @@ func (c *account) age() {
 			c.end(p, Expired, "", p.Expires())
 		}
 	}
-	c.Permissions = slices.DeleteFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() && !c.due(&p).After(c.t.now) })
+	old := func(p Permission) bool { return p.State.Ended() && !c.due(&p).After(c.t.now) }
+	c.Permissions = slices.DeleteFunc(c.Permissions, old)
 }
 
 func (c *account) signIn(key jws.Multikey) {
@@ -181,7 +183,8 @@ func (c *account) admit(a Admission) (id string) {
 	switch {
 	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // at a login she consents anew
 		sum := sha256.Sum256([]byte(a.Grant.Name))
-		c.Permissions = append(c.Permissions, Permission{ID: "prm_" + hex.EncodeToString(sum[:12]), Offer: a.Offer, Granted: c.t.now})
+		id = "prm_" + hex.EncodeToString(sum[:12])
+		c.Permissions = append(c.Permissions, Permission{ID: id, Offer: a.Offer, Granted: c.t.now})
 		p = &c.Permissions[len(c.Permissions)-1]
 		fallthrough
 	case p.Reason == GivenUp && a.Key != "": // the grant has lived on for another application, and she says yes again

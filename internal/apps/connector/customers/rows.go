@@ -37,6 +37,18 @@ const (
 type formatRow struct {
 	Format  int         `json:"format"`
 	Company registry.ID `json:"company"`
+
+	// Webhooks has every application that a connector was ever started with, and says whether it has a webhook. So a
+	// connector with other settings, as during a rolling restart, keeps the customers of all of them up to date.
+	Webhooks map[string]bool `json:"webhooks"`
+}
+
+// webhooks returns formatRow.Webhooks.
+func (t *tx) webhooks() map[string]bool {
+	if t.own.Format == 0 {
+		t.get(keyFormat, &t.own)
+	}
+	return t.own.Webhooks
 }
 
 func customerKey(application string, passport registry.ID) string {
@@ -65,7 +77,8 @@ type tx struct {
 	now time.Time  // in whole seconds
 	err error
 
-	woke bool // it has written what Watch waits for
+	own  formatRow // once it was needed
+	woke bool      // it has written what Watch waits for
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -56,14 +57,25 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 		var own formatRow
 		switch found := t.get(keyFormat, &own); {
 		case !found && t.err == nil && !t.empty():
-			t.fail(errors.New("the store has rows that are not a connector's: give the connector a directory or database of its own"))
+			t.fail(errors.New("the store has rows that are not a connector's: use another directory or database"))
 		case !found:
-			t.put(keyFormat, formatRow{format, o.Company})
+			own = formatRow{Format: format, Company: o.Company}
 		case own.Format > format:
 			t.fail(fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
 				own.Format, format))
 		case own.Company != o.Company:
-			t.fail(fmt.Errorf("the store belongs to the company %s, not to %s: use another directory or database", own.Company, o.Company))
+			t.fail(fmt.Errorf("the store belongs to the company %s, not to %s: use another directory or database",
+				own.Company, o.Company))
+		}
+		before := maps.Clone(own.Webhooks)
+		if before == nil {
+			own.Webhooks = map[string]bool{}
+		}
+		for _, a := range o.Applications {
+			own.Webhooks[a.ID] = a.WebhookURL != ""
+		}
+		if before == nil || !maps.Equal(before, own.Webhooks) { // so that a connector starts on a full disk
+			t.put(keyFormat, own)
 		}
 	})
 	if err != nil {

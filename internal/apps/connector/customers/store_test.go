@@ -49,7 +49,8 @@ func TestOpenRefusesOtherStores(t *testing.T) {
 	} {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(row[0], []byte(row[1])) }))
-		if _, err := customers.Open(t.Context(), rows, nil, customers.Options{Company: did(1)}); !strings.Contains(fmt.Sprint(err), says) {
+		if _, err := customers.Open(t.Context(), rows, nil,
+			customers.Options{Company: did(1)}); !strings.Contains(fmt.Sprint(err), says) {
 			t.Errorf("got %v: expected %q", err, says)
 		}
 	}
@@ -62,7 +63,8 @@ func TestPagesAreOfOneApplication(t *testing.T) {
 	}
 	_, err := s.Customer(t.Context(), "shop-2", did(1))
 	seen := len(rogue.Must(s.List(t.Context(), "shop-2", "", 9))) + len(rogue.Must(s.Events(t.Context(), "shop-2", "", 9)))
-	if seen > 0 || !errors.Is(err, customers.ErrNotFound) || !errors.Is(s.Forget(t.Context(), "shop-2", did(1)), customers.ErrNotFound) {
+	if seen > 0 || !errors.Is(err, customers.ErrNotFound) || !errors.Is(s.Forget(t.Context(), "shop-2", did(1)),
+		customers.ErrNotFound) {
 		t.Errorf("another application sees %d rows, and gets %v", seen, err)
 	}
 }
@@ -72,8 +74,10 @@ func TestACursorBeforeRemovedEventsIsRefused(t *testing.T) {
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
 	*now = now.Add(customers.DefaultKeep - 90*time.Minute)
 	rogue.Must(0, s.Prune(t.Context()))
-	for after, want := range map[string]error{"": nil, all[0].ID: customers.ErrOldCursor, all[1].ID: nil, "7": customers.ErrBadCursor} {
-		if got, err := s.Events(t.Context(), "shop", after, 9); err != want || err == nil && (len(got) != 1 || got[0].ID != all[2].ID) {
+	for after, want := range map[string]error{"": nil, all[0].ID: customers.ErrOldCursor, all[1].ID: nil,
+		"7": customers.ErrBadCursor} {
+		if got, err := s.Events(t.Context(), "shop", after, 9); err != want || err == nil && (len(got) != 1 ||
+			got[0].ID != all[2].ID) {
 			t.Errorf("after %q: got %v and %v", after, got, err)
 		}
 	}
@@ -90,7 +94,24 @@ func TestNewsCountOnceAndOnlyForTheirVault(t *testing.T) {
 	rogue.Must(0, s.Sources().Apply(t.Context(), did(0), page))
 	again := s.Sources().Apply(t.Context(), did(0), page)
 	got := rogue.Must(s.Events(t.Context(), "shop", "", 9))[3:]
-	if again != customers.ErrOvertaken || len(got) != 2 || got[0].Data.DeleteBy.After(*now) || got[1].Type != customers.EventChanged {
+	if again != customers.ErrOvertaken || len(got) != 2 || got[0].Data.DeleteBy.After(*now) ||
+		got[1].Type != customers.EventChanged {
 		t.Errorf("got %v and %+v", again, got)
+	}
+}
+
+func TestAConnectorThatLacksAnApplicationLosesNoneOfItsEvents(t *testing.T) {
+	rows := newRows(t)
+	open := func(a customers.Application) *customers.Store {
+		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))
+	}
+	older, newer := open(customers.Application{ID: "shop"}), open(customers.Application{ID: "club",
+		WebhookURL: "https://club.example/"})
+	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
+	rogue.Must(newer.Admit(t.Context(), customers.Admission{Application: "club", Passport: g.Iss, Grant: g}))
+	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
+	rogue.Must(0, older.Sources().Apply(t.Context(), did(0), customers.News{Next: "a", Receipts: []*grant.Receipt{revoked}}))
+	if got := rogue.Must(newer.Outbox("club").After(t.Context(), "")); len(got) != 2 {
+		t.Errorf("%d webhooks wait: expected granted and revoked", len(got))
 	}
 }

@@ -48,7 +48,8 @@ func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
 	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{owner.Public().Multikey()}, Keys: []registry.Key{
 		{ID: "laptop", Key: laptop, Use: []registry.Use{registry.UseGrant}},
 		{ID: "phone", Key: phone, Use: []registry.Use{registry.UseGrant}}}}
-	create := rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(), Record: record}.Sign(owner))
+	create := rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(),
+		Record: record}.Sign(owner))
 	rogue.Must(nodes.Submit(ctx, create.Bytes()))
 	testkit.Until(t, func() error { _, err := r.Find(ctx, string(create.ID), resolver.Query{Fresh: true}); return err })
 
@@ -67,7 +68,8 @@ func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
 	})
 
 	record.Keys = record.Keys[:1]
-	update := rogue.Must(registry.Content{Act: registry.Update, ID: create.ID, Seq: 1, Prev: create.ID.Create(), Iat: time.Now().Unix(),
+	update := rogue.Must(registry.Content{Act: registry.Update, ID: create.ID, Seq: 1, Prev: create.ID.Create(),
+		Iat:    time.Now().Unix(),
 		Record: record}.Sign(owner))
 	rogue.Must(nodes.Submit(ctx, update.Bytes()))
 	var events []customers.Event

@@ -91,6 +91,7 @@ func (o *offers) accept(ctx context.Context, g *grant.Grant) error {
 	if _, _, err := o.published.Accept(ctx, url.Values{"provider": {string(g.Aud)}, "grant": {string(g.Name)}}); err != nil {
 		return err
 	}
-	_, err := o.config.Store.Admit(ctx, customers.Admission{Application: offer.Application, Passport: g.Iss, Grant: g, Offer: offer.ID})
+	_, err := o.config.Store.Admit(ctx, customers.Admission{Application: offer.Application, Passport: g.Iss, Grant: g,
+		Offer: offer.ID})
 	return err
 }

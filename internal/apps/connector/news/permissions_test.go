@@ -43,7 +43,8 @@ func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
 	s.listen()
 	s.start()
 	h := s.customer(s.vault, subscribe)
-	rogue.Must(0, h.At(s.vault).Put(s.Context(), h.strand.Strand.Path, "b.txt", vault.Upload{Body: strings.NewReader("new"), Size: 3}))
+	rogue.Must(0, h.At(s.vault).Put(s.Context(), h.strand.Strand.Path, "b.txt",
+		vault.Upload{Body: strings.NewReader("new"), Size: 3}))
 	s.expect(h, "granted", "changed")
 	s.revoke(h)
 	s.expect(h, "granted", "changed", "revoked")
@@ -51,7 +52,8 @@ func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
 
 func TestALoginRacesWithItsReceipts(t *testing.T) {
 	s := newScene(t)
-	receiptFirst, loginFirst, revoked, unasked := s.give(s.vault), s.admit("shop", s.give(s.vault)), s.give(s.vault), s.give(s.vault)
+	receiptFirst, loginFirst, revoked, unasked := s.give(s.vault), s.admit("shop", s.give(s.vault)), s.give(s.vault),
+		s.give(s.vault)
 	s.revoke(revoked)
 	s.drain(s.vault)
 	s.admit("shop", receiptFirst)

@@ -101,7 +101,8 @@ func (s *scene) Write(line []byte) (int, error) {
 
 var coffee = grant.Listing{ID: "coffee", Title: "Coffee for less", Tags: []string{"coffee"}, Ask: grant.Ask{
 	Life: 90, RedirectURI: "https://shop.example/thanks",
-	Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}}
+	Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{gatetest.Purchases},
+		Purpose: gatetest.Purpose}}}
 
 func (s *scene) start() { s.connector = s.startOn(s.rows) }
 
@@ -110,8 +111,10 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	shop := company.New(s.shop.Signer, r, company.Options{})
 	c := &connector{mux: http.NewServeMux()}
 	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{Company: s.shop.ID, Now: s.Now,
-		Applications: []customers.Application{{ID: "shop", WebhookURL: s.webhook, WebhookSecret: webhooks.NewSecret()}, {ID: "club"}}}))
-	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r, Trust: s.Trust, Poll: s.poll,
+		Applications: []customers.Application{{ID: "shop", WebhookURL: s.webhook,
+			WebhookSecret: webhooks.NewSecret()}, {ID: "club"}}}))
+	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r,
+		Trust: s.Trust, Poll: s.poll,
 		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id", Log: log}))
 	c.news.Mount(c.mux)
 	s.public.Store(c.mux)

@@ -42,13 +42,15 @@ type scene struct {
 func open(t *testing.T, a customers.Application) *customers.Store {
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
-	return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}, Keep: time.Hour}))
+	return rogue.Must(customers.Open(t.Context(), rows, nil,
+		customers.Options{Applications: []customers.Application{a}, Keep: time.Hour}))
 }
 
 func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &scene{T: t, secret: webhooks.NewSecret(), status: status}
-		s.store = open(t, customers.Application{ID: "shop", WebhookURL: "http://application.test/hook", WebhookSecret: s.secret + "\n"})
+		s.store = open(t, customers.Application{ID: "shop", WebhookURL: "http://application.test/hook",
+			WebhookSecret: s.secret + "\n"})
 		s.sender = rogue.Must(webhooks.New(s.store, webhooks.Config{Transport: s}))
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -61,7 +63,8 @@ func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, e := rogue.Must(io.ReadAll(r.Body)), customers.Event{}
 	rogue.Must(0, json.Unmarshal(body, &e))
-	if err := rogue.Must(standardwebhooks.NewWebhook(s.secret)).Verify(body, r.Header); err != nil || r.Header.Get("webhook-id") != e.ID {
+	if err := rogue.Must(standardwebhooks.NewWebhook(s.secret)).Verify(body, r.Header); err != nil ||
+		r.Header.Get("webhook-id") != e.ID {
 		s.Errorf("the webhook %s with the id %s: %v", body, r.Header.Get("webhook-id"), err)
 	}
 	s.mu.Lock()
@@ -155,7 +158,8 @@ func TestBadSettings(t *testing.T) {
 		{"http://application.test/", "whsec_c2hvcnQ=", "24 random bytes"},
 		{"http://application.test/", "my hidden password, which is no base64", "base64"},
 	} {
-		_, err := webhooks.New(open(t, customers.Application{ID: "shop", WebhookURL: c.url, WebhookSecret: c.secret}), webhooks.Config{})
+		_, err := webhooks.New(open(t, customers.Application{ID: "shop", WebhookURL: c.url, WebhookSecret: c.secret}),
+			webhooks.Config{})
 		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "hidden") {
 			t.Errorf("%+v: %v", c, err)
 		}
