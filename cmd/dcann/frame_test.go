@@ -68,6 +68,9 @@ func TestEveryServer(t *testing.T) {
 			settings: signs + "kind: mobile\noidc-client-id: a\noidc-issuer: " + oidc.URL + "\nattestor: " + attestor},
 		{name: "coalition", command: "coalition", alias: "listen", ignored: "LISTEN", organisation: club,
 			settings: signs + "questions: ../questions.json\nclass: AgeRange\ncoalition: " + club},
+		{name: "connector", command: "connector", alias: "listen", ignored: "LISTEN", organisation: club,
+			settings: signs + "url: https://club.example\napi: 127.0.0.1:0\ncompany: " + club +
+				"\napplications:\n  web:\n    secret: " + strings.Repeat("s", 32)},
 		{name: "resolver", command: "resolver", alias: "http", ignored: "HTTP READY_FILE SHUTDOWN_GRACE", takenFor: "wallet",
 			settings: resolves + "min-free: 1MiB"},
 		{name: "wallet", command: "wallet serve", alias: "http", ignored: "HTTP SHUTDOWN_GRACE",

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/bench"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/coalitioncmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/connectorcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/demo"
 	"github.com/dcann/dcann/cmd/dcann/internal/gatecmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/operator"
@@ -35,6 +36,9 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 		gatecmd.NewCommand(s),
 		attestorcmd.NewCommand(s),
 		coalitioncmd.NewCommand(s),
+		connectorcmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
+			return again(ctx, s, stdout, args...)
+		}),
 		watchers.NewWitnessCommand(s),
 		watchers.NewAuditCommand(s),
 		watchers.NewEvidenceCommand(s),
@@ -42,7 +46,7 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 		operator.NewPolicyCommand(s),
 		serve.NewUnitCommand(s),
 		server.NewConfigCommand(s, serve.Resolver.Config(), serve.Node(), gatecmd.Kind.Config(), serve.Wallet.Config(),
-			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), watchers.Witness.Config(),
+			attestorcmd.Kind.Config(), coalitioncmd.Kind.Config(), connectorcmd.Kind.Config(), watchers.Witness.Config(),
 			watchers.Auditor.Config(), zone.Keeper.Config()),
 		bench.NewCommand(s),
 	}

@@ -52,6 +52,13 @@ func (r *askFlags) signInAlone() bool {
 		"frequency", "retention", "onward", "terms", "terms-file", "pay", "discount"}, r.flags.Changed)
 }
 
+// AddAsk adds the flags that say what a company asks for. The result reads them.
+func AddAsk(f *pflag.FlagSet) func() (grant.Ask, error) {
+	r := new(askFlags)
+	r.add(f)
+	return r.ask
+}
+
 // ask returns what the flags ask for. Signing checks the rest.
 func (r *askFlags) ask() (grant.Ask, error) {
 	ask, f := r.Ask, r.flags

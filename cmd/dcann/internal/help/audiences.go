@@ -53,7 +53,7 @@ If you lose your device, get the passport back with the sheet.
 dcann passport, key, sign, submit and the rest of strand are for holders who manage their keys by hand.`,
 }, {
 	name: "companies", singular: "company", title: "companies",
-	commands: "key org vocabulary shape request fetch token offer resolve watch attest attestor coalition",
+	commands: "connector key org vocabulary shape request fetch token offer resolve watch attest attestor coalition",
 	steps: `A company asks a person for a grant, and then reads her data from her vault.
 
 ` + nameRegistry + `

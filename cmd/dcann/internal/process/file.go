@@ -64,7 +64,14 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 		if other, both := values[f.Name]; both && f.Name != name {
 			return cli.Usagef("%s: %s (line %d) is another name of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
 		}
-		if f.Changed {
+		tree, nests := f.Value.(*Tree)
+		switch node := values[name].tree; {
+		case node != nil && !nests:
+			return cli.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, line)
+		case f.Changed:
+			continue
+		case node != nil:
+			*tree, f.Changed = Tree{node: node, dir: filepath.Dir(path)}, true
 			continue
 		}
 		if err := cli.Set(f, located(f, filepath.Dir(path), value)); err != nil {

@@ -20,6 +20,7 @@ const maxConfigFile = 1 << 20
 type setting struct {
 	text string
 	line int
+	tree *yaml.Node // if the value has a mapping in it
 }
 
 var (
@@ -29,7 +30,7 @@ var (
 	typographic = regexp.MustCompile(`^[“„‘‚«].*[”“’‘»]$`)
 )
 
-// readConfig reads a flat YAML mapping. A list becomes the text that a flag with several values takes.
+// readConfig reads a YAML mapping. A list becomes the text that a flag with several values takes.
 func readConfig(text io.Reader, path string) (map[string]setting, error) {
 	all, err := input.NewReader(text).ReadAll("--config "+path, maxConfigFile)
 	if err != nil {
@@ -57,9 +58,11 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 			return nil, cli.Usagef(`--config %s: %s: its quotes are typographic: expected straight ones, " (line %d)`,
 				path, name, n.Line)
 		case n.Kind == yaml.ScalarNode && n.Tag != "!!null":
-			values[name] = setting{n.Value, n.Line}
+			values[name] = setting{text: n.Value, line: n.Line}
 		case n.Kind == yaml.SequenceNode && n.Decode(&items) == nil:
-			values[name] = setting{strings.Join(items, ","), n.Line}
+			values[name] = setting{text: strings.Join(items, ","), line: n.Line}
+		case n.Kind == yaml.MappingNode, n.Kind == yaml.SequenceNode:
+			values[name] = setting{line: n.Line, tree: &n}
 		default:
 			return nil, cli.Usagef("--config %s: %s: expected a value or a list of values (line %d)", path, name, n.Line)
 		}

@@ -22,7 +22,7 @@ import (
 
 // Proved wraps the role of an organisation's server. It opens the role only once the organisation's proved record lists
 // the key, and answers 503 until then. It gives the role a resolver, and limits and counts the public requests. Of the
-// role's Parts it uses Public, Admin, Run, Close and Ready. The errors of Load are usage errors.
+// role's Parts it uses Public, Admin, Run, Close, Ready and Describe. The errors of Load are usage errors.
 func Proved(role Role) Role { return &proved{Role: role} }
 
 type proved struct {
@@ -61,6 +61,11 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 	p.waiting.Store(new(fmt.Errorf("the server %w", ErrStarting)))
 	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(env), Ready: p.ready,
 		Run: func(ctx context.Context) error { return p.run(ctx, env) },
+		Describe: func(r *Readiness) {
+			if parts := p.parts.Load(); parts != nil && parts.Describe != nil {
+				parts.Describe(r)
+			}
+		},
 		Close: func() error {
 			defer env.Resolver.Close()
 			if parts := p.parts.Load(); parts != nil && parts.Close != nil {

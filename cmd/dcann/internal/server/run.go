@@ -22,10 +22,11 @@ import (
 // Readiness is the content of a server's ready file.
 type Readiness struct {
 	HTTP    string `json:"http"`             // URL of the listener; empty without one
-	Issuer  string `json:"issuer,omitzero"`  // of a gate: the URL in the provider's record
+	Issuer  string `json:"issuer,omitzero"`  // of a gate: the URL in the provider's record; of a connector: its url
 	Wallet  string `json:"wallet,omitzero"`  // of the wallet's host: the URL for browsers
 	Key     string `json:"key,omitzero"`     // of a witness or an auditor, for trust files
 	Zone    string `json:"zone,omitzero"`    // of the keeper: the URL of the root zone
+	API     string `json:"api,omitzero"`     // of a connector: the URL for applications
 	Admin   string `json:"admin,omitzero"`   // unix:PATH
 	Monitor string `json:"monitor,omitzero"` // URL
 }
@@ -240,7 +241,7 @@ func (f *frame) announce() error {
 	}
 	if r.HTTP != "" {
 		line := []any{"http", r.HTTP}
-		for _, fact := range [][2]string{{"key", r.Key}, {"zone", r.Zone}, {"issuer", r.Issuer}} {
+		for _, fact := range [][2]string{{"key", r.Key}, {"zone", r.Zone}, {"issuer", r.Issuer}, {"api", r.API}} {
 			if fact[1] != "" {
 				line = append(line, fact[0], fact[1])
 			}

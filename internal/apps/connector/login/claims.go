@@ -40,7 +40,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	ask, _ := p.config.Scopes.Ask(strings.Fields(a.Scope), p.now()) // her grant may cover more than the login asked for
 	ctx, cancel := context.WithTimeout(ctx, vaultTime)
 	defer cancel()
-	for _, name := range standardShapes {
+	for _, name := range StandardShapes {
 		if !slices.Contains(ask.Shapes, name) || !ask.Allows(grant.Read) {
 			continue
 		}

@@ -28,8 +28,8 @@ type Scope struct {
 // without naming it.
 type Scopes map[string]Scope
 
-// standardShapes are the shapes of OpenID Connect's scopes.
-var standardShapes = map[string]string{"profile": "name", "email": "email", "address": "address"}
+// StandardShapes are the shapes of OpenID Connect's scopes.
+var StandardShapes = map[string]string{"profile": "name", "email": "email", "address": "address"}
 
 // Ask returns the one permission that the named scopes ask for together: all their actions, classes, shapes and links,
 // the most months and the shortest life. It fails if they differ in purpose or terms. It is empty for "openid" alone.
@@ -87,7 +87,7 @@ func (s Scopes) complete(name string) (Scope, error) {
 	if !ok {
 		return scope, errors.New("the connector's settings do not define it")
 	}
-	if own, ok := standardShapes[name]; ok {
+	if own, ok := StandardShapes[name]; ok {
 		scope.Shapes = union(scope.Shapes, []string{own})
 	}
 	for _, name := range scope.Shapes {

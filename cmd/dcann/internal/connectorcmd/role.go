@@ -1,0 +1,108 @@
+package connectorcmd
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+	"github.com/dcann/dcann/resolver/gate/storage/postgres"
+)
+
+const rowsFile = "connector.db"
+
+func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err error) {
+	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
+		Nodes: env.Registries.Options.Transport, Log: env.Log,
+		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback}}
+	if config.Vaults, err = env.Session.Network().GuardedTransport(); r.private {
+		config.Vaults, err = env.Session.Network().Transport()
+	}
+	if err != nil {
+		return nil, err
+	}
+	if config.Rows, err = openRows(ctx, r.store, env.Service.Data); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, config.Rows.Close())
+		}
+	}()
+	c, err := connector.Open(ctx, config)
+	if err != nil {
+		return nil, err
+	}
+	listener, err := net.Listen("tcp", r.api)
+	if err != nil {
+		c.Close()
+		return nil, service.Unopened("api "+r.api, err)
+	}
+	env.Metrics.MustRegister(metrics(c))
+	admin := http.NewServeMux()
+	return &server.Parts{Public: c.Public, Admin: admin, Ready: c.Ready,
+		Describe: func(ready *server.Readiness) {
+			ready.Issuer, ready.API = config.URL, "http://"+listener.Addr().String()
+		},
+		Run: func(ctx context.Context) error {
+			all, ctx := errgroup.WithContext(ctx)
+			all.Go(func() error { c.Run(ctx); return nil })
+			all.Go(func() error { return serveAPI(ctx, env, listener, countRequests(env.Metrics, c.API)) })
+			return all.Wait()
+		},
+		Close: func() error { c.Close(); return config.Rows.Close() }}, nil
+}
+
+// serveAPI answers until ctx ends. Requests under way then get the server's grace.
+func serveAPI(ctx context.Context, env *server.Env, l net.Listener, api http.Handler) error {
+	var running service.Handlers
+	defer running.End()
+	s := service.HTTPServer(running.Guard(api), env.Log)
+	defer s.Close()
+	failed := make(chan error, 1)
+	go func() { failed <- service.Serve(s, l) }()
+	select {
+	case err := <-failed:
+		return err
+	case <-ctx.Done():
+	}
+	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), env.Service.Grace)
+	defer cancel()
+	_ = s.Shutdown(grace) // Close cuts off the rest
+	return <-failed
+}
+
+// openRows opens the store. The caller has locked data. No message shows the URL, which may hold a password.
+func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
+	path := filepath.Join(data, rowsFile)
+	if store == "" {
+		rows, err := boltdb.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		return rows, nil
+	}
+	if _, err := os.Stat(path); err == nil { // all its customers would seem to be gone
+		return nil, cli.Usagef("--store is set, but %s exists. To take its customers along, run the connector without --store, "+
+			"make a backup, move that file away, and restore with --store. To begin without them, only move it away", path)
+	}
+	rows, err := postgres.Open(ctx, store)
+	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
+		return nil, cli.Usagef("--store: %v", err)
+	} else if err != nil { // the server may only be late, so a service manager tries again
+		return nil, registry.Errorf(registry.Unavailable, "--store: %v", err)
+	}
+	return rows, nil
+}

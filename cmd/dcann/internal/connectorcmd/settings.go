@@ -1,0 +1,205 @@
+package connectorcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/companycmd"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/apps/connector/news"
+	"github.com/dcann/dcann/internal/plumbing/input"
+)
+
+const (
+	defaultAPI = "127.0.0.1:7481"
+	minSecret  = 24 // characters
+)
+
+// role has the connector's own settings.
+type role struct {
+	settings   connector.Settings // complete after Load
+	api, store string
+	private    bool
+
+	defaults, scopes, applications, wallets, offers process.Tree
+}
+
+func (r *role) Add(s *server.Settings) {
+	f, c := s.Flags, &r.settings
+	f.StringVar(&c.URL, "url", "", "the issuer: the `URL` at which browsers reach --http, on your accredited domain; it may have a path")
+	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, in plain HTTP; keep it private")
+	f.StringVar(&r.store, "store", "",
+		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE (default DATA/"+rowsFile+")")
+	f.Uint64Var(&c.Epoch, "epoch", 1, "the company's epoch; after a sale nobody signs in until the new owner raises it")
+	f.DurationVar(&c.Poll, "poll", news.DefaultPoll, "how often each vault is asked for news, in case a notice is lost: 1s to 24h")
+	f.BoolVar(&r.private, "allow-private", false, "reach vaults at private addresses too")
+	f.Var(&r.scopes, "scopes", "what each scope asks for, by its name: months, and the flags of dcann request")
+	f.Var(&r.defaults, "scope-defaults", "the settings of each scope that does not have them itself, such as purpose and life")
+	f.Var(&r.applications, "applications", "by client id: secret[-file], redirect-uris, scopes, webhook, webhook-secret[-file]")
+	f.Var(&r.wallets, "wallets", "the URL of each wallet that the login page suggests, by its name")
+	f.Var(&r.offers, "offers", "the offers to publish, by id: title, tags, scopes, application, redirect-uri")
+}
+
+func (r *role) Check(s *server.Settings) error {
+	r.settings.URL = strings.TrimSuffix(input.Trim(r.settings.URL), "/")
+	if _, _, err := net.SplitHostPort(r.api); err != nil {
+		return fmt.Errorf("api is %q: expected host:port", r.api)
+	}
+	if r.settings.Epoch == 0 {
+		return errors.New("epoch is 0: expected 1, or the epoch that dcann org show prints")
+	}
+	return cmp.Or(s.Require("url"), server.Between("poll", r.settings.Poll, time.Second, 24*time.Hour))
+}
+
+func (r *role) Load(s *server.Settings) error {
+	if err := r.readTrees(); err != nil {
+		return err
+	}
+	id, err := input.ID(s.Flags.Lookup("company").Value.String())
+	if err != nil {
+		return err
+	}
+	return r.settings.Check(id)
+}
+
+// readTrees reads the settings that are mappings, and the files that they name.
+func (r *role) readTrees() error {
+	r.settings.Scopes = login.Scopes{}
+	for _, part := range []struct {
+		name string
+		tree *process.Tree
+		add  func(process.Entry) error
+	}{
+		{"scopes", &r.scopes, r.addScope}, {"applications", &r.applications, r.addApplication},
+		{"wallets", &r.wallets, r.addWallet}, {"offers", &r.offers, r.addOffer},
+	} {
+		entries, err := part.tree.Entries()
+		if err != nil {
+			return fmt.Errorf("%s: %w", part.name, err)
+		}
+		for _, e := range entries {
+			if err := part.add(e); err != nil {
+				return fmt.Errorf("%s: %.40s: %w", part.name, e.Name, err)
+			}
+		}
+	}
+	if len(r.settings.Applications) == 0 {
+		return errors.New("expected at least one entry under applications: dcann connector init writes one")
+	}
+	return nil
+}
+
+func (r *role) addScope(e process.Entry) error {
+	f := pflag.NewFlagSet("", pflag.ContinueOnError)
+	read, months := companycmd.AddAsk(f), f.Int("months", 0, "")
+	f.Lookup("since").Hidden, f.Lookup("redirect-uri").Hidden = true, true
+	process.Mark(f, process.IsPath, "terms-file")
+	if err := e.Apply(f); err != nil {
+		return err
+	}
+	if shape, ok := login.StandardShapes[e.Name]; ok && !f.Changed("shape") {
+		_ = f.Set("shape", shape) // any text is valid
+	}
+	if err := r.defaults.Apply(f); err != nil {
+		return fmt.Errorf("scope-defaults: %w", err)
+	}
+	switch {
+	case !f.Changed("shape") && !f.Changed("class") && !f.Changed("link"):
+		return fmt.Errorf("it asks for nothing: expected shape, class or link (line %d)", e.Line)
+	case !f.Changed("purpose") || !f.Changed("life"):
+		return fmt.Errorf("expected purpose and life, here or under scope-defaults (line %d)", e.Line)
+	}
+	ask, err := read()
+	if err != nil { // it names flags
+		return fmt.Errorf("%s (line %d)", strings.ReplaceAll(err.Error(), "--", ""), e.Line)
+	}
+	r.settings.Scopes[e.Name] = login.Scope{Permission: ask.Permission, Months: *months, Life: ask.Life, Links: ask.Links}
+	return nil
+}
+
+func (r *role) addApplication(e process.Entry) (err error) {
+	a, f := customers.Application{ID: e.Name}, pflag.NewFlagSet("", pflag.ContinueOnError)
+	f.StringArrayVar(&a.RedirectURIs, "redirect-uris", nil, "")
+	f.StringSliceVar(&a.Scopes, "scopes", nil, "")
+	f.StringVar(&a.WebhookURL, "webhook", "", "")
+	secret, webhookSecret := addSecret(f, "secret"), addSecret(f, "webhook-secret")
+	if err := e.Apply(f); err != nil {
+		return err
+	}
+	if a.Secret, err = secret(); err != nil {
+		return err
+	}
+	if a.WebhookSecret, err = webhookSecret(); err != nil {
+		return err
+	}
+	switch {
+	case len(a.Secret) < minSecret:
+		return fmt.Errorf(`expected a secret of at least %d characters, such as that of "openssl rand -hex 32"`, minSecret)
+	case slices.ContainsFunc(r.settings.Applications, func(b customers.Application) bool { return a.Secret == b.Secret }):
+		return errors.New("another application has the same secret: give each its own, since the API tells them apart by it")
+	}
+	a.Scopes = strings.Fields(strings.Join(a.Scopes, " ")) // OpenID Connect separates them with spaces
+	r.settings.Applications = append(r.settings.Applications, a)
+	return nil
+}
+
+// addSecret adds the settings NAME and NAME-file. The result returns the secret, or "" if neither is set.
+func addSecret(f *pflag.FlagSet, name string) func() (string, error) {
+	text, file := f.String(name, "", ""), f.String(name+"-file", "", "")
+	process.Mark(f, process.IsPath, name+"-file")
+	return func() (string, error) {
+		if *file != "" && *text != "" {
+			return "", fmt.Errorf("expected %s or %[1]s-file, not both", name)
+		}
+		if *file != "" {
+			saved, err := cli.ReadText(*file, 4<<10)
+			if err != nil {
+				return "", fmt.Errorf("%s-file: %w", name, err)
+			}
+			*text = string(saved)
+		}
+		secret := strings.TrimSpace(*text)
+		if strings.ContainsFunc(secret, func(c rune) bool { return c <= ' ' || c > '~' }) {
+			return "", fmt.Errorf("%s: expected the secret alone, in ASCII and without spaces", name)
+		}
+		return secret, nil
+	}
+}
+
+func (r *role) addWallet(e process.Entry) error {
+	urls, err := e.Values()
+	if err != nil || len(urls) != 1 {
+		return fmt.Errorf("expected one URL after the wallet's name (line %d)", e.Line)
+	}
+	r.settings.Wallets = append(r.settings.Wallets, login.Wallet{Name: e.Name, URL: input.Trim(urls[0])})
+	return nil
+}
+
+func (r *role) addOffer(e process.Entry) (err error) {
+	o, f := news.Offer{}, pflag.NewFlagSet("", pflag.ContinueOnError)
+	f.StringVar(&o.Title, "title", "", "")
+	f.StringSliceVar(&o.Tags, "tags", nil, "")
+	f.StringVar(&o.Application, "application", "", "")
+	scopes, page := f.StringSlice("scopes", nil, ""), f.String("redirect-uri", "", "")
+	if err := e.Apply(f); err != nil {
+		return err
+	}
+	if o.Ask, err = r.settings.Scopes.Ask(strings.Fields(strings.Join(*scopes, " ")), time.Now()); err != nil {
+		return err
+	}
+	o.ID, o.RedirectURI = e.Name, *page
+	r.settings.Offers = append(r.settings.Offers, o)
+	return nil
+}

@@ -1,0 +1,155 @@
+// Package connector joins the parts of a company's connector (docs/connector.md). To the company's applications it is an
+// OpenID Connect provider (package login), a REST API (api) and a sender of webhooks (webhooks). Package news keeps
+// it up to date, and package customers has its rows.
+//
+// Start reading at package customers. backup.go copies the rows.
+package connector
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/apps/connector/news"
+	"github.com/dcann/dcann/internal/apps/connector/webhooks"
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Settings are what the company chooses.
+type Settings struct {
+	URL          string // the issuer, on the accredited domain
+	Epoch        uint64 // see login.Config
+	Scopes       login.Scopes
+	Applications []customers.Application
+	Wallets      []login.Wallet
+	Offers       []news.Offer
+	Poll         time.Duration // default: news.DefaultPoll
+}
+
+// Config is what a Connector needs. The caller closes Rows and Resolver.
+type Config struct {
+	Settings
+	Signer   grant.Signer
+	Rows     storage.Rows
+	Resolver *resolver.Resolver
+	Trust    resolver.Trust // the resolver's
+
+	Vaults http.RoundTripper // see company.Options.Transport
+	Nodes  http.RoundTripper // see resolver.Options.Transport
+
+	Clients *limit.Clients // default: no proxy is trusted
+	Log     *slog.Logger   // default: none
+}
+
+// Connector is safe for concurrent use.
+type Connector struct {
+	Public http.Handler // for browsers, vaults and OpenID Connect clients
+	API    http.Handler // for the applications alone
+
+	Store    *customers.Store
+	Login    *login.Provider
+	News     *news.News
+	Webhooks *webhooks.Sender
+
+	company *company.Company
+	health  *health
+}
+
+// Open checks the settings and the rows. It asks no registry and no vault. Call Close at the end.
+func Open(ctx context.Context, config Config) (*Connector, error) {
+	config.Log, config.Epoch = cmp.Or(config.Log, slog.New(slog.DiscardHandler)), cmp.Or(config.Epoch, 1)
+	c := &Connector{company: company.New(config.Signer, config.Resolver, company.Options{Transport: config.Vaults}),
+		health: &health{config: config}}
+	if err := c.join(ctx, config); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *Connector) join(ctx context.Context, config Config) (err error) {
+	id := config.Signer.ID
+	c.Store, err = customers.Open(ctx, config.Rows, c.company, customers.Options{Company: id, Applications: config.Applications})
+	if err != nil {
+		return err
+	}
+	c.Login, err = login.New(login.Config{Issuer: config.URL, ID: id, Epoch: config.Epoch, Company: c.company, Store: c.Store,
+		Rows: config.Rows, Resolver: config.Resolver, Scopes: config.Scopes, Wallets: config.Wallets, Clients: config.Clients,
+		Log: config.Log})
+	if err != nil {
+		return err
+	}
+	c.News, err = news.New(news.Config{URL: config.URL, ID: id, Company: c.company, Store: c.Store, Resolver: config.Resolver,
+		Trust: config.Trust, Transport: config.Nodes, Poll: config.Poll, Offers: config.Offers, Clients: config.Clients,
+		Log: config.Log})
+	if err != nil {
+		return err
+	}
+	if c.Webhooks, err = webhooks.New(c.Store, webhooks.Config{Log: config.Log}); err != nil {
+		return err
+	}
+	public := http.NewServeMux()
+	c.Login.Mount(public)
+	c.News.Mount(public)
+	c.Public, c.API = public, http.NotFoundHandler()
+	return nil
+}
+
+// Run does the background work until ctx ends.
+func (c *Connector) Run(ctx context.Context) {
+	var all sync.WaitGroup
+	for _, run := range []func(context.Context){c.News.Run, c.Webhooks.Run, c.health.run} {
+		all.Go(func() { run(ctx) })
+	}
+	all.Wait()
+}
+
+// Ready returns why the connector can do nothing, or only a part of its work. It does not block.
+func (c *Connector) Ready() (warnings []string, notReady error) {
+	warnings, notReady = c.health.last()
+	if n := c.News.Stats().VaultsFailing; n > 0 {
+		warnings = append(warnings, fmt.Sprintf("the news of %d of the customers' vaults cannot be read: see the log", n))
+	}
+	return warnings, notReady
+}
+
+// Close ends the connections to vaults.
+func (c *Connector) Close() { c.company.Close() }
+
+// Check returns what Open would say of these settings. It does no I/O.
+func (s Settings) Check(id registry.ID) error {
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return err
+	}
+	c, err := Open(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: id, KeyID: "check", Key: key},
+		Rows: discard{}, Resolver: new(resolver.Resolver)})
+	if err == nil {
+		c.Close()
+	}
+	return err
+}
+
+// discard is a store that stays empty.
+type discard struct {
+	storage.Rows
+	storage.Tx
+}
+
+func (d discard) Update(_ context.Context, fn func(storage.Tx) error) error { return fn(d) }
+func (discard) Get(string) ([]byte, error)                                  { return nil, storage.ErrNotFound }
+func (discard) Scan(string, string, func(string, []byte) bool) error        { return nil }
+func (discard) Lock(string) error                                           { return nil }
+func (discard) Put(string, []byte) error                                    { return nil }

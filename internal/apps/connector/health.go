@@ -1,0 +1,78 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+const healthEvery = 5 * time.Second
+
+// health looks at the store and at the company's record. Only the store makes a connector not ready: a company that
+// signs nobody in must still hear of revocations.
+type health struct {
+	config Config
+
+	mu       sync.Mutex
+	warnings []string
+	notReady error
+}
+
+func (h *health) last() (warnings []string, notReady error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Clone(h.warnings), h.notReady
+}
+
+func (h *health) run(ctx context.Context) {
+	for again := true; again; again = customers.Sleep(ctx, healthEvery) {
+		warnings, notReady := h.store(ctx)
+		if why := h.record(ctx); why != "" {
+			warnings = append(warnings, "nobody can sign in: "+why)
+		}
+		h.mu.Lock()
+		h.warnings, h.notReady = warnings, notReady
+		h.mu.Unlock()
+	}
+}
+
+func (h *health) store(ctx context.Context) (warnings []string, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*healthEvery)
+	defer cancel()
+	err := h.config.Rows.View(ctx, func(r storage.Reader) error { _, err := r.Get(keyFormat); return err })
+	if errors.Is(err, storage.ErrNotFound) {
+		return nil, errors.New("the store has lost its rows: restore it from a backup")
+	}
+	if server, ok := h.config.Rows.(storage.Checker); ok && err == nil {
+		return server.Check(ctx)
+	}
+	return nil, err
+}
+
+// record returns why the company may not ask anybody, or "".
+func (h *health) record(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, 2*healthEvery)
+	defer cancel()
+	self := resolver.Party(h.config.Resolver.Find(ctx, string(h.config.Signer.ID), resolver.Query{RecordOnly: true}))
+	switch {
+	case self.Unproved != nil:
+		return self.Unproved.Error()
+	case self.Standing != registry.OrgActive:
+		return fmt.Sprintf("the company is %s: ask the registry's operator", self.Standing)
+	case self.Epoch != h.config.Epoch:
+		return fmt.Sprintf("the company has epoch %d, and the setting epoch is %d: after a sale, the new owner raises it",
+			self.Epoch, h.config.Epoch)
+	}
+	return ""
+}
+
+// keyFormat is the row with which package customers marks its store.
+const keyFormat = "connector"

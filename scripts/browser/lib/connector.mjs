@@ -1,0 +1,38 @@
+// A company with a connector, in the journeys' world.
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { dcannServer, freePorts, register, world } from './world.mjs';
+
+/** The class of each scope that a journey may name. */
+const classes = { profile: 'Name', email: 'EmailAddress', address: 'PhysicalAddress', purchases: 'PurchasesAndSpendingHabit' };
+
+/**
+ * Registers a company, and starts its connector. The login page suggests the world's wallet as "Test Wallet".
+ * @param {string} name of the company
+ * @param {object} options
+ * @param {(keyof typeof classes)[]} options.scopes each application may ask for all of them
+ * @param {{id: string, redirectURIs: string[], webhook?: string}[]} options.applications
+ * @param {string[]} [options.actions] of every scope
+ */
+export async function startConnector(name, { scopes, applications, actions = ['read'] }) {
+  const [port, apiPort] = await freePorts(2);
+  const issuer = `http://localhost:${port}`;
+  const company = await register(name,
+    `--role recipient --domain localhost:${port} --use ServiceProvision:${scopes.map((scope) => classes[scope]).join('+')}`);
+  const secrets = Object.fromEntries(applications.map(({ id }) => [id, randomBytes(24).toString('hex')]));
+  const webhookSecret = `whsec_${randomBytes(32).toString('base64')}`;
+  const file = join(world.dir, `connector-${port}.yaml`);
+  writeFileSync(file, JSON.stringify({
+    company: company.id, 'sign-key': company.key, url: issuer, http: `127.0.0.1:${port}`, api: `127.0.0.1:${apiPort}`,
+    data: `connector-${port}`, admin: 'off', refresh: '1s', wallets: { 'Test Wallet': `${world.wallet.url}/` },
+    'scope-defaults': { purpose: 'ServiceProvision', life: 'P90D', retention: 'P30D', action: actions },
+    scopes: Object.fromEntries(scopes.map((scope) => [scope, scope === 'purchases' ? { shape: 'purchase', months: 12 } : {}])),
+    applications: Object.fromEntries(applications.map(({ id, redirectURIs, webhook }) => [id, {
+      secret: secrets[id], 'redirect-uris': redirectURIs, scopes, ...(webhook && { webhook, 'webhook-secret': webhookSecret }),
+    }])),
+  }, null, 2));
+  const server = dcannServer(`connector-${port}`, ['connector', '--config', file]);
+  await server.start();
+  return { ...company, server, issuer, api: `http://127.0.0.1:${apiPort}`, secrets, webhookSecret, stop: () => server.remove() };
+}
