@@ -68,6 +68,15 @@ func (a *Access) Locations() (locations []string) {
 	return locations
 }
 
+// Classes returns the classes of the strand at one of the Locations. If the gate does not name them, they are the grant's.
+func (a *Access) Classes(location string) []string {
+	s := a.state.Load()
+	if classes := s.classes[s.paths[location]]; classes != nil {
+		return slices.Clone(classes)
+	}
+	return slices.Clone(s.grant.Class)
+}
+
 // current returns a state whose token is good for a while. refused is a state that the gate has refused, or nil.
 func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	good := func(s *state) bool { return s != refused && time.Now().Before(s.renew) }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/protocols/recordtext"
 	"github.com/dcann/dcann/registry/shape"
 	"github.com/dcann/dcann/resolver/company"
 )
@@ -56,9 +57,9 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 		return cli.Usagef("--from and --to: %v", err)
 	}
 	s := opts.session
-	write := jsonRecords(s.Stdout)
+	write := recordtext.NDJSON(s.Stdout)
 	if s.Output == "csv" {
-		write = csvRecords(s.Stdout, sh, !s.PrintsToTerminal())
+		write = recordtext.CSV(s.Stdout, sh, !s.PrintsToTerminal())
 	}
 	return opts.withAccess(ctx, func(access *company.Access) error {
 		var records, bad, repeated int

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/table"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 )
 

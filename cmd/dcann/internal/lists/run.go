@@ -13,7 +13,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
-	"github.com/dcann/dcann/cmd/dcann/internal/table"
+	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )

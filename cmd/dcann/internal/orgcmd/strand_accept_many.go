@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/strands"
-	"github.com/dcann/dcann/cmd/dcann/internal/table"
+	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"

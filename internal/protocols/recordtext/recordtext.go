@@ -1,4 +1,6 @@
-package companycmd
+// Package recordtext writes records as NDJSON or CSV, with who has signed them. The command line and the connector
+// share it. In both formats a record is one line.
+package recordtext
 
 import (
 	"bufio"
@@ -11,7 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/table"
+	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/shape"
@@ -28,8 +30,8 @@ type recordLine struct {
 	Reason    grant.Reason   `json:"reason,omitzero"`
 }
 
-// jsonRecords returns a function that writes the records of a file as NDJSON.
-func jsonRecords(w io.Writer) func(*company.RecordFile) error {
+// NDJSON returns a function that writes the records of a file as NDJSON.
+func NDJSON(w io.Writer) func(*company.RecordFile) error {
 	out := bufio.NewWriter(w)
 	return func(f *company.RecordFile) error {
 		for _, record := range f.Records {
@@ -43,9 +45,9 @@ func jsonRecords(w io.Writer) func(*company.RecordFile) error {
 	}
 }
 
-// csvRecords returns a function that writes the records of a file as CSV. Its first call also writes the header, and
+// CSV returns a function that writes the records of a file as CSV. Its first call also writes the header, and
 // before that the byte order mark if mark is set. Only the shape's members become columns.
-func csvRecords(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error {
+func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error {
 	columns := columnsOf(sh)
 	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
 	out.Escape = func(cell string) string { return afterSemicolon.ReplaceAllString(escapeControls(cell), ";'$1") }

@@ -1,4 +1,4 @@
-package companycmd
+package recordtext
 
 import (
 	"encoding/csv"
@@ -20,7 +20,7 @@ var posingFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", Sou
 
 func TestARecordCannotPoseAsItsSignerOrSteerATerminal(t *testing.T) {
 	var out strings.Builder
-	if err := jsonRecords(&out)(posingFile); err != nil {
+	if err := NDJSON(&out)(posingFile); err != nil {
 		t.Fatal(err)
 	}
 	var got, record map[string]any
@@ -34,7 +34,7 @@ func TestARecordCannotPoseAsItsSignerOrSteerATerminal(t *testing.T) {
 func TestInCSVNamesStayTextAndAmountsNumbers(t *testing.T) {
 	var out strings.Builder
 	purchase, _ := shape.Find("purchase")
-	if err := csvRecords(&out, purchase, false)(posingFile); err != nil {
+	if err := CSV(&out, purchase, false)(posingFile); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()

@@ -1,0 +1,146 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// call is one request of an application.
+type call struct {
+	*api
+	w           http.ResponseWriter
+	r           *http.Request
+	query       url.Values
+	application customers.Application
+
+	stalled *time.Timer // ends the context of r
+	renewed time.Time   // when progress last moved the deadlines
+	begun   bool        // the status is sent
+}
+
+func (c *call) ctx() context.Context { return c.r.Context() }
+
+// progress moves the deadlines, so that a transfer of any length ends only if it stalls.
+func (c *call) progress() {
+	now := time.Now()
+	if now.Sub(c.renewed) < c.Stall/50 {
+		return
+	}
+	c.renewed = now
+	c.stalled.Reset(c.Stall)
+	connection := http.NewResponseController(c.w)
+	_ = connection.SetReadDeadline(now.Add(2 * c.Stall)) // later than the timer, so that a refusal can still be sent
+	_ = connection.SetWriteDeadline(now.Add(2 * c.Stall))
+}
+
+// Write sends a part of the answer's body.
+func (c *call) Write(p []byte) (int, error) {
+	c.progress()
+	c.begun = true
+	return c.w.Write(p)
+}
+
+// Read reads a part of the request's body.
+func (c *call) Read(p []byte) (int, error) {
+	c.progress()
+	return c.r.Body.Read(p)
+}
+
+func (c *call) json(status int, v any) error {
+	text, err := json.Marshal(v, jsontext.AllowInvalidUTF8(true), json.Deterministic(true))
+	if err != nil {
+		return err
+	}
+	c.w.Header().Set("Content-Type", "application/json")
+	c.w.WriteHeader(status)
+	_, err = c.Write(append(text, '\n'))
+	return err
+}
+
+// takes refuses other parameters than these, since a mistyped filter would silently give too much.
+func (c *call) takes(names ...string) error {
+	if _, err := url.ParseQuery(c.r.URL.RawQuery); err != nil {
+		return grant.Errorf(vault.Invalid, "the query cannot be read: %v", err)
+	}
+	for name, values := range c.query {
+		if !slices.Contains(names, name) || len(values) > 1 {
+			return grant.Errorf(vault.Invalid, "parameter %.40q: this route takes %s", name,
+				cmp.Or(strings.Join(names, ", "), "none")+", and none twice")
+		}
+	}
+	return nil
+}
+
+// customer returns the customer in the path. parameters are those that the route takes.
+func (c *call) customer(parameters ...string) (*customers.Customer, error) {
+	if err := c.takes(parameters...); err != nil {
+		return nil, err
+	}
+	passport, err := registry.ParseID(c.r.PathValue("did"))
+	if err != nil {
+		return nil, grant.Errorf(vault.Invalid, "expected a passport in the path, as in the claim sub: %v", err)
+	}
+	return c.Store.Customer(c.ctx(), c.application.ID, passport)
+}
+
+// MaxPage is the most customers or events in one answer.
+const MaxPage = 1000
+
+func (c *call) page() (after string, limit int, _ error) {
+	limit, err := strconv.Atoi(cmp.Or(c.query.Get("limit"), "100"))
+	if err != nil || limit < 1 || limit > MaxPage {
+		return "", 0, grant.Errorf(vault.Invalid, "limit: expected 1 to %d", MaxPage)
+	}
+	return c.query.Get("after"), limit, c.takes("after", "limit")
+}
+
+// maxBody is the size in bytes of the largest append. It is held in memory, since her data must not reach the disk.
+const maxBody = 16 << 20
+
+func (c *call) body() ([]byte, error) {
+	if cmp.Or(c.r.Header.Get("Content-Encoding"), "identity") != "identity" {
+		return nil, grant.Errorf(vault.Invalid, "expected the body without a Content-Encoding")
+	}
+	body, err := io.ReadAll(io.LimitReader(c, maxBody+1))
+	switch {
+	case err != nil:
+		return nil, grant.Errorf(vault.Invalid, "the body did not arrive whole")
+	case len(body) > maxBody:
+		return nil, grant.Errorf(vault.TooLarge, "the body has more than %d MiB: append it in parts", maxBody>>20)
+	}
+	return body, nil
+}
+
+// patience is how long one step of a request waits in all, if a gate asks it to.
+const patience = 10 * time.Second
+
+// patiently calls do again after each refusal that names a short wait, unless the answer has begun.
+func (c *call) patiently(ctx context.Context, do func() error) error {
+	for left := patience; ; {
+		err := do()
+		refusal, ok := errors.AsType[*grant.Error](err)
+		if !ok || c.begun || !vault.Temporary(err) || refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {
+			return err
+		}
+		wait := max(refusal.RetryAfter, 100*time.Millisecond)
+		if left -= wait; left < 0 || !customers.Sleep(ctx, wait) {
+			return err
+		}
+	}
+}

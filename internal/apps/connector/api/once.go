@@ -1,0 +1,185 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// The keys of the rows. An id is the SHA-256 of application, passport and idempotency key, so no row names her.
+const (
+	rowKeys = "api/key/" // id: keyRow in JSON
+	rowAges = "api/age/" // the time of Began/id: nothing
+)
+
+const (
+	keyLife    = 24 * time.Hour
+	appendTime = time.Minute                 // for all files of an append
+	leaseTime  = appendTime + 30*time.Second // how long the key of a connector that has died stays in progress
+)
+
+// appended is the answer to an append.
+type appended struct {
+	Permission string   `json:"permission"`
+	Strand     string   `json:"strand,omitzero"`
+	Files      []string `json:"files"` // the names that the gate chose
+}
+
+// keyRow is what is known of an idempotency key.
+type keyRow struct {
+	Request []byte    `json:"request"` // an HMAC under the key, which is not stored: the row confirms no guess of the body
+	Began   time.Time `json:"began"`
+	Until   time.Time `json:"until,omitzero"` // a connector works on it
+	Sent    bool      `json:"sent,omitzero"`  // a vault may have stored something
+	Answer  *appended `json:"answer,omitzero"`
+}
+
+// attempt is one try of an append.
+type attempt struct {
+	keyRow
+	id   string
+	body []byte
+}
+
+// refusals are the reasons after which a gate has stored nothing.
+var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full, vault.Moving,
+	grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
+
+// sent notes how a request to the gate has ended.
+func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
+
+// once answers an append. It calls do unless the request's key has an answer. do goes on if the application hangs up.
+func (c *call) once(do func(context.Context, *attempt) (appended, error)) error {
+	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
+	if key == "" || len(key) > 255 {
+		return grant.Errorf(vault.Invalid, "expected the header Idempotency-Key with up to 255 bytes, such as a new UUID")
+	}
+	body, err := c.body()
+	if err != nil {
+		return err
+	}
+	request := hmac.New(sha256.New, []byte(key))
+	fmt.Fprintf(request, "%q %q\n", c.r.URL.Path, c.query.Encode())
+	request.Write(body)
+	t := &attempt{body: body, id: fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %s %s", c.application.ID, c.r.PathValue("did"), key)))}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx()), appendTime)
+	defer cancel()
+	if err := c.Rows.Update(ctx, func(tx storage.Tx) error { return t.claim(tx, request.Sum(nil), c.Store.Now()) }); err != nil {
+		return err
+	}
+	if t.Answer != nil {
+		c.w.Header().Set("Idempotent-Replayed", "true")
+		return c.json(http.StatusCreated, t.Answer)
+	}
+	answer, failure := do(ctx, t)
+	if failure == nil {
+		t.Answer = &answer
+	}
+	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), (leaseTime-appendTime)/2)
+	defer cancel()
+	if err := c.Rows.Update(ctx, t.settle); err != nil {
+		return err
+	}
+	if failure != nil {
+		return failure
+	}
+	return c.json(http.StatusCreated, answer)
+}
+
+// claim reads the key's row into t. Unless that has an answer, it leases the key.
+func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
+	if err := tx.Lock(rowKeys); err != nil {
+		return err
+	}
+	if err := expire(tx, now.Add(-keyLife)); err != nil {
+		return err
+	}
+	found, err := readKey(tx, t.id, &t.keyRow)
+	switch {
+	case err != nil:
+		return err
+	case !found:
+		t.keyRow = keyRow{Request: request, Began: now}
+		if err := tx.Put(ageKey(now)+t.id, nil); err != nil {
+			return err
+		}
+	case !bytes.Equal(t.Request, request):
+		return grant.Errorf(KeyReused, "this Idempotency-Key was used for another body or URL: use a new key for each append")
+	case t.Answer != nil:
+		return nil
+	case now.Before(t.Until):
+		return &grant.Error{Reason: InProgress, RetryAfter: time.Second, Detail: "a request with this Idempotency-Key is under way: try again"}
+	case !t.Until.IsZero(): // its connector has died
+		t.Sent = true
+	}
+	t.Until = now.Add(leaseTime)
+	return writeKey(tx, t.id, t.keyRow)
+}
+
+// settle ends the lease. A key under which nothing was stored is free again.
+func (t *attempt) settle(tx storage.Tx) error {
+	if err := tx.Lock(rowKeys); err != nil {
+		return err
+	}
+	var stored keyRow
+	if found, err := readKey(tx, t.id, &stored); !found || !stored.Until.Equal(t.Until) { // it has expired, or was taken over
+		return err
+	}
+	if t.Until = (time.Time{}); t.Sent {
+		return writeKey(tx, t.id, t.keyRow)
+	}
+	return errors.Join(tx.Delete(rowKeys+t.id), tx.Delete(ageKey(t.Began)+t.id))
+}
+
+func ageKey(began time.Time) string { return fmt.Sprintf("%s%09x/", rowAges, began.Unix()) }
+
+func readKey(tx storage.Tx, id string, row *keyRow) (found bool, _ error) {
+	value, err := tx.Get(rowKeys + id)
+	switch {
+	case errors.Is(err, storage.ErrNotFound):
+		return false, nil
+	case err != nil:
+		return false, err
+	}
+	err = json.Unmarshal(value, row)
+	return err == nil, err
+}
+
+func writeKey(tx storage.Tx, id string, row keyRow) error {
+	value, err := json.Marshal(row)
+	if err != nil {
+		return err
+	}
+	return tx.Put(rowKeys+id, value)
+}
+
+// expire deletes up to 32 keys that began before a time.
+func expire(tx storage.Tx, before time.Time) error {
+	var old []string
+	err := tx.Scan(rowAges, "", func(key string, _ []byte) bool {
+		if key >= ageKey(before) {
+			return false
+		}
+		old = append(old, key)
+		return len(old) < 32
+	})
+	for _, key := range old {
+		if err == nil {
+			err = errors.Join(tx.Delete(key), tx.Delete(rowKeys+key[len(ageKey(before)):]))
+		}
+	}
+	return err
+}

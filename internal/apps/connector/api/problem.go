@@ -1,0 +1,100 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// The reasons that the API has beside those of gates.
+const (
+	WrongSecret    grant.Reason = "wrong-secret"
+	NoCustomer     grant.Reason = "no-customer"
+	NoPermission   grant.Reason = "no-permission"
+	OldCursor      grant.Reason = "old-cursor"
+	KeyReused      grant.Reason = "key-reused"
+	InProgress     grant.Reason = "in-progress"
+	OutcomeUnknown grant.Reason = "outcome-unknown"
+)
+
+var statuses = map[grant.Reason]int{
+	WrongSecret:        http.StatusUnauthorized,
+	NoCustomer:         http.StatusNotFound,
+	OldCursor:          http.StatusGone,
+	KeyReused:          http.StatusUnprocessableEntity,
+	InProgress:         http.StatusConflict,
+	OutcomeUnknown:     http.StatusConflict,
+	vault.Unauthorised: http.StatusForbidden, // the gate refuses the company's key; 401 would blame the application's secret
+}
+
+// Problem is a refusal (RFC 9457).
+type Problem struct {
+	Title      string       `json:"title"`
+	Status     int          `json:"status"`
+	Detail     string       `json:"detail"`
+	Reason     grant.Reason `json:"reason"`
+	Temporary  bool         `json:"temporary"`           // the same request may succeed later, without anybody's consent
+	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds
+}
+
+// ErrorLine begins the last line of a stream of records that has failed. A Problem and "}" follow. No record begins so.
+const ErrorLine = `{"error":`
+
+func (c *call) problem(err error) Problem {
+	p := Problem{Reason: grant.ReasonOf(err), Detail: err.Error()}
+	switch {
+	case p.Reason != "":
+	case errors.Is(err, customers.ErrNotFound):
+		p.Reason = NoCustomer
+	case errors.Is(err, customers.ErrBadCursor):
+		p.Reason = vault.Invalid
+	case errors.Is(err, customers.ErrOldCursor):
+		p.Reason = OldCursor
+	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
+		p.Reason, p.Detail = vault.Unreachable, "no answer came in time: try again later"
+	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
+		c.Log.Warn("the store does not serve the API", "route", c.r.Pattern, "error", err)
+		p.Reason, p.Detail = vault.Unavailable, "the connector's store is full or does not answer: try again later"
+	default:
+		c.Log.Error("a request to the API failed", "route", c.r.Pattern, "application", c.application.ID, "error", err)
+		p.Reason, p.Detail = vault.Internal, "the connector has failed: its log says why"
+	}
+	p.Status = cmp.Or(statuses[p.Reason], vault.StatusOf(p.Reason))
+	p.Title = http.StatusText(p.Status)
+	p.Temporary = vault.Temporary(p.Reason) || p.Reason == vault.Moving || p.Reason == InProgress
+	if refusal, ok := errors.AsType[*grant.Error](err); ok {
+		p.RetryAfter = int64((refusal.RetryAfter + time.Second - 1) / time.Second)
+	}
+	return p
+}
+
+func (p Problem) text() []byte {
+	text, _ := json.Marshal(p, jsontext.AllowInvalidUTF8(true))
+	return text
+}
+
+// refuse answers with an error. If the answer has begun, it breaks the connection, so that no client takes a part for the whole.
+func (c *call) refuse(err error) {
+	if c.begun {
+		_ = http.NewResponseController(c.w).Flush()
+		panic(http.ErrAbortHandler)
+	}
+	p := c.problem(err)
+	if p.RetryAfter > 0 {
+		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))
+	}
+	c.w.Header().Set("Content-Type", "application/problem+json")
+	c.w.WriteHeader(p.Status)
+	_, _ = c.w.Write(append(p.text(), '\n'))
+}

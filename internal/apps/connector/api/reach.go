@@ -1,0 +1,129 @@
+package api
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// reach is what an application may do under one permission. The grant may allow more, since a wallet answers a login
+// with an earlier grant that covers it, and that may have been for another application.
+type reach struct {
+	*customers.Permission
+	scopes []grant.Ask // each cut to the grant. They stay apart: one scope's action does not go with another's shape
+}
+
+func (c *call) reachOf(p *customers.Permission) reach {
+	r, g := reach{Permission: p}, p.Content.Permission
+	if p.Offer != "" { // the grant is exactly what the application has offered
+		whole := grant.Ask{Permission: g}
+		for _, kind := range p.Links {
+			whole.Links = append(whole.Links, grant.LinkAsk{Kind: kind})
+		}
+		r.scopes = append(r.scopes, whole)
+	}
+	for _, name := range common(p.Scopes, c.application.Scopes) {
+		s, err := c.Ask([]string{name}, p.Granted)
+		if err != nil { // the settings no longer have it
+			continue
+		}
+		s.Actions, s.Class, s.Since = common(s.Actions, g.Actions), common(s.Class, g.Class), max(s.Since, g.Since)
+		switch {
+		case len(g.Shapes) == 0:
+		case len(s.Shapes) == 0:
+			s.Shapes = g.Shapes
+		default:
+			if s.Shapes = common(s.Shapes, g.Shapes); len(s.Shapes) == 0 { // no shapes would mean all files
+				s.Actions, s.Class = nil, nil
+			}
+		}
+		s.Links = slices.DeleteFunc(slices.Clone(s.Links), func(l grant.LinkAsk) bool { return !slices.Contains(p.Links, l.Kind) })
+		r.scopes = append(r.scopes, s)
+	}
+	return r
+}
+
+func common[T comparable](a, b []T) []T {
+	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return !slices.Contains(b, v) })
+}
+
+// since returns the first month that any of the scopes has, or "" for all months.
+func (r reach) since() string {
+	return slices.MinFunc(r.scopes, func(a, b grant.Ask) int { return cmp.Compare(a.Since, b.Since) }).Since
+}
+
+// need tells whether a scope allows what a request wants.
+type need func(grant.Ask) bool
+
+func toRecords(action grant.Action, sh shape.Shape) need {
+	return func(s grant.Ask) bool {
+		named := slices.Contains(s.Shapes, sh.Name) || len(s.Shapes) == 0 && action == grant.Read
+		return named && s.Allows(action) && slices.Contains(s.Class, sh.Class)
+	}
+}
+
+// reaches returns her permissions that meet a need, each with those scopes alone. There is at least one. The active come
+// first, then those with more months, then the newer. Ended ones are left out unless all have ended.
+func (c *call) reaches(customer *customers.Customer, what string, met need) (found []reach, _ error) {
+	only := c.query.Get("permission")
+	for i, p := range slices.Backward(customer.Permissions) {
+		r := c.reachOf(&customer.Permissions[i])
+		r.scopes = slices.DeleteFunc(r.scopes, func(s grant.Ask) bool { return !met(s) })
+		if len(r.scopes) > 0 && (only == "" || only == p.ID) {
+			found = append(found, r)
+		}
+	}
+	if found == nil {
+		return nil, grant.Errorf(NoPermission, "the application has no permission of hers to %s: ask for such a scope in a login", what)
+	}
+	newest := found[0]
+	if found = slices.DeleteFunc(found, func(r reach) bool { return r.State.Ended() }); len(found) == 0 {
+		return []reach{newest}, nil
+	}
+	slices.SortStableFunc(found, func(a, b reach) int { // "active" sorts before "suspended"
+		return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(a.since(), b.since()))
+	})
+	return found, nil
+}
+
+// accessed is a reach that can be used now.
+type accessed struct {
+	reach
+	access *company.Access
+}
+
+// access returns up to most of the reaches that can be used, and at least one. It passes over those that a vault refuses
+// for good. It fails on an outage, since the answer would silently lack something.
+func (c *call) access(customer *customers.Customer, most int, what string, met need) (usable []accessed, _ error) {
+	found, err := c.reaches(customer, what, met)
+	if err != nil {
+		return nil, err
+	}
+	var refusal error
+	for _, r := range found {
+		var a *company.Access
+		err := c.patiently(c.ctx(), func() (err error) {
+			a, err = c.Store.Access(c.ctx(), c.application.ID, customer.Passport, r.ID)
+			return err
+		})
+		switch {
+		case customers.Passing(err) && (usable == nil || r.State == customers.Active), errors.Is(err, customers.ErrNotFound):
+			return nil, err
+		case err != nil:
+			refusal = cmp.Or(refusal, err)
+		default:
+			if usable = append(usable, accessed{r, a}); len(usable) == most {
+				return usable, nil
+			}
+		}
+	}
+	if usable == nil {
+		return nil, refusal
+	}
+	return usable, nil
+}
