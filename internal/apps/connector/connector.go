@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/apps/connector/api"
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/apps/connector/news"
@@ -103,7 +104,8 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	public := http.NewServeMux()
 	c.Login.Mount(public)
 	c.News.Mount(public)
-	c.Public, c.API = public, http.NotFoundHandler()
+	c.Public = public
+	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.company, Ask: config.Scopes.Ask, Log: config.Log})
 	return nil
 }
 
