@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestInteropGate lets oauth4webapi, jose and curl be a company at a real gate, with a real node and a real wallet. Then
-// oidc-provider is the login of an attestor, and @sd-jwt/sd-jwt-vc verifies its links.
+// TestInteropGate lets oauth4webapi, jose, curl, PyJWT and Authlib be a company at a real gate, with a real node and a
+// real wallet. oidc-provider is the login of an attestor, and @sd-jwt/sd-jwt-vc verifies its links.
 func TestInteropGate(t *testing.T) {
 	if os.Getenv("CI") != "true" {
 		t.Skip("SKIPPED: other people's OAuth clients were NOT tried. CI=true go test ./scripts -run InteropGate tries them")
@@ -56,9 +56,6 @@ func TestInteropGate(t *testing.T) {
 	dcann("vault add likes --class Interest --provider", vault)
 	dcann("vault put likes likes.txt")
 
-	t.Log(script(t, modules, env, "node", "oauth.mjs", testkit.Binary(t), node, shop,
-		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
-
 	link := dcann("request --key es.pem --purpose Marketing --class Interest --life P1D --redirect-uri https://shop.example/",
 		shop)
 	save("grant", dcann("fetch grant --key es.pem", link, dcann("grant approve --yes", link)))
@@ -70,6 +67,23 @@ func TestInteropGate(t *testing.T) {
 
 	key := filepath.Join(dir, "ed.pem")
 	t.Log(script(t, modules, env, "node", "links.mjs", testkit.Binary(t), node, bank, domain, key, shop, key))
+
+	// Debian's libraries are those of Debian's Python. It verifies its grants after oauth.mjs has had their key retired.
+	python := func(args ...string) string {
+		return strings.TrimSpace(script(t, "interop", nil, "/usr/bin/python3", append([]string{"oauth.py", node, shop}, args...)...))
+	}
+	var answered [][]string
+	for _, signer := range []string{"ed=EdDSA=" + key, "es=ES256=" + filepath.Join(dir, "es.pem")} {
+		request := python(signer)
+		answered = append(answered, []string{signer, request, dcann("grant approve --yes", request)})
+	}
+	t.Log(script(t, modules, env, "node", "oauth.mjs", testkit.Binary(t), node, shop,
+		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
+	for _, args := range answered {
+		if got := python(args...); got != "token_with_pyjwt sailing\ntoken_with_authlib sailing" {
+			t.Errorf("Python reads %q", got)
+		}
+	}
 }
 
 // startGate runs dcann gate in dir until the test ends.

@@ -202,6 +202,8 @@ func TestGateContract(t *testing.T) {
 	for _, err := range c.Receipts(ctx, "") {
 		s.check(err)
 	}
+	_, err = c.Gate.As(c.shop, vault.ScopeGrantee).News(ctx, "")
+	s.check(err)
 	s.check(c.DeletePlace(ctx, "purchases", s.path))
 
 	paths, _ := s.contract.at("#/paths")

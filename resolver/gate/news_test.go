@@ -33,13 +33,11 @@ func (s *scene) grantee() *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)
 }
 
-// listen gives the shop a domain that a handler answers.
+// listen replaces the shop by one whose domain a handler answers.
 func (s *scene) listen(h http.HandlerFunc) {
 	server := httptest.NewServer(h)
 	s.Cleanup(server.Close)
-	s.shop.Domain = fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port)
-	s.shop.Update()
-	s.shop.Accredit(registry.OrgActive, 1)
+	s.shop = s.CompanyAt(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
 }
 
 // counts returns a function that lists the counts that have risen since its last call.
@@ -155,11 +153,11 @@ func TestChangesCountOnlyWhileTheCheckPasses(t *testing.T) {
 	s.Refresh()
 	s.equal(counts(), "[]")
 
-	s.Fail(s.shop.ID, gatetest.Down)
+	s.World.Fail(s.shop.ID, gatetest.Down)
 	s.Pass(2 * time.Hour)
 	s.is("", s.put("address/current.ndjson", "waits"))
 	s.equal(counts(), "[]")
-	s.Fail(s.shop.ID, nil)
+	s.World.Fail(s.shop.ID, nil)
 	s.Pass(time.Hour)
 	s.vault.Gate = s.vault.Sibling() // it has only the store
 	s.equal(counts(), "[1]")

@@ -1,5 +1,6 @@
 // A company without our code. oauth4webapi gets tokens and reads; jose signs the request, and verifies grants and
-// receipts with nothing but DID documents. The holder answers with the wallet that the environment names.
+// receipts with nothing but records. The holder answers with the wallet that the environment names. During the last grant
+// she retires the key that has signed it.
 //
 //   node oauth.mjs DCANN NODE COMPANY KEY-ID=ALGORITHM=FILE…
 import { deepStrictEqual, ok, rejects, strictEqual } from 'node:assert'
@@ -17,29 +18,33 @@ const client = { client_id: company }
 const onLocalhost = { [oauth.allowInsecureRequests]: true }
 
 /**
+ * A DID document would not do: it leaves out retired keys, and what they have signed in time stands.
  * @param {string} did
- * @returns {Promise<any>} its DID document
+ * @returns {Promise<any>} what the registry has of it, if it is active
  */
 async function resolve(did) {
-  const answer = await fetch(`${node}/1.0/identifiers/${did}`, { headers: { accept: 'application/did' } })
+  const answer = await fetch(`${node}/v1/records/${encodeURIComponent(did)}`)
   strictEqual(answer.status, 200)
-  return answer.json()
+  const found = /** @type {any} */ (await answer.json())
+  strictEqual(found.status, 'active')
+  return found
 }
 
 /**
- * Verifies a grant or a receipt with the key that the document of its issuer lists for a relationship.
+ * Verifies a grant or a receipt with a key that its issuer lists for a use, and had not retired by then.
  * @param {string} text
- * @param {string} relationship
+ * @param {'grant' | 'sign'} use
  * @param {import('jose').JWTVerifyOptions} expected
  * @returns {Promise<any>} the payload
  */
-async function verify(text, relationship, expected) {
-  const { kid, alg = '' } = decodeProtectedHeader(text)
-  const document = await resolve(String(decodeJwt(text).iss))
-  ok(document[relationship].includes(kid), `${kid} is listed for ${relationship}`)
-  const method = document.verificationMethod.find((/** @type {any} */ m) => m.id === kid)
+async function verify(text, use, expected) {
+  const { kid, alg = '' } = decodeProtectedHeader(text), { iss, iat } = decodeJwt(text)
+  const { record } = await resolve(String(iss))
+  const listed = record.keys.find((/** @type {any} */ k) => `${iss}#${k.id}` === kid && k.use.includes(use))
+  ok(listed, `${kid} is listed for ${use}`)
+  ok(Number(iat) - (use === 'grant' ? 60 : 600) <= (listed.retired ?? Infinity), `${kid} was not retired before it signed`)
   const options = { ...expected, algorithms: ['Ed25519', 'ES256'] }
-  return (await jwtVerify(text, publicKey(method.publicKeyMultibase, alg), options)).payload
+  return (await jwtVerify(text, publicKey(listed.key, alg), options)).payload
 }
 
 /**
@@ -87,7 +92,9 @@ async function ask({ kid, alg, key }, nonce) {
  * @returns {Promise<oauth.AuthorizationServer>} the gate at its first endpoint
  */
 async function discover(provider) {
-  const issuer = new URL((await resolve(provider)).service[0].serviceEndpoint)
+  const { record, organisation } = await resolve(provider)
+  ok(organisation?.status === 'active' && record.roles.includes('provider'), `${provider} is an accredited provider`)
+  const issuer = new URL(record.endpoints[0].url)
   const answer = await oauth.discoveryRequest(issuer, { algorithm: 'oauth2', ...onLocalhost })
   const gate = await oauth.processDiscoveryResponse(issuer, answer)
   strictEqual(gate.dcann_provider, provider)
@@ -114,10 +121,22 @@ const send = (bearer, method, url) =>
   oauth.protectedResourceRequest(bearer, method, new URL(url), undefined, undefined, onLocalhost)
 
 /**
+ * The holder retires a key, which takes it out of the relationships of her DID document.
+ * @param {string} kid
+ */
+async function retireKey(kid) {
+  const [passport, id] = kid.split('#')
+  execFileSync(dcann, ['passport', 'update', '--retire', id])
+  const answer = await fetch(`${node}/1.0/identifiers/${passport}`, { headers: { accept: 'application/did' } })
+  ok(answer.ok && !(/** @type {any} */ (await answer.json())).assertionMethod?.includes(kid))
+}
+
+/**
  * Takes one grant through its life.
  * @param {Key} signer
+ * @param {boolean} retire whether she retires her key while the grant lives
  */
-async function story(signer) {
+async function story(signer, retire) {
   const nonce = randomUUID()
   const answer = await ask(signer, nonce)
   const provider = String(answer.get('provider')), name = String(answer.get('grant'))
@@ -126,15 +145,23 @@ async function story(signer) {
   // Half of all ES256 signatures have a high s, and all of them must do.
   const tokens = await Promise.all(Array.from({ length: 12 }, () => token(gate, signer, `grant:${name}`)))
   const { access_token: bearer, grant: text, authorization_details: [{ locations: [location] }] } = tokens[0]
+  if (retire) await retireKey(String(decodeProtectedHeader(text).kid))
   const expected = { typ: 'dcann-grant+jwt', audience: provider }
-  const grant = await verify(text, 'assertionMethod', expected)
+  const grant = await verify(text, 'grant', expected)
   deepStrictEqual([nameOf(text), grant.grantee.id, grant.nonce], [name, company, nonce])
   strictEqual(location, `${gate.issuer}${grant.paths[0]}/`)
   const [header, , signature] = text.split('.')
   const longer = Buffer.from(JSON.stringify({ ...grant, exp: grant.exp + 1 })).toString('base64url')
-  await rejects(verify(`${header}.${longer}.${signature}`, 'assertionMethod', expected),
+  await rejects(verify(`${header}.${longer}.${signature}`, 'grant', expected),
     { name: 'JWSSignatureVerificationFailed' })
 
+  const names = []
+  for (let after = ''; after !== undefined;) {
+    const page = /** @type {any} */ (await (await send(bearer, 'GET', `${location}?after=${encodeURIComponent(after)}`)).json())
+    names.push(...page.items.map((/** @type {any} */ item) => item.name))
+    after = page.next
+  }
+  deepStrictEqual(names, ['likes.txt'])
   strictEqual(await (await send(bearer, 'GET', location + 'likes.txt')).text(), 'sailing')
   await rejects(send('expired', 'GET', location + 'likes.txt'), oauth.WWWAuthenticateChallengeError)
 
@@ -147,7 +174,7 @@ async function story(signer) {
   let prev
   for (const line of (await (await send(own, 'GET', `${gate.issuer}dcann/receipts`)).text()).trim().split('\n')) {
     const { receipt } = JSON.parse(line)
-    const said = await verify(receipt, 'authentication', { typ: 'dcann-receipt+jwt', issuer: provider })
+    const said = await verify(receipt, 'sign', { typ: 'dcann-receipt+jwt', issuer: provider })
     if (said.grant !== name) continue
     deepStrictEqual([said.seq, said.prev], [events.length, prev])
     events.push(said.event)
@@ -158,6 +185,6 @@ async function story(signer) {
 
 for (const key of keys) {
   const [kid, alg, file] = key.split('=')
-  await story({ kid, alg, key: await importPKCS8(readFileSync(file, 'utf8'), alg) })
+  await story({ kid, alg, key: await importPKCS8(readFileSync(file, 'utf8'), alg) }, key === keys.at(-1))
   console.log(`${alg}: asked, got tokens, read, gave up, and verified the grant and its receipts`)
 }

@@ -92,6 +92,12 @@ export class Gate {
       throw new Refusal('no-shapes', `the vault at ${this.issuer} cannot limit a grant to certain records and months`)
   }
 
+  /** Throws a Refusal with the reason no-subscribe unless the gate takes grants with that action. */
+  async requireSubscribe() {
+    await this.metadata()
+    if (!this.has('subscribe')) throw new Refusal('no-subscribe', `the vault at ${this.issuer} cannot tell a company of changes`)
+  }
+
   /** The time at the gate, in seconds. Sign grants with it, since people's clocks are often wrong. It is at most a day from
    * ours: otherwise a gate could have a grant signed that lasts for years. */
   now() {

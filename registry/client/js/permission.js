@@ -6,7 +6,7 @@ import { day, demand, demandOnly, isDigest, isLabel, isSet, matches, quote, Refu
  *
  * @typedef {object} Permission The gate enforces actions, class, shapes, since and frequency. The rest is the company's
  *   signed promise.
- * @property {('read' | 'append')[]} actions empty for links alone
+ * @property {('read' | 'append' | 'subscribe')[]} actions empty for links alone
  * @property {string[]} class likewise
  * @property {string[]} [shapes] if set, only the files with records of these shapes
  * @property {string} [since] with shapes: the first month, such as 2026-01
@@ -76,7 +76,9 @@ export function checkPermission(p, open, linksAlone = false) {
   if (linksAlone) {
     demand(['actions', 'class', 'frequency'].every((m) => p[m] === undefined), 'links alone have no actions, class or frequency')
   } else {
-    demand(isSet(p.actions, 2, matches(/^(read|append)$/)), `actions ${quote(p.actions)}: expected read, append or both`)
+    demand(isSet(p.actions, 3, matches(/^(read|append|subscribe)$/)),
+      `actions ${quote(p.actions)}: expected read, append or subscribe`)
+    demand(!p.actions.includes('subscribe') || p.actions.includes('read'), 'actions has subscribe: expected read too')
     demand(isSet(p.class, 16, matches(/^https:\/\/w3id\.org\/dpv\/pd#\w+$/)), 'class: expected 1 to 16 classes, none twice')
   }
   demand(p.shapes === undefined || (!linksAlone && isSet(p.shapes, 16, isLabel)), 'shapes: expected 1 to 16 names, none twice')

@@ -128,6 +128,7 @@ export class GateSession {
    * @param {Grant} grant */
   async deposit({ name, text, content }) {
     if (content?.shapes) await this.gate.requireShapes()
+    if (content?.actions?.includes('subscribe')) await this.gate.requireSubscribe()
     const answer = await this.json('dcann/grants', { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: text })
     return this.#receiptIn(answer, name, (event) => event === 'granted')
   }

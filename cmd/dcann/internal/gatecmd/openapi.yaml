@@ -158,6 +158,18 @@ paths:
           description: One object on each line
           content: {application/x-ndjson: {schema: {$ref: "#/components/schemas/ReceiptLine"}}}
         default: {$ref: "#/components/responses/Problem"}
+  /dcann/news:
+    get:
+      operationId: news
+      summary: A page of a company's receipts, and of its grants whose count of changes has risen
+      description: |
+        It needs the feature `news`, and is no access. A gate with the feature `notices` says when there is more: it posts
+        `{"provider":"<DID>"}` to `/.well-known/dcann-notices` on the company's accredited domain.
+      security: [{token: [grantee]}]
+      parameters: [{$ref: "#/components/parameters/after"}]
+      responses:
+        "200": {description: Oldest first, content: {application/json: {schema: {$ref: "#/components/schemas/News"}}}}
+        default: {$ref: "#/components/responses/Problem"}
   /dcann/deleted:
     get:
       operationId: deleted
@@ -373,7 +385,7 @@ components:
             required: [type, actions, locations]
             properties:
               type: {const: "urn:dcann:strand"}
-              actions: {type: array, items: {enum: [read, append]}}
+              actions: {type: array, items: {enum: [read, append, subscribe]}}
               locations: {type: array, items: {type: string, format: uri, pattern: /$}}
               dcann_classes:
                 description: Under a grant with `shapes`, the classes of the strand at each location
@@ -430,6 +442,23 @@ components:
       properties:
         cursor: {type: string}
         receipt: {$ref: "#/components/schemas/JWS"}
+    News:
+      type: object
+      required: [receipts, changed, next]
+      properties:
+        receipts: {type: array, items: {$ref: "#/components/schemas/ReceiptLine"}}
+        changed:
+          type: array
+          description: Grants with the action `subscribe`, each with the number of changes to what it shows.
+          items:
+            type: object
+            required: [grant, count]
+            properties:
+              grant: {$ref: "#/components/schemas/Name"}
+              count: {type: integer}
+        next: {type: string, description: The value of `after` for what follows.}
+        more: {type: boolean, description: The page is full.}
+        reset: {type: boolean, description: "The gate has lost part of what came before, and the page starts from the beginning."}
     Listing:
       type: object
       required: [items]

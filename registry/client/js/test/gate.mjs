@@ -110,6 +110,13 @@ const listed = async (prefix) => (await under(shaped).list(prefix)).files.map((f
 assert.deepEqual(await listed(), [added.name, 'purchase/2026-04.a.ndjson'])
 assert.deepEqual(await listed('purchase/2026-03.'), [added.name])
 
+// The action subscribe.
+const withActions = (...actions) => signGrant(grantKey, { ...request.approve(choice), shapes: undefined, since: undefined, actions })
+await assert.rejects(withActions('append', 'subscribe'), /expected read too/)
+const subscribed = await withActions('read', 'append', 'subscribe')
+await refused('no-subscribe', new GateSession(await Gate.discover(scene.vault, { fetch: featureless }), auth).deposit(subscribed))
+await holder.deposit(subscribed)
+
 // Gates that are silent, or send their client elsewhere.
 const at = (path) => ({ ...scene.vault, record: { endpoints: [{ url: `${scene.faulty}/${path}/` }] } })
 await refused('unreachable', Gate.discover(at('silent'), { patience: 50 }))

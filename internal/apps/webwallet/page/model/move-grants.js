@@ -18,8 +18,8 @@ const lapsed = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-accredi
 export const hasLapsed = (error) => error instanceof Refusal && lapsed.includes(error.reason)
 
 /**
- * Sorts the grants that have not ended. movable ones can go on at the vault to. shaped ones show only some records, which that
- * vault cannot enforce. ending counts the others.
+ * Sorts the grants that have not ended. movable ones can go on at the vault to. shaped ones have shapes or the action subscribe,
+ * which that vault lacks. ending counts the others.
  * @param {Session} session
  * @param {Permit[]} all
  * @param {string} to
@@ -30,8 +30,9 @@ export async function sortGrants(session, all, to) {
   const isLeft = (/** @type {Permit} */ { status, content }) => ['strand-gone', 'provider-inactive'].includes(status) &&
     !session.strands.some(({ strand }) => belongsTo(content, strand))
   const live = grants.filter((grant) => grant.movable || isLeft(grant))
-  const enforces = (await gateOf(session, to)).gate.has('shapes')
-  const shaped = live.filter(({ content }) => content.shapes && !enforces)
+  const { gate } = await gateOf(session, to)
+  const shaped = live.filter(({ content }) =>
+    content.shapes && !gate.has('shapes') || content.actions.includes('subscribe') && !gate.has('subscribe'))
   return { movable: live.filter((grant) => !shaped.includes(grant)), shaped, ending: grants.length - live.length }
 }
 

@@ -19,6 +19,13 @@ export async function demandShapes(session, provider) {
     throw new Problem('error.request.noShapes', { vault: await nameOf(session, provider) })
 }
 
+/** Throws unless a vault can tell a company of changes. @param {Session} session @param {string} provider */
+export async function demandSubscribe(session, provider) {
+  const { gate } = await gateOf(session, provider)
+  await gate.metadata()
+  if (!gate.has('subscribe')) throw new Problem('error.request.noSubscribe', { vault: await nameOf(session, provider) })
+}
+
 /** @param {Session} session @param {Strand} strand @param {string} shape @returns {Promise<ShapedFile[]>} */
 async function shapedFiles(session, strand, shape) {
   return (await listFolder(session, strand, shape)).flatMap(({ name }) => {

@@ -5,7 +5,7 @@ import { signedIn, withoutConsent } from '../model/company-login.js'
 import { gateOf, nameOf } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
 import { ensureStrand } from '../model/records.js'
-import { demandShapes, holdings } from '../model/shared-records.js'
+import { demandShapes, demandSubscribe, holdings } from '../model/shared-records.js'
 import { addStrand, strandOf } from '../model/vaults.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
@@ -146,6 +146,7 @@ async function folderChoices(session, request, signal) {
       if (!provider) throw new Problem('error.request.noFolder')
       if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.request.twoVaults')
       if (held) await demandShapes(session, provider)
+      if (request.permission.actions.includes('subscribe')) await demandSubscribe(session, provider)
       const invitation = invitationIn(data)
       return async () => {
         for (const shape of homeless) chosen.push(await ensureStrand(session, shape, { provider, invitation }))

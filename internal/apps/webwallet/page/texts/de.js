@@ -582,6 +582,7 @@ export default {
   'terms.enforced': 'Ihr Tresor setzt durch',
   'terms.read': 'Lesen erlaubt',
   'terms.append': 'Ergänzen erlaubt, Lesen nicht',
+  'terms.subscribe': 'Das Unternehmen erfährt von jeder Änderung dieser Daten und kann sie dann erneut lesen.',
   'terms.append+read': 'Lesen und Ergänzen erlaubt',
   'terms.long': 'Wie lange',
   'terms.often': 'Wie oft',
@@ -641,6 +642,9 @@ export default {
   'error.request.otherKinds':
     'Ihre Einträge liegen in einem Ordner, der auch Datenarten hat, die diese Anfrage nicht nennt. Er lässt sich daher nicht ' +
     'freigeben. Seine Arten können Sie unter Meine Daten ändern.',
+  'error.request.noSubscribe':
+    '{vault} kann einem Unternehmen keine Änderungen melden, wie es diese Anfrage verlangt. ' +
+    'Bitten Sie um ein Update oder wechseln Sie unter Meine Daten den Tresor.',
   'error.request.noShapes':
     '{vault} kann eine Freigabe nicht auf bestimmte Einträge beschränken. Für diese Anfrage lässt sich dort nichts freigeben. ' +
     'Bitten Sie um ein Update oder wechseln Sie unter Meine Daten den Tresor.',
@@ -1354,8 +1358,8 @@ export default {
   'moveVault.earlier':
     '{to} nutzt ältere Software. Der Platz wird nicht vorab geprüft, und Ihre Dateien erhalten das heutige Datum.',
   'moveVault.shaped':
-    '{to} kann eine Freigabe nicht auf bestimmte Einträge begrenzen. Solche Freigaben enden darum mit dem Umzug, wenn Sie ' +
-    'keinen anderen Tresor wählen: {companies}',
+    '{to} kann eine Freigabe nicht auf bestimmte Einträge begrenzen und keine Änderungen melden. Solche Freigaben enden darum ' +
+    'mit dem Umzug, wenn Sie keinen anderen Tresor wählen: {companies}',
   'moveVault.silent': '{vault} antwortet nicht. Bleibt es dabei, können Sie mit Ihrer Kopie umziehen.',
   'moveVault.ending': {
     one: '1 Freigabe ist gerade nicht aktiv und endet mit dem Umzug.',

@@ -540,6 +540,7 @@ export default {
   'terms.enforced': 'Your vault enforces',
   'terms.read': 'They may read',
   'terms.append': 'They may add to, but not read',
+  'terms.subscribe': 'They are told whenever this data changes, so that they can read it again.',
   'terms.append+read': 'They may read and add to',
   'terms.long': 'How long',
   'terms.often': 'How often',
@@ -598,6 +599,8 @@ export default {
   'error.request.otherKinds':
     'Your records lie in a folder that also has kinds of data which this request does not name, so it cannot be shared. You ' +
     'can change the folder’s kinds under My data.',
+  'error.request.noSubscribe':
+    '{vault} cannot tell a company of changes, as this request asks. Ask it to upgrade, or move to another vault under My data.',
   'error.request.noShapes':
     '{vault} cannot limit a permission to some records, so nothing there can be shared for this request. Ask it to upgrade, ' +
     'or move to another vault under My data.',
@@ -1264,8 +1267,8 @@ export default {
   'moveVault.final': '{from} keeps no deleted files. You are asked before your folders are deleted there.',
   'moveVault.earlier': '{to} runs older software. It does not check its room in advance, and gives your files today’s date.',
   'moveVault.shaped':
-    '{to} cannot limit a permission to some records. So such permissions end with the move, unless you choose another vault: ' +
-    '{companies}',
+    '{to} cannot limit a permission to some records, or tell a company of changes. So such permissions end with the move, ' +
+    'unless you choose another vault: {companies}',
   'moveVault.silent': '{vault} does not answer. If that lasts, you can move with your copy.',
   'moveVault.ending': {
     one: '1 permission is not active now, and ends with the move.',

@@ -142,7 +142,8 @@ export function terms(p, { company, howLong, classes }) {
   /** @type {[import('./icons.js').IconName, Child]} */
   const long = ['clock', labelled('terms.long', howLong)]
   const enforced = section(t('terms.enforced'), card(points(p.actions.length === 0 ? [long] : [
-    ['folder', labelled(`terms.${p.actions.toSorted().join('+')}`, p.shapes ? only : kinds)],
+    ['folder', labelled(`terms.${p.actions.filter((action) => action !== 'subscribe').toSorted().join('+')}`,
+      [p.shapes ? only : kinds, p.actions.includes('subscribe') && h('div', null, t('terms.subscribe'))])],
     long,
     ['eye', labelled('terms.often',
       often ? t('terms.often.limit', { count: often.times, days: days(often.days) }) : t('terms.often.any'))],
