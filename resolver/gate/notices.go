@@ -58,6 +58,11 @@ func (n *notifier) close() {
 func (n *notifier) deliver(ctx context.Context, company string, news <-chan struct{}) {
 	until := n.now().Add(day)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
+		select {
+		case <-news: // this attempt covers them
+			until = n.now().Add(day)
+		default:
+		}
 		asked, err := n.send(ctx, registry.ID(company))
 		if err == nil {
 			sleep(ctx, noticeGap)
