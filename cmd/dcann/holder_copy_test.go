@@ -149,11 +149,40 @@ func TestSheRevokesAfterAMoveFromACopy(t *testing.T) {
 func TestAReturnToTheOldVaultRevivesNoGrant(t *testing.T) {
 	t.Parallel()
 	d := newTwoDevices(t)
+	unnamed, kept, revoked := d.grant, d.approve(d.laptop), d.approve(d.laptop)
 	path := d.export()
+	d.laptop.must("grant", "revoke", string(revoked.name))
 	d.old.disturb(silent)
-	d.laptop.must(d.fromCopy(path)...)
+	d.phone.must(d.fromCopy(path, "--grant", string(kept.name), "--grant", string(revoked.name))...)
 	d.old.disturb(nil)
-	d.laptop.must("strand", "move", "purchases", "--to", d.old.id, "--yes")
+	d.laptop.must("strand", "move", "purchases", "--to", d.old.id, "--yes") // it knows nothing of the move from the copy
+	d.reads(unnamed, "revoked")
+	d.reads(kept, "shoes")
+	d.laptop.hasGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
+}
+
+func TestASecondMoveFromACopyRevivesNoGrant(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	move := d.fromCopy(d.export(), "--grant", string(d.grant.name))
+	d.phone.must("grant", "revoke", string(d.grant.name))
+	d.old.disturb(silent)
+	successor := d.told(d.laptop, move...)
+	d.next.disturb(silent)
+	d.old.disturb(nil)
+	d.laptop.fails(cli.ExitRefused, "had ended at your earlier vault", "strand", "move", "purchases", "--to", d.old.id, "--yes",
+		"--from-copy", d.laptop.file("copy.zip"), "--grant", string(successor.name))
+}
+
+func TestAStrandThatWasTakenOutComesBackWithoutItsGrants(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.old.disturb(silent)
+	d.laptop.fails(cli.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
+	d.laptop.must("strand", "remove", "--id", "purchases")
+	d.old.disturb(nil)
+	d.phone.must("vault", "undelete", "purchases")
+	d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
 	d.reads(d.grant, "revoked")
 }
 
@@ -265,5 +294,28 @@ func TestClosingStrandsNothing(t *testing.T) {
 	receipts := strings.Count(saved["dcann.copy/grants/"+string(d.grant.name)+".json"], `"eyJ`) - 1
 	if saved["purchases/late"] != "late" || saved["purchases-2/2026.json"] != "shoes" || receipts != 3 {
 		t.Errorf("her copies have %d receipts, and %.40q", receipts, saved)
+	}
+}
+
+func TestClosingGivesUpNoFileForAPassingFailure(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	d.laptop.copiesOnly(d.next)
+	d.next.disturb(silent) // so she needs --abandon
+	closing := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
+	for _, ending := range []string{"/", "/2026.json"} { // the listing, and the file
+		d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/s/") && strings.HasSuffix(r.URL.Path, ending) {
+				w.WriteHeader(http.StatusBadGateway)
+				return
+			}
+			pass.ServeHTTP(w, r)
+		})
+		d.phone.fails(cli.ExitUnavailable, "nothing is deleted", closing...)
+	}
+	d.old.disturb(nil)
+	d.phone.must(closing...)
+	if saved := d.unzip(d.phone.file("last.zip")); saved["purchases/2026.json"] != "shoes" {
+		t.Errorf("her copy has %.40q", saved)
 	}
 }

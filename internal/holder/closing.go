@@ -25,7 +25,8 @@ type Closing struct {
 }
 
 // Close revokes all grants, writes her copy to path, deletes all places, and deactivates the passport. It can be repeated.
-// It deletes nothing unless the copy is whole. With abandon, it gives up silent vaults and unreadable files.
+// It deletes nothing unless the copy is whole. With abandon, it gives up silent vaults and damaged files, but no file
+// that a vault has only failed to send.
 func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy, error) {
 	if cl.record.ended { // the answer to the deactivation may have been lost
 		return nil, cl.deactivate(ctx)
@@ -52,7 +53,10 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 	if err != nil {
 		return nil, err
 	}
-	if err := cl.tolerate(e.gaps, abandon); err != nil {
+	if err = e.failed; err == nil {
+		err = cl.tolerate(e.gaps, abandon)
+	}
+	if err != nil {
 		return made, fmt.Errorf("your grants are revoked, but nothing is deleted, since the copy is not whole: %w", err)
 	}
 	for _, place := range slices.Backward(places) { // a repeat may know a later vault only from the place at an earlier one

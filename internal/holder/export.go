@@ -1,6 +1,7 @@
 package holder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,6 +86,8 @@ type export struct {
 	path  string
 	older *copyfile.Index // of the copy that path has, or nil
 	gaps  error           // why the copy is not whole
+
+	failed error // the first of those gaps that another attempt may not have
 }
 
 // Export writes a copy of all strands to path. A dead vault or a damaged file stops none of the others. If the copy at path
@@ -181,7 +184,10 @@ func besides(path string, made time.Time) string {
 func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error {
 	s := &copyfile.Strand{Strand: from.Strand}
 	s.ID, e.Strands = from.as, append(e.Strands, s)
-	place, files, err := ex.list(ctx, from.Strand, s)
+	place, files, omitted, err := ex.list(ctx, from.Strand, s)
+	if e.failed = cmp.Or(e.failed, err); omitted > 0 {
+		err = fmt.Errorf("%s cannot pass on the names of %d files or folders", place.vault, omitted)
+	}
 	if err != nil {
 		s.Incomplete, e.gaps = err.Error(), errors.Join(e.gaps, fmt.Errorf("files of %s are left out: %w", s.ID, err))
 	}
@@ -201,7 +207,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 			s.Missing = append(s.Missing, f.Name)
 			ex.device.say("WARNING: %s/%s is left out: %v", s.ID, f.Name, unread)
 		}
-		if silent == nil && unread != nil && !errors.Is(unread, vault.Damaged) {
+		if silent == nil && unread != nil && !place.lost(ctx, unread, f, files) {
+			e.failed = cmp.Or(e.failed, unread)
 			_, _, silent = place.place(ctx)
 		}
 		if copied += f.Size; ex.Progress != nil {
@@ -214,21 +221,18 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 	return nil
 }
 
-// list returns the files of a place. With an error, they are those that the vault could list.
-func (ex *Exports) list(ctx context.Context, at registry.Strand, s *copyfile.Strand) (folder, []vault.Item, error) {
-	place, err := ex.gates.folder(ctx, at)
-	if err != nil {
-		return place, nil, err
+// list returns the files of a place, and counts the names that its vault cannot pass on.
+func (ex *Exports) list(ctx context.Context, at registry.Strand,
+	s *copyfile.Strand) (place folder, files []vault.Item, omitted int, err error) {
+	if place, err = ex.gates.folder(ctx, at); err == nil {
+		files, omitted, err = place.Walk(ctx, place.path)
 	}
-	files, omitted, err := place.Walk(ctx, place.path)
 	if err != nil {
-		return place, nil, err
+		return place, nil, 0, err
 	}
 	all, err := ex.gates.holder(ctx, at.Provider)
-	if s.Lossy = len(all.Lost) > 0; omitted > 0 {
-		err = fmt.Errorf("%s cannot pass on the names of %d files or folders", place.vault, omitted)
-	}
-	return place, files, err
+	s.Lossy = len(all.Lost) > 0
+	return place, files, omitted, err
 }
 
 // addFile copies one file. unread is a failure of the vault, and err one of this machine.

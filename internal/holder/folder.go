@@ -84,9 +84,9 @@ func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, erro
 	return answer, err
 }
 
-// lacksOnly reports whether an earlier gate has lost a file. Such a gate answers with an internal error, as it does when its
-// storage is down. So it must serve another file, and then fail at this one again.
-func (f folder) lacksOnly(ctx context.Context, file vault.Item, all []vault.Item) bool {
+// lost reports whether the error of a read means that the file is damaged or missing. An earlier gate answers with an
+// internal error, as it does when its storage is down. So it must serve another file, and then fail at this one again.
+func (f folder) lost(ctx context.Context, unread error, file vault.Item, all []vault.Item) bool {
 	try := func(name string) error {
 		answer, err := f.Get(ctx, f.path, name)
 		if err == nil {
@@ -94,8 +94,8 @@ func (f folder) lacksOnly(ctx context.Context, file vault.Item, all []vault.Item
 		}
 		return err
 	}
-	if f.Gate.Has(vault.FeatureDigests) {
-		return false
+	if !errors.Is(unread, vault.Internal) || f.Gate.Has(vault.FeatureDigests) {
+		return errors.Is(unread, vault.Damaged)
 	}
 	const probes = 16
 	for i := 0; i < len(all); i += 1 + len(all)/probes {

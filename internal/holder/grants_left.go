@@ -3,6 +3,7 @@ package holder
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"slices"
 
@@ -75,43 +76,53 @@ func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	}
 }
 
-// endLeft ends the grants of the places that this device has left, where their vaults have answered. If a grant had ended
-// otherwise, as by a revocation after the copy, that ends its successor too.
+// endLeft ends the grants of the places that this device has left, where their vaults have answered.
 func (gr *Grants) endLeft(ctx context.Context) {
 	for _, g := range gr.store.list {
 		if !gr.former.toEnd(g) {
 			continue
 		}
-		var err error
-		if g.end() == nil && g.atGate() {
-			err = gr.endFor(ctx, g, gr.heirOf(g))
-		}
-		for _, next := range gr.store.successors[g.Name] {
-			if end := g.end(); end != nil && end.Successor != next.Name {
-				err = errors.Join(err, gr.endStray(ctx, next))
-			}
-		}
-		if err != nil {
+		if err := gr.endOld(ctx, g); err != nil {
 			gr.device.say("WARNING: grant %s to %s, or its successor, has not ended yet: %v", g.Name, g.Company, err)
 		}
 	}
 }
 
-// beforeReturn ends the grants of left places at a provider that a strand is to move to. The strand would get its old path
-// there, and bring them back.
-func (gr *Grants) beforeReturn(ctx context.Context, provider registry.ID) error {
-	err := gr.former.open()
-	if err != nil || !slices.ContainsFunc(gr.former.left, func(s registry.Strand) bool { return s.Provider == provider }) {
+// endOld ends a grant of a left place. If it had ended otherwise, as by a revocation after the copy, that ends its
+// successor too.
+func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
+	if g.end() == nil && g.atGate() {
+		err = gr.endFor(ctx, g, gr.heirOf(g))
+	}
+	for _, next := range gr.store.successors[g.Name] {
+		if end := g.end(); end != nil && end.Successor != next.Name {
+			err = errors.Join(err, gr.endStray(ctx, next))
+		}
+	}
+	return err
+}
+
+// beforeReturn ends the grants of a place that is about to enter the passport. A place that was there before has its old
+// path, and would bring them back.
+func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
+	if gr.record.has(s) {
+		return nil
+	}
+	if err := gr.merge(ctx, s.Provider); err != nil {
 		return err
 	}
-	if err := gr.merge(ctx, provider); err != nil {
+	left := slices.DeleteFunc(slices.Clone(gr.store.list), func(g *Grant) bool {
+		return !g.names(s) || g.grant.LinksAlone() && slices.Contains(gr.record.providers(), s.Provider)
+	})
+	if len(left) == 0 {
+		return nil
+	}
+	if err := gr.record.load(ctx); err != nil || gr.record.has(s) { // they may be new grants of another device
 		return err
 	}
-	gr.endLeft(ctx)
-	for _, g := range onlyAt(provider, gr.store.list) {
-		if gr.former.toEnd(g) && g.atGate() {
-			return registry.Errorf(registry.Unavailable, "grant %s to %s must end before a strand returns to its vault",
-				g.Name, g.Company)
+	for _, g := range gr.describe(ctx, left) {
+		if err := gr.endOld(ctx, g); err != nil {
+			return fmt.Errorf("grant %s to %s must end before %s returns to its vault: %w", g.Name, g.Company, s.ID, err)
 		}
 	}
 	return nil

@@ -60,9 +60,6 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 	if _, err := ms.gates.active(ctx, o.To); err != nil {
 		return done, err
 	}
-	if err := ms.grants.beforeReturn(ctx, o.To); err != nil {
-		return done, err
-	}
 	var moves []*move
 	for _, name := range unique(names) {
 		m, err := ms.plan(ctx, name, o)

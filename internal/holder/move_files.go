@@ -104,7 +104,7 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	for _, f := range files {
 		c.bytes += f.Size
 		switch did, err := bring(ctx, f); {
-		case errors.Is(err, vault.Damaged), errors.Is(err, vault.Internal) && c.source.lacksOnly(ctx, f, files):
+		case c.source.lost(ctx, err, f, files):
 			if c.damaged = append(c.damaged, f.Name); c.have[f.Name] == nil && c.copied[f.Name] == (version{}) {
 				c.copied[f.Name] = version{neverCopied}
 			}

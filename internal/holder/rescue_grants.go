@@ -15,9 +15,6 @@ import (
 // oldGrants returns the grants of the old places: those of the copy, and those that the wallet keeps. It also lists the new
 // vault, which may have successors from an earlier attempt.
 func (rs *Rescues) oldGrants(ctx context.Context, from *copyfile.Reader, moves []*move, o RescueOptions) ([]*Grant, error) {
-	if err := rs.grants.beforeReturn(ctx, o.To); err != nil {
-		return nil, err
-	}
 	if err := rs.grants.merge(ctx, o.To); err != nil {
 		return nil, err
 	}
@@ -100,13 +97,15 @@ func (rs *Rescues) successorAt(ctx context.Context, g *Grant, provider registry.
 
 // obstacle says why a grant can have no successor, or returns "".
 func (rs *Rescues) obstacle(g *Grant, moves []*move) string {
-	switch {
+	switch before := rs.store.byName[g.Replaces]; {
 	case g.Ended():
 		return "it is " + g.Status
 	case len(rs.store.successors[g.Name]) > 0:
 		return "it has had a successor already"
 	case !slices.ContainsFunc(rs.record.current.Keys, func(k registry.Key) bool { return k.Key == g.key }):
 		return "the key that has signed it is no longer in your passport, so a thief may have signed it"
+	case before != nil && before.end() != nil && before.end().Successor != g.Name:
+		return "it succeeds a grant that had ended at your earlier vault"
 	case len(newPaths(g, moves)) != len(g.grant.Paths):
 		return fmt.Sprintf("it is for %s, and a grant has one vault: move these with one command", someOf(g.Strands))
 	}

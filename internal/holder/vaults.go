@@ -143,11 +143,16 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 }
 
 // setStrands is update for strands that were decided before. It refuses to replace one that another device has changed
-// since then.
+// since then. A place that comes back into the passport brings no grant with it.
 func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) ([]Strand, error) {
 	seen := map[string]registry.Strand{}
 	for _, d := range vs.record.strands() {
 		seen[d.Strand.ID] = d.Strand
+	}
+	for _, strand := range want {
+		if err := vs.grants.beforeReturn(ctx, strand); err != nil {
+			return nil, err
+		}
 	}
 	return vs.update(ctx, func() ([]registry.Strand, error) {
 		for _, strand := range want {
