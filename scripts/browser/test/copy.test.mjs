@@ -63,7 +63,8 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
     [await edited(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })), '“purchases/z.txt” is damaged'],
     [await edited(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })), 'an entry that no copy has'],
     [await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, world.shop.id) })), 'another passport'],
-    [await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })), 'index.json” is damaged'],
+    [await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })),
+      'index.json” is damaged'],
   ]) {
     await chooseCopy(p, bad);
     await complains(p, complaint);
@@ -71,7 +72,8 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   assert.ok(!p.requests.slice(sent).some((r) => r.url().startsWith(world.vault2.url)), 'a bad copy has reached the new vault');
 
   // She has unpacked the copy, and packed its folder again.
-  await chooseCopy(p, await edited(zip, (all) => Object.fromEntries(Object.entries(all).map(([name, text]) => [`x/${name}`, text]))));
+  const inFolder = (all) => Object.fromEntries(Object.entries(all).map(([name, text]) => [`x/${name}`, text]));
+  await chooseCopy(p, await edited(zip, inFolder));
   await p.page.getByLabel('Vault Two').check();
   await press(p, 'Continue');
   await says(p, '1 folder · 4 files');

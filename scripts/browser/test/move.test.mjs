@@ -13,15 +13,15 @@ import { asOtherDevice, chooseVault, damage, grantOne, withTerminal } from './st
 import { answer, comeBack, complains, press, shows, visit } from './steps-passport.mjs';
 
 /** Her token at a vault, as the page has used it last. */
-const tokenAt = (p, vault) =>
-  p.requests.findLast((r) => r.url().startsWith(`${vault.url}/dcann/holder`) && r.method() === 'GET').headerValue('authorization');
+const tokenAt = (p, vault) => p.requests
+  .findLast((r) => r.url().startsWith(`${vault.url}/dcann/holder`) && r.method() === 'GET').headerValue('authorization');
 
 const placesAt = async (p, vault) =>
   (await (await fetch(`${vault.url}/dcann/holder`, { headers: { authorization: await tokenAt(p, vault) } })).json()).places;
 
 /** Begins an upload as another device would, and returns a function that ends it and gives its status. */
 async function slowUpload(p, vault, name) {
-  const [{ path }] = await placesAt(p, vault);
+  const { path } = (await placesAt(p, vault)).find(({ id }) => id === 'purchases');
   const headers = { authorization: await tokenAt(p, vault), 'content-length': 4, expect: '100-continue' };
   const upload = request(`${vault.url}/${path}/${name}`, { method: 'PUT', headers });
   await once(upload, 'continue'); // the gate has begun to read
@@ -83,6 +83,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await put('0.txt', 'damaged at the second vault');
   const times = async () => JSON.parse(await terminal('vault ls purchases -o json')).map((file) => file.modified);
   const before = await times();
+  await put('c.txt', 'deleted after the swap');
   const repair = damage('vault2', 'damaged at the second vault');
   await assert.rejects(terminal(`strand move purchases --to ${world.vault.id} --yes`), { stderr: /damaged/ });
   await visit(p, '#/move-vault', 'Your move is not finished');
@@ -92,9 +93,18 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await answer(p, 'Keep it for now');
   await says(p, 'without these damaged files: 0.txt');
   repair();
+  await terminal('vault rm purchases/c.txt');
+  await p.page.route(`${world.vault.url}/dcann/deleted*`, async (route) => { // as after four days
+    const response = await route.fetch();
+    await route.fulfill({ response, body: (await response.text()).replaceAll('c.txt', 'forgotten') });
+  });
   await visit(p, '#/data', 'My data');
   await visit(p, '#/move-vault', 'Your move is not finished');
   await press(p, 'Finish the move');
+  await p.page.getByRole('dialog').getByText('deleted them since you moved: c.txt').waitFor();
+  await check(p.page, 'move-late');
+  await p.page.getByLabel('Do not copy them').check();
+  await answer(p, 'Continue');
   await says(p, 'and deleted at Vault Two');
   assert.deepEqual(await files(), { '0.txt': 'damaged at the second vault', 'a.txt': 'first', 'b.txt': 'an old version' });
   assert.deepEqual(await times(), before);
@@ -140,7 +150,7 @@ test('after a theft she is offered the files of an undone move, and takes her fo
   assert.deepEqual(await files(), { 'a.txt': 'hers', 'b.txt': 'hers too', 'late.txt': 'only at the second vault' });
 });
 
-test('a slow upload is refused, Retry-After is waited for, and an upstream is read back and deleted only on her word', async (t) => {
+test('a slow upload is refused, Retry-After is waited for, and an upstream is read back, and deleted on her word', async (t) => {
   const [[port], root] = [await freePorts(1), join(world.dir, 'dav')];
   mkdirSync(root);
   const dav = spawn('rclone', ['serve', 'webdav', '--config', '', '--addr', `127.0.0.1:${port}`, root], { stdio: 'ignore' });

@@ -8,7 +8,7 @@ import { Problem } from './problem.js'
 /** @import { Place } from './place.js' */
 
 /**
- * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest'>} Source a place, or a strand in her copy
+ * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest' | 'lacksOnly'>} Source a place, or a strand in her copy
  * @typedef {{ sha256?: string, digest?: string }} Version what a file was when it was copied. Earlier wallets noted digest
  * @typedef {(step: string, parameters?: Record<string, unknown>) => void} Progress
  *
@@ -24,6 +24,9 @@ export const maxPasses = 5
 /** Stands for the digest of a file at the target that is damaged. */
 const unreadable = 'unreadable'
 
+/** Stands for the noted digest of a file that was damaged at the source. */
+const neverCopied = 'none'
+
 /** @returns {Findings} */
 export const noFindings = () => ({ conflicts: new Set(), spared: new Set(), again: new Set() })
 
@@ -38,12 +41,18 @@ export class Copier {
   onlyCopies = false
   /** After the swap: the source has been frozen since it was compared. */
   unchanged = false
+  /** An earlier attempt made the swap, so a file that the target lacks may be one that she has deleted there. */
+  late = false
+  /** @type {Map<string, 'fetch' | 'drop'>} what she has decided about such files */
+  decided = new Map()
   /** @type {Map<string, Version>} by the source's name, also in earlier attempts */
   copied = new Map()
   /** Keeps copied. It is called now and then, since a closed tab runs no finally. */
   save = () => {}
   /** @type {string[]} the source's files that the last pass could not copy */
   damaged = []
+  /** @type {string[]} the source's files that the last pass has left for her to decide */
+  withheld = []
   /** Of the source, in the last pass. */
   bytes = 0
 
@@ -92,8 +101,10 @@ export class Copier {
           if (at % Math.ceil(files.length / 100) === 0) this.save()
           changed = true
         } catch (error) {
-          if (refusedAs(error, 'damaged')) this.damaged.push(file.name)
-          else if (refusedAs(error, 'not-found')) changed = true // the next listing tells
+          if (refusedAs(error, 'damaged') || (await this.source.lacksOnly(error, file, files))) {
+            this.damaged.push(file.name)
+            if (!this.#have.has(file.name) && !this.copied.has(file.name)) this.copied.set(file.name, { sha256: neverCopied })
+          } else if (refusedAs(error, 'not-found')) changed = true // the next listing tells
           else throw error
         }
       }
@@ -123,6 +134,7 @@ export class Copier {
     this.#have = new Map((await this.target.files.list()).files.map((file) => [file.name, file]))
     this.#trash = undefined
     this.damaged = []
+    this.withheld = []
     this.bytes = 0
     await this.#guard(this.swapped) // after the listing: it then has no file that she wrote after another device's swap
     return files
@@ -170,7 +182,12 @@ export class Copier {
     const { name } = file
     const { want, there } = await this.#digests(file)
     if (there === want || (await this.#replacedByHer(file, want))) return false
-    if (!there && (this.unchanged || (await this.#noted(name, want)))) this.#found('again', name)
+    const wasDamaged = file.damaged || (await this.#noted(name, neverCopied))
+    if (!there && !wasDamaged && this.late && this.decided.get(name) !== 'fetch') {
+      if (!this.decided.has(name)) this.withheld.push(name)
+      return false
+    }
+    if (!there && !wasDamaged && !this.late && (this.unchanged || (await this.#noted(name, want)))) this.#found('again', name)
     const damagedCopy = this.#have.get(name)?.sha256 === want
     if (!there || damagedCopy || (!this.#lossy && (await this.#noted(name, there)))) return this.#copy(file, name)
     const other = conflictName(name, want)

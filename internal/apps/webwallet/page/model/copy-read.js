@@ -84,7 +84,7 @@ async function entriesOf(blob) {
     if (name.endsWith('/') && entry.size === 0) continue // a folder, as some programs on Windows write it
     if (!regular || overlaps || entries.has(name) || /^\/|^[a-z]:|(^|\/)\.\.(\/|$)/i.test(name))
       throw new Problem('error.copy.dangerous', { name: name.slice(0, 200) })
-    if (!/(^|\/)__MACOSX\//.test(name)) entries.set(name, entry)
+    if (!name.startsWith('__MACOSX/')) entries.set(name, entry)
   }
   return entries
 }
@@ -142,7 +142,8 @@ async function earlierCopy(entries, progress) {
     const { time } = entry.header
     const bits = (/** @type {number} */ from, /** @type {number} */ count) => (time >>> from) % 2 ** count
     const local = new Date(1980 + bits(25, 7), bits(21, 4) - 1, bits(16, 5), bits(11, 5), bits(5, 6), 2 * bits(0, 5))
-    files.push({ id, name, entry, modified: local.toISOString(), size: entry.size, sha256: await digestOf(await contentOf(entry)) })
+    const sha256 = await digestOf(await contentOf(entry))
+    files.push({ id, name, entry, modified: local.toISOString(), size: entry.size, sha256 })
   }
   return { strands: [...Map.groupBy(files, ({ id }) => id)].map(([id, own]) => ({ id, source: sourceOf(own) })), grants: [] }
 }
@@ -151,6 +152,7 @@ async function earlierCopy(entries, progress) {
 const sourceOf = (files) => ({
   list: async () => files,
   lossy: async () => true,
+  lacksOnly: async () => false,
   digest: async ({ sha256 }) => String(sha256),
   async read(item) {
     const { entry, type } = /** @type {(typeof files)[number]} */ (item)

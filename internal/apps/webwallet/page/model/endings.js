@@ -1,7 +1,7 @@
 // Her grants at a vault that does not answer: those that this browser has kept, and their end once the vault is back.
 import { ends, readGrant, readReceipt } from '../../../../../registry/client/js/index.js'
 import { gateOf, remember } from './parties.js'
-import { belongsTo, grantsAt, permitOf, revokeAll, revokeStrays } from './permissions.js'
+import { belongsTo, endLeft, grantsAt, permitOf } from './permissions.js'
 import { samePlace } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -64,22 +64,13 @@ export async function tryEndings(session) {
 
 /** @param {Session} session @param {Ending} ending */
 async function carryOut(session, ending) {
-  const gate = await gateOf(session, ending.from)
+  await gateOf(session, ending.from) // first, since it fails as long as the vault is dead
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Error('the passport may have these places again')
   const left = ending.strands.filter((old) => !session.strands.some(({ strand }) => samePlace(strand, old)))
-  const affected = async () => (await grantsAt(session, ending.from)).filter(({ name, content }) =>
+  const grants = (await grantsAt(session, ending.from)).filter(({ name, content }) =>
     !ending.waiting.includes(name) && left.some((old) => belongsTo(content, old)))
-  const open = (await affected()).filter((grant) => !grant.ended)
-  const successors = Map.groupBy(await grantsAt(session, ending.to), (grant) => grant.content.replaces)
-  for (const grant of open) {
-    const successor = successors.get(grant.name)?.find(({ status }) => status !== 'revoked')
-    if (successor) await gate.revoke(grant.name, successor)
-  }
-  const grants = await affected()
-  await revokeAll(session, grants)
-  // She may have revoked a grant after her copy was made. That holds for its successor too.
-  for (const grant of grants) await revokeStrays(session, Object.assign(grant, { successors: successors.get(grant.name) ?? [] }))
+  await endLeft(session, grants, await grantsAt(session, ending.to))
   if (ending.waiting.length > 0 || grants.some((grant) => !grant.ended)) throw new Error('not all have ended')
   noteEnding(session, ending, true)
 }

@@ -10,14 +10,12 @@ import { revokeGrantsOf, samePlace, setStrands } from './vaults.js'
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Findings } from './copier.js' */
 /** @import { Trace, Unfinished } from './move-state.js' */
-/** @import { Agree } from './move-vault.js' */
+/** @import { Agree, Offer } from './move-vault.js' */
 /** @import { Session } from './session.js' */
 
 /**
  * @typedef {object} Questions
- * @property {(found: { vault: string, folder: string, names: string[], final: boolean }) =>
- *   Promise<'fetch' | 'drop' | undefined>} offer shows the files that only the other place has, and asks whether to delete it:
- *   with copies of them, without, or not
+ * @property {Offer} offer
  * @property {(vault: string) => Promise<boolean>} leave asks whether the files at a vault that does not answer may stay
  * @property {Agree} agree
  */
@@ -80,7 +78,7 @@ async function dropOther(session, here, { other: end }, ask, findings) {
     if (!choice) return false
     await guard()
     await revokeGrantsOf(session, other.strand)
-    if (choice === 'fetch') return drain(other, back, ask.agree)
+    if (choice === 'fetch') return drain(other, back, ask)
   }
   await guard()
   await other.remove()

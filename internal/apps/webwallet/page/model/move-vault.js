@@ -4,7 +4,7 @@ import { Copier, maxPasses, noFindings } from './copier.js'
 import { carryGrants, sortGrants } from './move-grants.js'
 import { forget, noteOf, stillAt, task } from './move-state.js'
 import { activeGateOf, gateOf } from './parties.js'
-import { belongsTo, grantsAt, revokeAll } from './permissions.js'
+import { belongsTo, endLeft, grantsAt } from './permissions.js'
 import { Place, roomFor } from './place.js'
 import { Problem } from './problem.js'
 import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } from './vaults.js'
@@ -14,11 +14,15 @@ import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } fro
 /** @import { Findings, Progress } from './copier.js' */
 /** @import { Pair } from './move-grants.js' */
 /** @import { Note } from './move-state.js' */
+/** @import { Permit } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /**
  * @typedef {(loss: { vault: string, folder: string, damaged: string[] }) => Promise<boolean>} Agree Asks before a deletion that
  *   gives up damaged files or, without any, cannot be undone.
+ * @typedef {(found: { vault: string, folder: string, names: string[], final: boolean, late?: boolean }) =>
+ *   Promise<'fetch' | 'drop' | undefined>} Offer shows the files that only the other place has, and asks whether to delete it:
+ *   with copies of them, without, or not. With late, she may have deleted them since the swap
  * @typedef {Pair & { source: Place, copier: Copier, lacking: Item[] }} Leg the move of one strand. At its start, the new place
  *   lacked those files
  */
@@ -52,11 +56,11 @@ export async function survey(session, { from, to, strands: [...strands] }) {
  * strands whose old place stays.
  * @param {Session} session
  * @param {Note} plan
- * @param {{ signer?: Signer, progress: Progress, agree: Agree }} options signer is needed if the plan keeps grants
+ * @param {{ signer?: Signer, progress: Progress, agree: Agree, offer: Offer }} options signer is needed if the plan keeps grants
  */
 export const move = (session, plan, options) =>
   session.exclusive(task, async () => {
-    const { progress, agree } = options
+    const { progress } = options
     const last = noteOf(session)
     if (last?.from === plan.from && last.to === plan.to) plan = { ...plan, fresh: last.fresh }
     else if (last) forget(session, last)
@@ -80,7 +84,7 @@ export const move = (session, plan, options) =>
     const stay = []
     for (const leg of legs) {
       progress('leave')
-      if (await leave(leg, agree)) await leg.copier.target.tell({ arrived: true })
+      if (await leave(leg, options)) await leg.copier.target.tell({ arrived: true })
       else stay.push({ folder: leg.old.id, damaged: leg.copier.damaged })
     }
     session.store.set('vault', plan.to)
@@ -111,7 +115,7 @@ async function begin(session, plan, old, { legs, ...report }) {
   session.steps.begin(task, plan)
   const target = await Place.open(session, strand)
   const copier = new Copier(source, target, { ...report, guard: (after) => stillAt(session, after ? strand : old) })
-  copier.swapped = swapped
+  copier.swapped = copier.late = swapped
   copier.copied = new Map(session.store.get(`copied/${old.id}`))
   copier.save = () => session.store.set(`copied/${old.id}`, [...copier.copied])
   if (swapped) return void legs.push({ old, strand, source, copier, lacking: [] })
@@ -122,16 +126,21 @@ async function begin(session, plan, old, { legs, ...report }) {
     plan.fresh = [...new Set([...(plan.fresh ?? []), strand.path])]
     session.steps.begin(task, plan)
   }
-  await clearGrants(session, strand, () => stillAt(session, old))
+  await clearGrants(session, strand, () => stillAt(session, old), () => grantsAt(session, old.provider))
   copier.onlyCopies = await hasOnlyCopies(session, source, target)
 }
 
-/** Revokes the grants that an earlier place with this id has left at the new vault. The swap would bring them back.
- * @param {Session} session @param {Strand} strand @param {() => Promise<void>} guard fails after the swap */
-export async function clearGrants(session, strand, guard) {
+/**
+ * Ends the grants that an earlier place with this id has left at the new vault. The swap would bring them back.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {() => Promise<void>} guard fails after the swap
+ * @param {() => Promise<Permit[]>} [present] lists the strand's present vault, which may have their successors
+ */
+export async function clearGrants(session, strand, guard, present) {
   const left = (await grantsAt(session, strand.provider)).filter((grant) => belongsTo(grant.content, strand))
   await guard() // otherwise they are another device's successors
-  await revokeAll(session, left)
+  if (left.length > 0) await endLeft(session, left, (await present?.()) ?? [])
 }
 
 /** Whether nothing but this move has written to the new place.
@@ -163,26 +172,33 @@ async function thaw(session, legs) {
   await Promise.allSettled(unswapped.map(({ source, copier }) => source.tell({ to: copier.target.end })))
 }
 
-/** Ends the old place, and returns whether it is gone. @param {Leg} leg @param {Agree} agree */
-async function leave({ source, copier }, agree) {
+/** Ends the old place, and returns whether it is gone. @param {Leg} leg @param {{ agree: Agree, offer: Offer }} ask */
+async function leave({ source, copier }, ask) {
   const place = await source.state()
-  if (place) return drain(source, Object.assign(copier, { swapped: true, unchanged: Boolean(place.frozen) }), agree)
+  if (place) return drain(source, Object.assign(copier, { swapped: true, unchanged: Boolean(place.frozen) }), ask)
   if (source.keepsNoDeleted) await source.remove() // the gate may have deleted the place, and its upstream not yet the files
   return true
 }
 
 /** Deletes a place once the target has all its files, and returns whether it has.
- * @param {Place} source @param {Copier} copier @param {Agree} agree */
-export async function drain(source, copier, agree) {
+ * @param {Place} source @param {Copier} copier @param {{ agree: Agree, offer: Offer }} ask */
+export async function drain(source, copier, { agree, offer }) {
+  const about = { vault: source.vault, folder: source.strand.id }
   for (let pass = 0; pass < maxPasses; pass++) {
     await source.tell({ to: copier.target.end, freeze: true })
     await copier.untilEqual()
-    const { damaged } = copier
+    const { damaged, withheld } = copier
+    if (withheld.length > 0) {
+      const choice = await offer({ ...about, names: withheld, final: source.keepsNoDeleted, late: true })
+      if (!choice) return false
+      for (const name of withheld) copier.decided.set(name, choice)
+      continue
+    }
     if (damaged.length > 0 || source.keepsNoDeleted) {
-      if (!(await agree({ vault: source.vault, folder: source.strand.id, damaged }))) return false
+      if (!(await agree({ ...about, damaged }))) return false
       await source.tell({ to: copier.target.end, freeze: true }) // she may have taken long to answer
       await copier.untilEqual()
-      if (copier.damaged.some((name) => !damaged.includes(name))) continue
+      if (copier.withheld.length > 0 || copier.damaged.some((name) => !damaged.includes(name))) continue
     }
     await source.remove()
     // An earlier gate cannot freeze a place, so an upload can end between comparison and deletion. An upstream's size is 0.

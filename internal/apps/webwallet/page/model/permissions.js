@@ -240,6 +240,22 @@ export async function revokeAll(session, grants) {
 }
 
 /**
+ * Ends the grants of a place that a strand has left without its vault. One with a successor is replaced by it. One that had
+ * ended otherwise, as by a revocation after her copy was made, takes its successor along.
+ * @param {Session} session
+ * @param {Permit[]} grants
+ * @param {Permit[]} later those at the vault to which the strand went
+ */
+export async function endLeft(session, grants, later) {
+  const successors = Map.groupBy(later, (grant) => grant.content.replaces)
+  for (const grant of grants) {
+    grant.successors = successors.get(grant.name) ?? []
+    if (!grant.ended) await end(session, grant, grant.successors.find(({ status }) => status !== 'revoked'))
+    await revokeStrays(session, grant)
+  }
+}
+
+/**
  * Deposits a successor, and then ends the old grant, so that the company is never without one. It can be repeated with a
  * grant that is listed anew. Unless changes say otherwise, the successor ends when the old one would have. If she has ended
  * the old one elsewhere, that holds: the successor is revoked, and the error is error.grant.changed.

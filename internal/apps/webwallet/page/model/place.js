@@ -14,6 +14,9 @@ import { keepsNoDeleted } from './vaults.js'
 /** @type {(error: unknown, reason: string) => boolean} */
 export const refusedAs = (error, reason) => error instanceof Refusal && error.reason === reason
 
+/** @param {unknown} error */
+const isInternal = (error) => error instanceof Refusal && error.status === 500
+
 /** The SHA-256 as listings have it. @param {Blob} content @returns {Promise<string>} */
 export const digestOf = async (content) => toHex(await sha256Of(content))
 
@@ -69,6 +72,18 @@ export class Place {
     const { content } = await this.files.get(name)
     if (!sha256 && content.size < size) throw new Refusal('damaged', `${name} has ${content.size} bytes: expected ${size}`)
     return content
+  }
+
+  /**
+   * Whether an earlier gate has lost a file. Such a gate answers with an internal error, as it does when its storage is down.
+   * So it must serve another file, and then fail at this one again.
+   * @param {unknown} error of the first attempt @param {Item} file @param {Item[]} all
+   */
+  async lacksOnly(error, file, all) {
+    if (!isInternal(error) || this.gate.gate.has('digests')) return false
+    for (const { name } of all.toSorted((a, b) => a.size - b.size).slice(0, 16))
+      if (await this.files.get(name).catch(() => false)) return this.files.get(file.name).then(() => false, isInternal)
+    return false
   }
 
   /** The SHA-256 of a listed file. It reads the file unless the gate itself stores it and knows its digest. @param {Item} file */

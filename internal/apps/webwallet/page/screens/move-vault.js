@@ -14,9 +14,8 @@ import { folderName } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
 import { amount, findingsNotices, fromChoice, grantChoice, namesOf, progressTo, someOf } from './move-parts.js'
 
-/** @import { Questions } from '../model/move-cancel.js' */
 /** @import { Note, Unfinished } from '../model/move-state.js' */
-/** @import { Agree } from '../model/move-vault.js' */
+/** @import { Agree, Offer } from '../model/move-vault.js' */
 /** @import { Session } from '../model/session.js' */
 
 /** @param {import('../ui/router.js').Context} context */
@@ -73,7 +72,7 @@ async function whatFollows(session, wanted, signal) {
 async function run(session, wanted, data, say, signal) {
   const plan = { ...wanted, keep: data.getAll('keep').map(String), asked: session.now() }
   const signer = plan.keep.length > 0 ? await session.grantSigner() : undefined
-  const { dropped, findings, stay } = await move(session, plan, { signer, progress: progressTo(say), agree })
+  const { dropped, findings, stay } = await move(session, plan, { signer, progress: progressTo(say), agree, offer })
   const names = await namesOf(session, plan)
   if (signal.aborted) return // she has gone on to another screen
   show(page({ title: t('moveVault.done', names) },
@@ -142,13 +141,13 @@ async function end(session, open, signal) {
     actions(link(t('request.home'), '#/data', { kind: 'primary' }))))
 }
 
-/** @type {Questions['offer']} */
-async function offer({ vault, folder, names, final }) {
+/** @type {Offer} */
+async function offer({ vault, folder, names, final, late }) {
   const words = { vault, folder: folderName(folder), names: someOf(names) }
   const choice = choices({ legend: t('moveVault.offer.choice'), name: 'fetch' }, ['fetch', 'drop'].map((value) =>
     ({ value, label: t(`moveVault.offer.${value}`), checked: value === 'fetch' })))
-  const body = [h('p', null, t('moveVault.offer.body', words)), choice, note(t('moveVault.offer.then', words)),
-    final && notice('warning', t('deleted.final', words))]
+  const body = [h('p', null, t(late ? 'moveVault.offer.late' : 'moveVault.offer.body', words)), choice,
+    note(t('moveVault.offer.then', words)), final && notice('warning', t('deleted.final', words))]
   if (!(await confirm({ title: t('moveVault.offer', words), body, yes: t('continue') }))) return undefined
   return choice.querySelector('[value=fetch]:checked') ? 'fetch' : 'drop'
 }

@@ -1401,6 +1401,7 @@ export default {
   'moveVault.look': 'Ansehen',
   'moveVault.offer': '„{folder}“ hat bei {vault} andere Dateien',
   'moveVault.offer.body': 'Diese fehlen in Ihrem Ordner oder haben dort einen anderen Inhalt: {names}',
+  'moveVault.offer.late': 'Diese fehlen in Ihrem Ordner. Vielleicht haben Sie sie seit dem Umzug gelöscht: {names}',
   'moveVault.offer.choice': 'Möchten Sie sie haben?',
   'moveVault.offer.fetch': 'Kopieren. Sie ersetzen keine meiner Dateien',
   'moveVault.offer.drop': 'Nicht kopieren',

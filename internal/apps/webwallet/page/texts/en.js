@@ -1305,6 +1305,7 @@ export default {
   'moveVault.look': 'Look at it',
   'moveVault.offer': '“{folder}” has other files at {vault}',
   'moveVault.offer.body': 'Your folder lacks these, or has them with other content: {names}',
+  'moveVault.offer.late': 'Your folder lacks these. You may have deleted them since you moved: {names}',
   'moveVault.offer.choice': 'Do you want them?',
   'moveVault.offer.fetch': 'Copy them. They replace none of my files',
   'moveVault.offer.drop': 'Do not copy them',
