@@ -165,6 +165,9 @@ type typedList struct {
 func TakeTyped(c *cobra.Command) {
 	c.InheritedFlags() // adds the shared flags to c.Flags
 	c.Flags().VisitAll(func(f *pflag.Flag) {
+		if f.Value.Type() == "YAML" { // a process.Tree, which the reader of the file must recognise
+			return
+		}
 		value := typedValue{f.Value, f}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			f.Value = typedList{value, list}
