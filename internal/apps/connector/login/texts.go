@@ -10,8 +10,8 @@ var texts = map[string]map[string]string{
 		"address":  "Address of your wallet",
 		"continue": "Continue",
 		"notHTTPS": "That is not a wallet's address. Type one such as https://wallet.example.",
-		"stopped":  "You are not signed in",
-		"noLogin": "This sign-in is finished, has expired, or began in another browser. Go back to the site and sign in " +
+		"stopped":  "This sign-in cannot go on",
+		"noLogin": "It is finished, has expired, or began in another browser. Go back to the site and sign in " +
 			"again, with cookies allowed. If somebody sent you the link, do not give them this page's address.",
 		"setUp":     "The site is not set up correctly. Please tell its operator:",
 		"tooMany":   "Too many sign-ins have come from your network. Wait a minute, and load this page again.",
@@ -26,8 +26,8 @@ var texts = map[string]map[string]string{
 		"address":  "Adresse Ihrer Wallet",
 		"continue": "Weiter",
 		"notHTTPS": "Das ist keine Adresse einer Wallet. Geben Sie eine wie https://wallet.example ein.",
-		"stopped":  "Sie sind nicht angemeldet",
-		"noLogin": "Diese Anmeldung ist beendet, abgelaufen oder wurde in einem anderen Browser begonnen. " +
+		"stopped":  "Diese Anmeldung geht nicht weiter",
+		"noLogin": "Sie ist beendet, abgelaufen oder wurde in einem anderen Browser begonnen. " +
 			"Gehen Sie zurück zur Website, erlauben Sie Cookies und melden Sie sich neu an. " +
 			"Wenn Ihnen jemand den Link geschickt hat, geben Sie die Adresse dieser Seite nicht weiter.",
 		"setUp":     "Die Website ist nicht richtig eingerichtet. Bitte teilen Sie ihrem Betreiber mit:",

@@ -1,0 +1,158 @@
+// Four OpenID Connect clients that know nothing of DCANN sign one person in. Their settings are those of docs/connector.md.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import * as client from 'openid-client';
+import { startConnector } from '../lib/connector.mjs';
+import { check, phone, test, world } from '../lib/index.mjs';
+import { freePorts, repository, Server } from '../lib/world.mjs';
+import { begin, complains, press, shows } from './steps-passport.mjs';
+
+const manual = readFileSync(join(repository, 'docs/connector.md'), 'utf8');
+
+/** Returns the block under a heading of the manual, with an application's values in place of the examples. */
+function fromManual(heading, { issuer, id, secret, url }) {
+  const [, block] = manual.match(new RegExp(`^#+ ${heading}\n[^]*?^\`\`\`\\w+\n([^]*?)^\`\`\``, 'm'));
+  return block.replaceAll('https://shop.example/id', issuer).replaceAll('https://shop.example', url)
+    .replaceAll('CLIENT_ID', id).replaceAll('CLIENT_SECRET', secret).replaceAll('RANDOM', randomBytes(16).toString('hex'));
+}
+
+function program(name) {
+  const found = [...process.env.PATH.split(delimiter), '/usr/sbin'].map((dir) => join(dir, name)).find(existsSync);
+  assert.ok(found, `${name} is missing: .ci/run browser installs it`);
+  return found;
+}
+
+async function run(t, app, command) {
+  const server = new Server(app.id, command, () => fetch(`http://127.0.0.1:${app.port}/ready`, { redirect: 'manual' }));
+  t.after(() => server.remove());
+  await server.start();
+}
+
+function file(app, name, text) {
+  writeFileSync(join(app.dir, name), text);
+  return join(app.dir, name);
+}
+
+async function startOpenIDClient(t, app) {
+  const config = await client.discovery(new URL(app.issuer), app.id, app.secret, undefined,
+    { execute: [client.allowInsecureRequests, client.enableNonRepudiationChecks] });
+  let checks;
+  const answer = async (request, response) => {
+    const url = new URL(request.url, app.url);
+    if (url.pathname === '/') {
+      checks = { pkceCodeVerifier: client.randomPKCECodeVerifier(), expectedState: client.randomState(),
+        expectedNonce: client.randomNonce() };
+      return response.writeHead(302, { location: client.buildAuthorizationUrl(config, {
+        redirect_uri: `${app.url}/callback`, scope: 'openid profile email address', code_challenge_method: 'S256',
+        code_challenge: await client.calculatePKCECodeChallenge(checks.pkceCodeVerifier),
+        state: checks.expectedState, nonce: checks.expectedNonce }).href }).end();
+    }
+    if (url.pathname !== '/callback') return response.writeHead(404).end();
+    const tokens = await client.authorizationCodeGrant(config, url, checks);
+    const info = await client.fetchUserInfo(config, tokens.access_token, tokens.claims().sub);
+    return response.end(`${info.sub} ${tokens.claims().email} ${info.email_verified} ${info.name} ${info.address.locality}`);
+  };
+  const server = createServer((request, response) => answer(request, response).catch((e) => response.end(e.error ?? e.stack)));
+  t.after(() => server.close().closeAllConnections());
+  await once(server.listen(app.port, '127.0.0.1'), 'listening');
+}
+
+async function startProxy(t, app) {
+  const upstream = createServer(({ headers }, response) =>
+    response.end(`${headers['x-forwarded-user']} ${headers['x-forwarded-email']}`)).listen(0, '127.0.0.1');
+  t.after(() => upstream.close().closeAllConnections());
+  await once(upstream, 'listening');
+  await run(t, app, [program('oauth2-proxy'), '--config', file(app, 'proxy.cfg', fromManual('oauth2-proxy', app)),
+    `--http-address=127.0.0.1:${app.port}`, `--upstream=http://127.0.0.1:${upstream.address().port}`, '--cookie-secure=false']);
+}
+
+async function startApache(t, app) {
+  file(app, 'index.html', ['sub', 'email', 'name'].map((claim) => `<!--#echo var="OIDC_CLAIM_${claim}" -->`).join(' '));
+  const modules = 'mpm_event authn_core authz_core authz_user auth_openidc include dir'.split(' ')
+    .map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`);
+  await run(t, app, [program('apache2'), '-X', '-d', app.dir, '-f', file(app, 'apache.conf', `${modules.join('\n')}
+    ServerName ${app.url}
+    Listen 127.0.0.1:${app.port}
+    User nobody
+    Group nogroup
+    PidFile apache.pid
+    ErrorLog /dev/stderr
+    DocumentRoot ${app.dir}
+    Options +Includes
+    SetOutputFilter INCLUDES
+    ${fromManual("Apache's mod_auth_openidc", app)}`)]);
+}
+
+async function startAuthlib(t, app) {
+  await run(t, app, ['/usr/bin/python3', '-m', 'flask', '--app', file(app, 'shop.py', fromManual('Authlib', app)), 'run',
+    '--port', String(app.port)]);
+}
+
+const clients = [
+  { id: 'node', callback: '/callback', start: startOpenIDClient },
+  { id: 'proxy', callback: '/oauth2/callback', start: startProxy },
+  { id: 'apache', callback: '/callback', start: startApache },
+  { id: 'python', callback: '/callback', start: startAuthlib },
+];
+
+test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and she is asked for her data once', async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'dcann-clients-'));
+  chmodSync(dir, 0o755); // Apache gives up root
+  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  const ports = await freePorts(clients.length);
+  const apps = clients.map((c, i) => ({ ...c, dir, port: ports[i], url: `http://localhost:${ports[i]}` }));
+  const connector = await startConnector('Tea Shop', { scopes: ['profile', 'email', 'address'],
+    applications: apps.map(({ id, url, callback }) => ({ id, redirectURIs: [url + callback] })) });
+  t.after(() => connector.stop());
+  for (const app of apps) await app.start(t, Object.assign(app, { issuer: connector.issuer, secret: connector.secrets[app.id] }));
+
+  const p = await phone();
+  const arrives = async (app, text) => {
+    await p.page.waitForURL(`${app.url}/**`);
+    assert.equal((await p.page.locator('body').innerText()).trim(), text, app.id);
+  };
+  const toWallet = async (app) => {
+    await p.page.goto(app.url);
+    await p.page.getByRole('button', { name: 'Used last time' }).click();
+    await shows(p, 'Sign in to Tea Shop');
+  };
+  const [node, proxy, apache, python] = apps;
+
+  await p.page.goto(node.url);
+  await p.page.getByLabel('Address of your wallet').fill('http://wallet.example');
+  await press(p, 'Continue');
+  await complains(p, 'not a wallet\'s address');
+  await check(p.page, 'connector-wallets');
+  await p.page.getByLabel('Address of your wallet').fill(world.wallet.url);
+  await press(p, 'Continue');
+  await shows(p, 'Sign in to Tea Shop');
+  const { id } = await begin(p);
+  await p.page.getByRole('link', { name: 'Fill it in' }).first().click();
+  await p.page.locator('[name=name]').fill('Ada Example');
+  await p.page.locator('[name=email]').fill('ada@example.org');
+  await p.page.locator('[name=locality]').fill('Bonn');
+  await press(p, 'Save');
+  await press(p, 'Yes, allow');
+  await arrives(node, `${id} ada@example.org false Ada Example Bonn`);
+
+  for (const [app, text] of [[proxy, `${id} ada@example.org`], [apache, `${id} ada@example.org Ada Example`],
+    [python, `${id} ada@example.org`]]) {
+    await toWallet(app);
+    await press(p, 'Sign in');
+    await arrives(app, text);
+  }
+
+  await p.page.goto(p.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`)).url());
+  await shows(p, 'This sign-in cannot go on');
+  await check(p.page, 'connector-stopped');
+  await p.page.goto(node.url);
+  await check(p.page, 'connector-returning');
+  await toWallet(node);
+  await press(p, 'Cancel');
+  await arrives(node, 'access_denied');
+});
