@@ -49,8 +49,8 @@ func TestOpenRefusesOtherStores(t *testing.T) {
 	} {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(row[0], []byte(row[1])) }))
-		if _, err := customers.Open(t.Context(), rows, nil,
-			customers.Options{Company: did(1)}); !strings.Contains(fmt.Sprint(err), says) {
+		_, err := customers.Open(t.Context(), rows, nil, customers.Options{Company: did(1)})
+		if !strings.Contains(fmt.Sprint(err), says) {
 			t.Errorf("got %v: expected %q", err, says)
 		}
 	}
@@ -63,8 +63,8 @@ func TestPagesAreOfOneApplication(t *testing.T) {
 	}
 	_, err := s.Customer(t.Context(), "shop-2", did(1))
 	seen := len(rogue.Must(s.List(t.Context(), "shop-2", "", 9))) + len(rogue.Must(s.Events(t.Context(), "shop-2", "", 9)))
-	if seen > 0 || !errors.Is(err, customers.ErrNotFound) || !errors.Is(s.Forget(t.Context(), "shop-2", did(1)),
-		customers.ErrNotFound) {
+	forgot := s.Forget(t.Context(), "shop-2", did(1))
+	if seen > 0 || !errors.Is(err, customers.ErrNotFound) || !errors.Is(forgot, customers.ErrNotFound) {
 		t.Errorf("another application sees %d rows, and gets %v", seen, err)
 	}
 }
@@ -76,8 +76,8 @@ func TestACursorBeforeRemovedEventsIsRefused(t *testing.T) {
 	rogue.Must(0, s.Prune(t.Context()))
 	for after, want := range map[string]error{"": nil, all[0].ID: customers.ErrOldCursor, all[1].ID: nil,
 		"7": customers.ErrBadCursor} {
-		if got, err := s.Events(t.Context(), "shop", after, 9); err != want || err == nil && (len(got) != 1 ||
-			got[0].ID != all[2].ID) {
+		got, err := s.Events(t.Context(), "shop", after, 9)
+		if err != want || err == nil && (len(got) != 1 || got[0].ID != all[2].ID) {
 			t.Errorf("after %q: got %v and %v", after, got, err)
 		}
 	}
@@ -105,8 +105,8 @@ func TestAConnectorThatLacksAnApplicationLosesNoneOfItsEvents(t *testing.T) {
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))
 	}
-	older, newer := open(customers.Application{ID: "shop"}), open(customers.Application{ID: "club",
-		WebhookURL: "https://club.example/"})
+	older := open(customers.Application{ID: "shop"})
+	newer := open(customers.Application{ID: "club", WebhookURL: "https://club.example/"})
 	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
 	rogue.Must(newer.Admit(t.Context(), customers.Admission{Application: "club", Passport: g.Iss, Grant: g}))
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}

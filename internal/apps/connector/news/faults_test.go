@@ -28,8 +28,8 @@ import (
 
 func TestNoticesOfStrangers(t *testing.T) {
 	s := newScene(t)
-	for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, strings.Repeat(" ",
-		2000) + "{}"} {
+	long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
+	for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, long} {
 		if got := s.serve("POST", "/.well-known/dcann-notices", body).Code; got != http.StatusBadRequest {
 			t.Errorf("%.40q got %d", body, got)
 		}

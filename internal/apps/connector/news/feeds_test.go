@@ -69,8 +69,7 @@ func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
 
 	record.Keys = record.Keys[:1]
 	update := rogue.Must(registry.Content{Act: registry.Update, ID: create.ID, Seq: 1, Prev: create.ID.Create(),
-		Iat:    time.Now().Unix(),
-		Record: record}.Sign(owner))
+		Iat: time.Now().Unix(), Record: record}.Sign(owner))
 	rogue.Must(nodes.Submit(ctx, update.Bytes()))
 	var events []customers.Event
 	testkit.Eventually(t, "an event", func() bool {

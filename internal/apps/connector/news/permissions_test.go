@@ -52,8 +52,8 @@ func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
 
 func TestALoginRacesWithItsReceipts(t *testing.T) {
 	s := newScene(t)
-	receiptFirst, loginFirst, revoked, unasked := s.give(s.vault), s.admit("shop", s.give(s.vault)), s.give(s.vault),
-		s.give(s.vault)
+	loginFirst := s.admit("shop", s.give(s.vault))
+	receiptFirst, revoked, unasked := s.give(s.vault), s.give(s.vault), s.give(s.vault)
 	s.revoke(revoked)
 	s.drain(s.vault)
 	s.admit("shop", receiptFirst)

@@ -114,8 +114,8 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 		Applications: []customers.Application{{ID: "shop", WebhookURL: s.webhook,
 			WebhookSecret: webhooks.NewSecret()}, {ID: "club"}}}))
 	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r,
-		Trust: s.Trust, Poll: s.poll,
-		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id", Log: log}))
+		Trust: s.Trust, Poll: s.poll, Log: log,
+		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id"}))
 	c.news.Mount(c.mux)
 	s.public.Store(c.mux)
 	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Log: log}))

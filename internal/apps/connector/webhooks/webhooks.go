@@ -95,8 +95,7 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 			return nil, err
 		}
 		s.endpoints = append(s.endpoints, &endpoint{application: a.ID, url: a.WebhookURL, signer: signer,
-			outbox: store.Outbox(a.ID),
-			client: s.client, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))})
+			outbox: store.Outbox(a.ID), client: s.client, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))})
 	}
 	return s, nil
 }
