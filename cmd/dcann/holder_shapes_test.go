@@ -27,3 +27,15 @@ func TestShapesAndAVaultThatLacksThem(t *testing.T) {
 	p.must(move...)
 	p.hasGrants("live", "replaced")
 }
+
+func TestSubscribeAndAVaultThatLacksIt(t *testing.T) {
+	t.Parallel()
+	m := newMarket(t)
+	old := m.vault("Old Vault")
+	p, _ := m.alice(old)
+	link := m.request(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Subscribe} })
+	old.earlier.Store(true)
+	p.fails(cli.ExitRefused, "Old Vault cannot tell a company of changes", "grant", "approve", "--yes", link)
+	old.earlier.Store(false)
+	p.fails(cli.ExitOK, "They are told whenever this data changes", "grant", "approve", "--yes", link)
+}

@@ -26,7 +26,8 @@ import (
 )
 
 func subscribed(c *grant.Content) {
-	c.Actions, c.Shapes, c.Since = []grant.Action{grant.Read, grant.Append, grant.Subscribe}, []string{"purchase", "address"}, "2026-01"
+	c.Actions = []grant.Action{grant.Read, grant.Append, grant.Subscribe}
+	c.Shapes, c.Since = []string{"purchase", "address"}, "2026-01"
 }
 
 func (s *scene) grantee() *vault.Session {

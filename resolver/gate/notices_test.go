@@ -100,7 +100,8 @@ func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 		}
 		n.close()
 	}
-	for domain, standing := range map[string]registry.OrgStatus{"example.com": registry.OrgPending, "shop.example": registry.OrgActive} {
+	unproved := map[string]registry.OrgStatus{"example.com": registry.OrgPending, "shop.example": registry.OrgActive}
+	for domain, standing := range unproved {
 		d := &fakeDomain{status: 202}
 		n := notifierFor(domain, standing, d)
 		if _, err := n.send(t.Context(), frenchShop); err != nil || d.posts != 0 {

@@ -281,6 +281,7 @@ test('she fills in her name from a request, and her yes covers the address that 
     register('Parcel Post', `--role recipient --domain ${domain} --use DeliveryOfGoods:Name+EmailAddress`), begin(p)]);
   const detail = {
     shapes: ['name', 'email'], class: [shapes.name.class, shapes.email.class], purpose: 'https://w3id.org/dpv#DeliveryOfGoods',
+    actions: ['read', 'subscribe'],
   };
   await openLink(p, await requestLink({ by, detail, redirect_uri: `http://${domain}/back` }), 'Parcel Post asks for your data');
   await p.page.getByRole('link', { name: 'Fill it in' }).first().click();
@@ -289,6 +290,7 @@ test('she fills in her name from a request, and her yes covers the address that 
   await shows(p, 'Parcel Post asks for your data');
   await says(p, 'Ada Lovelace');
   await says(p, 'You have nothing to give yet.');
+  await says(p, 'They are told whenever this data changes');
   await check(p.page, 'request-name');
   await press(p, 'Yes, allow');
   await p.page.getByText('Thank you').waitFor();

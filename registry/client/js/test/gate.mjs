@@ -111,7 +111,8 @@ assert.deepEqual(await listed(), [added.name, 'purchase/2026-04.a.ndjson'])
 assert.deepEqual(await listed('purchase/2026-03.'), [added.name])
 
 // The action subscribe.
-const withActions = (...actions) => signGrant(grantKey, { ...request.approve(choice), shapes: undefined, since: undefined, actions })
+const withActions = (...actions) =>
+  signGrant(grantKey, { ...request.approve(choice), shapes: undefined, since: undefined, actions })
 await assert.rejects(withActions('append', 'subscribe'), /expected read too/)
 const subscribed = await withActions('read', 'append', 'subscribe')
 await refused('no-subscribe', new GateSession(await Gate.discover(scene.vault, { fetch: featureless }), auth).deposit(subscribed))
