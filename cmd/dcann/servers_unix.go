@@ -36,9 +36,7 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 		gatecmd.NewCommand(s),
 		attestorcmd.NewCommand(s),
 		coalitioncmd.NewCommand(s),
-		connectorcmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
-			return again(ctx, s, stdout, args...)
-		}),
+		connectorcmd.NewCommand(s),
 		watchers.NewWitnessCommand(s),
 		watchers.NewAuditCommand(s),
 		watchers.NewEvidenceCommand(s),

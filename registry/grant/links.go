@@ -99,6 +99,9 @@ func (a Ask) LinksAlone() bool { return len(a.Links) > 0 && len(a.Actions) == 0 
 // LinksAlone reports whether the grant shows links, and gives no strand.
 func (c *Content) LinksAlone() bool { return len(c.Links) > 0 && len(c.Paths) == 0 }
 
+// Classes returns the classes that an accredited use must have: those of the permission, and of the links' claims.
+func (a Ask) Classes() []string { return slices.Clone(a.needs().Class) }
+
 // needs returns the permission that an accredited use must cover.
 func (a Ask) needs() Permission {
 	p := a.Permission

@@ -4,30 +4,26 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
 	"os"
 	"strings"
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// A backup is the line backupMagic and then frames: a kind, and a key and a value, each after its length as a
-// varint.
+// A backup is the line backupMagic and then frames.
 const backupMagic = "dcann-gate-backup\n"
 
 const (
 	frameHeader = 'H' // value: backupHeader; the first
 	frameRow    = 'R'
 	frameBlob   = 'B' // key: its name; value: a part of it, and an empty one at its end
-	frameEnd    = 'E' // value: SHA-256 of all frames before
 )
 
 type backupHeader struct {
@@ -35,21 +31,6 @@ type backupHeader struct {
 	Provider registry.ID
 	Time     int64
 	Files    bool
-}
-
-type frameWriter struct {
-	w   *bufio.Writer
-	sum hash.Hash
-	err error
-}
-
-func (f *frameWriter) frame(kind byte, key string, value []byte) {
-	head := binary.AppendUvarint(append(binary.AppendUvarint([]byte{kind}, uint64(len(key))), key...), uint64(len(value)))
-	for _, part := range [][]byte{head, value} {
-		if f.sum.Write(part); f.err == nil {
-			_, f.err = f.w.Write(part)
-		}
-	}
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that those rows name.
@@ -65,9 +46,8 @@ func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) e
 	}
 	defer os.Remove(names.Name())
 	defer names.Close()
-	out := &frameWriter{w: bufio.NewWriterSize(w, partBytes), sum: sha256.New()}
-	_, out.err = out.w.WriteString(backupMagic)
-	out.frame(frameHeader, "", header)
+	out := frames.NewWriter(w, backupMagic)
+	out.Frame(frameHeader, "", header)
 	if err := backUpRows(ctx, d.store, out, names, h.Files); err != nil {
 		return err
 	}
@@ -76,10 +56,7 @@ func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) e
 			return err
 		}
 	}
-	if out.frame(frameEnd, "", out.sum.Sum(nil)); out.err != nil {
-		return out.err
-	}
-	return out.w.Flush()
+	return out.End()
 }
 
 // listedFile is a file whose blob a backup has yet to copy.
@@ -90,7 +67,7 @@ type listedFile struct {
 
 // backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files leaves out the
 // marks, since it checks each file itself.
-func backUpRows(ctx context.Context, s store, out *frameWriter, names io.Writer, withFiles bool) error {
+func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Writer, withFiles bool) error {
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)
 	return s.Snapshot(ctx, func(r storage.Reader) error {
@@ -107,21 +84,21 @@ func backUpRows(ctx context.Context, s store, out *frameWriter, names io.Writer,
 				s.decoded.damaged(key, err)
 				value, _ = cbor.Marshal(value)
 			}
-			out.frame(frameRow, key, value)
-			return out.err == nil && unlisted == nil
+			out.Frame(frameRow, key, value)
+			return out.Err == nil && unlisted == nil
 		})
-		return errors.Join(err, unlisted, out.err, buffered.Flush())
+		return errors.Join(err, unlisted, out.Err, buffered.Flush())
 	})
 }
 
 // backUpBlobs copies each blob. Of a damaged one it copies what is left, and adds a mark before the blob's last
 // frame, so that a restore can keep a better copy.
-func backUpBlobs(ctx context.Context, d *damages, out *frameWriter, names io.ReadSeeker) error {
+func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
 	list, part := cbor.NewDecoder(names), make([]byte, partBytes)
-	for out.err == nil {
+	for out.Err == nil {
 		var next listedFile
 		if err := list.Decode(&next); err == io.EOF {
 			break
@@ -130,8 +107,8 @@ func backUpBlobs(ctx context.Context, d *damages, out *frameWriter, names io.Rea
 		}
 		key, name := string(next.Key), next.File.Blob
 		_, err := d.copy(ctx, writerFunc(func(b []byte) (int, error) {
-			out.frame(frameBlob, name, b)
-			return len(b), cmp.Or(out.err, ctx.Err())
+			out.Frame(frameBlob, name, b)
+			return len(b), cmp.Or(out.Err, ctx.Err())
 		}), next.File, part)
 		why, damaged := errors.AsType[flaw](err)
 		if err != nil && !damaged {
@@ -139,11 +116,11 @@ func backUpBlobs(ctx context.Context, d *damages, out *frameWriter, names io.Rea
 		}
 		if damaged && (d.note(ctx, key, name, why) || why != flawMissing) { // or else it was removed since the snapshot
 			value, _ := cbor.Marshal(mark{name, why, d.now().Unix()}) // texts and numbers always encode
-			out.frame(frameRow, marks+key, value)
+			out.Frame(frameRow, marks+key, value)
 		}
 		if why != flawMissing {
-			out.frame(frameBlob, name, nil)
+			out.Frame(frameBlob, name, nil)
 		}
 	}
-	return out.err
+	return out.Err
 }

@@ -2,12 +2,8 @@ package gate
 
 import (
 	"bufio"
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
-	"hash"
 	"io"
 	"slices"
 	"strings"
@@ -15,6 +11,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -45,7 +42,7 @@ type Restored struct {
 // After a failure no gate starts on the rows, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
 	revocations ...io.Reader) (Restored, error) {
-	r := &restore{store: newStore(to), blobs: blobs, in: bufio.NewReaderSize(backup, partBytes), sum: sha256.New()}
+	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup)}
 	var ids []string
 	var lines []io.Reader
 	for _, f := range revocations {
@@ -76,43 +73,10 @@ type restore struct {
 	done   Restored
 	format int // of the backup
 
-	in    *bufio.Reader
-	sum   hash.Hash
-	kind  byte // of the frame that was read last
-	key   string
-	value []byte
+	in *frames.Reader
 
 	damaged string        // the blob of the last mark
 	changes []func(*rows) // not yet written
-}
-
-var errDamaged = errors.New("the backup is damaged or cut off: use another copy")
-
-// next reads a frame.
-func (r *restore) next() (err error) {
-	if r.kind, err = r.in.ReadByte(); err != nil {
-		return errors.Join(errDamaged, err)
-	}
-	frame := []byte{r.kind}
-	var parts [2][]byte
-	for i := range parts {
-		n, err := binary.ReadUvarint(r.in)
-		if err != nil || n > 4*partBytes {
-			return errors.Join(errDamaged, err)
-		}
-		parts[i] = make([]byte, n)
-		if _, err := io.ReadFull(r.in, parts[i]); err != nil {
-			return errors.Join(errDamaged, err)
-		}
-		if frame = binary.AppendUvarint(frame, n); i == 0 {
-			frame = append(frame, parts[0]...)
-		}
-	}
-	if r.key, r.value = string(parts[0]), parts[1]; r.kind != frameEnd {
-		r.sum.Write(frame)
-		r.sum.Write(r.value)
-	}
-	return nil
 }
 
 // change adds a change to the batch, and writes the batch when it is full. nil writes it now.
@@ -133,12 +97,12 @@ func (r *restore) change(ctx context.Context, c func(*rows)) error {
 
 // begin reads the header, and empties the rows that a failed restore has left.
 func (r *restore) begin(ctx context.Context) error {
-	if magic, _ := r.in.ReadSlice('\n'); string(magic) != backupMagic {
+	if !r.in.Begins(backupMagic) {
 		return errors.New("this is not the backup of a gate")
 	}
 	var h backupHeader
-	if err := r.next(); err != nil || r.kind != frameHeader || cbor.Unmarshal(r.value, &h) != nil {
-		return errDamaged
+	if err := r.in.Next(); err != nil || r.in.Kind != frameHeader || cbor.Unmarshal(r.in.Value, &h) != nil {
+		return frames.ErrDamaged
 	}
 	if err := checkFormat("the backup", h.Format, formatShapes); err != nil {
 		return err
@@ -175,21 +139,21 @@ func (r *restore) mark(ctx context.Context, restoring bool) error {
 
 func (r *restore) copy(ctx context.Context) error {
 	for {
-		err := r.next()
-		switch key, value := r.key, r.value; {
+		err := r.in.Next()
+		switch key, value := r.in.Key, r.in.Value; {
 		case err != nil:
-		case r.kind == frameRow && strings.HasPrefix(key, reached): // each gate replays its whole journal at its start
-		case r.kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
+		case r.in.Kind == frameRow && strings.HasPrefix(key, reached): // each gate replays its whole journal at its start
+		case r.in.Kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
 			err = r.copyRow(ctx, key, value)
-		case r.kind == frameBlob && r.blobs != nil:
-			frames := &blobFrames{restore: r, name: key, ended: len(value) == 0}
-			if err = r.blobs.Put(ctx, key, frames.reader(ctx)); frames.kept {
+		case r.in.Kind == frameBlob && r.blobs != nil:
+			parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
+			if err = r.blobs.Put(ctx, key, parts.reader(ctx)); parts.kept {
 				err = nil
 			}
-		case r.kind == frameEnd && bytes.Equal(value, r.sum.Sum(nil)):
+		case r.in.Kind == frames.End:
 			return r.change(ctx, nil)
 		default:
-			err = errDamaged
+			err = frames.ErrDamaged
 		}
 		if err != nil {
 			return err
@@ -221,14 +185,14 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 // reader returns the content. It fails at the end if the blob is to be kept, which makes the store drop the upload.
 func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
-		if len(b.value) == 0 && !b.ended {
+		if len(b.in.Value) == 0 && !b.ended {
 			if err := b.nextPart(ctx); err != nil {
 				return 0, err
 			}
 		}
 		if !b.ended {
-			n := copy(p, b.value)
-			b.value = b.value[n:]
+			n := copy(p, b.in.Value)
+			b.in.Value = b.in.Value[n:]
 			return n, nil
 		}
 		if b.damaged != b.name {
@@ -247,17 +211,17 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 
 // nextPart reads the blob's next frame, and the mark that may stand before it.
 func (b *blobFrames) nextPart(ctx context.Context) error {
-	err := b.next()
-	if err == nil && b.kind == frameRow && strings.HasPrefix(b.key, marks) {
-		if err := b.copyRow(ctx, b.key, b.value); err != nil {
+	err := b.in.Next()
+	if err == nil && b.in.Kind == frameRow && strings.HasPrefix(b.in.Key, marks) {
+		if err := b.copyRow(ctx, b.in.Key, b.in.Value); err != nil {
 			return err
 		}
-		err = b.next()
+		err = b.in.Next()
 	}
-	if err != nil || b.kind != frameBlob || b.key != b.name {
-		return errDamaged
+	if err != nil || b.in.Kind != frameBlob || b.in.Key != b.name {
+		return frames.ErrDamaged
 	}
-	b.ended = len(b.value) == 0
+	b.ended = len(b.in.Value) == 0
 	return nil
 }
 

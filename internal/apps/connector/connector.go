@@ -56,8 +56,8 @@ type Config struct {
 
 // Connector is safe for concurrent use.
 type Connector struct {
-	Public http.Handler // for browsers, vaults and OpenID Connect clients
-	API    http.Handler // for the applications alone
+	Public *http.ServeMux // for browsers, vaults and OpenID Connect clients
+	API    http.Handler   // for the applications alone
 
 	Store    *customers.Store
 	Login    *login.Provider
@@ -70,6 +70,17 @@ type Connector struct {
 
 // Open checks the settings and the rows. It asks no registry and no vault. Call Close at the end.
 func Open(ctx context.Context, config Config) (*Connector, error) {
+	if err := checkRestored(ctx, config.Rows); err != nil {
+		return nil, err
+	}
+	c, err := assemble(ctx, config)
+	if err == nil {
+		c.Login.Mount(c.Public) // not in Check, since its library logs each route
+	}
+	return c, err
+}
+
+func assemble(ctx context.Context, config Config) (*Connector, error) {
 	config.Log, config.Epoch = cmp.Or(config.Log, slog.New(slog.DiscardHandler)), cmp.Or(config.Epoch, 1)
 	c := &Connector{company: company.New(config.Signer, config.Resolver, company.Options{Transport: config.Vaults}),
 		health: &health{config: config}}
@@ -102,7 +113,6 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 		return err
 	}
 	public := http.NewServeMux()
-	c.Login.Mount(public)
 	c.News.Mount(public)
 	c.Public = public
 	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.company, Ask: config.Scopes.Ask, Log: config.Log})
@@ -136,7 +146,7 @@ func (s Settings) Check(id registry.ID) error {
 	if err != nil {
 		return err
 	}
-	c, err := Open(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: id, KeyID: "check", Key: key},
+	c, err := assemble(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: id, KeyID: "check", Key: key},
 		Rows: discard{}, Resolver: new(resolver.Resolver)})
 	if err == nil {
 		c.Close()

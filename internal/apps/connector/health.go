@@ -65,6 +65,8 @@ func (h *health) record(ctx context.Context) string {
 	switch {
 	case self.Unproved != nil:
 		return self.Unproved.Error()
+	case self.Record == nil:
+		return "the company's record is not active"
 	case self.Standing != registry.OrgActive:
 		return fmt.Sprintf("the company is %s: ask the registry's operator", self.Standing)
 	case self.Epoch != h.config.Epoch:
@@ -73,6 +75,3 @@ func (h *health) record(ctx context.Context) string {
 	}
 	return ""
 }
-
-// keyFormat is the row with which package customers marks its store.
-const keyFormat = "connector"

@@ -3,8 +3,6 @@
 package connectorcmd
 
 import (
-	"context"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,11 +15,8 @@ import (
 var Kind = server.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
 	Secrets: true, New: func() server.Role { return server.Proved(new(role)) }}
 
-// Dcann runs another dcann command in this process, and writes its result to stdout.
-type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
-
 // NewCommand returns dcann connector.
-func NewCommand(a *cli.Session, dcann Dcann) *cobra.Command {
+func NewCommand(a *cli.Session) *cobra.Command {
 	c := Kind.Command(a, &cobra.Command{
 		Use:   "connector --config FILE",
 		Short: `give your web application "Sign in with your passport", an API and webhooks`,
@@ -33,5 +28,6 @@ Begin with dcann connector init, which writes the settings. Browsers and vaults 
 on your accredited domain. Only your applications may reach --api.`,
 		Example: `  dcann connector --config connector/connector.yaml`,
 	})
+	c.AddCommand(newInitCommand(a), newBackupCommand(a), newRestoreCommand(a))
 	return c
 }

@@ -23,7 +23,7 @@ var (
 	jobs     = describe("job_failures_total", "Tries of background jobs that failed, and will be repeated.")
 	vaults   = describe("vaults_failing", "Vaults with permissions whose news cannot be read.")
 	feeds    = describe("feeds_failing", "Registries whose events cannot be followed.")
-	webhooks = describe("webhooks_total", "Tries to deliver a webhook: delivered or failed.", "application", "result")
+	sent     = describe("webhooks_total", "Tries to deliver a webhook: delivered or failed.", "application", "result")
 	pending  = describe("webhooks_pending", "Events that an application has not taken yet.", "application")
 	oldest   = describe("webhook_oldest_seconds", "Age of the oldest of these events.", "application")
 )
@@ -50,8 +50,8 @@ func metrics(c *connector.Connector) prometheus.Collector {
 		gauge(vaults, float64(n.VaultsFailing))
 		gauge(feeds, float64(n.FeedsFailing))
 		for application, w := range c.Webhooks.Stats() {
-			count(webhooks, w.Delivered, application, "delivered")
-			count(webhooks, w.Failed, application, "failed")
+			count(sent, w.Delivered, application, "delivered")
+			count(sent, w.Failed, application, "failed")
 			gauge(pending, float64(w.Pending), application)
 			gauge(oldest, w.Oldest.Seconds(), application)
 		}

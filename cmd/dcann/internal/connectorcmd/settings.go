@@ -36,6 +36,8 @@ type role struct {
 	defaults, scopes, applications, wallets, offers process.Tree
 }
 
+func roleOf(s *server.Settings) *role { return server.Unwrap(s.Role).(*role) }
+
 func (r *role) Add(s *server.Settings) {
 	f, c := s.Flags, &r.settings
 	f.StringVar(&c.URL, "url", "", "the issuer: the `URL` at which browsers reach --http, on your accredited domain; it may have a path")

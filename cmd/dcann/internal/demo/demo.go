@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"net"
+	"net/url"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/node"
 )
 
@@ -31,7 +33,7 @@ type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
 // NewCommand returns dcann demo.
 func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
 	var once, full, noStory bool
-	var data, http string
+	var data, http, app string
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "run registries, vaults and a shop on this machine, and show what a permission does",
@@ -42,9 +44,10 @@ read what. She also accepts an offer, shows a confirmed phone number, and compar
 made-up people. Every step verifies what it says.
 
 Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
-to the shop, the wallet and the explorer for your browser. The file env in its directory has the
-settings for your shell. --no-story gets there in a few seconds: it skips Alice's story, and
-starts no attestor and no coalition.
+to the shop, the wallet and the explorer for your browser. It also prints the issuer, the client and
+the secret of a connector, for your own web application at --app. The file env in its directory
+has the settings for your shell. --no-story gets there in a few seconds: it skips Alice's story,
+and starts no attestor and no coalition.
 
 --full tells the story of the registry instead, on three nodes, with the curl command for each
 step: a vault provider is accredited, a person makes a passport, the node that leads is killed,
@@ -63,9 +66,14 @@ Nothing leaves this machine; without --data nothing stays.`,
 	c.Flags().BoolVar(&noStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
 	c.Flags().StringVar(&data, "data", "", "directory to keep the registry and the keys in (default: a temporary one)")
 	c.Flags().StringVar(&http, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
+	c.Flags().StringVar(&app, "app", defaultApp, "`URL` of your own web application, which may use /callback and /webhook below it")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if noStory && (once || full) {
 			return cli.Usagef("--once and --full are about a story: leave them out, or leave out --no-story")
+		}
+		app = strings.TrimSuffix(strings.TrimSpace(app), "/")
+		if u, err := url.Parse(app); err != nil || u.Scheme != "http" || !limit.NamesLoopback(u.Host) || strings.ContainsAny(app, "?#") {
+			return cli.Usagef("--app %q: expected an address on this machine, such as %s", app, defaultApp)
 		}
 		temporary := data == ""
 		if temporary {
@@ -81,7 +89,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 		// pipe has ended, such as head.
 		ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP, syscall.SIGPIPE)
 		defer stop()
-		d := demo{Session: s, dcann: dcann, data: data, once: once, full: full, noStory: noStory, temporary: temporary}
+		d := demo{Session: s, dcann: dcann, data: data, app: app, once: once, full: full, noStory: noStory, temporary: temporary}
 		return d.run(ctx, http)
 	}
 	c.AddCommand(newLoginCommand(s))
@@ -93,6 +101,7 @@ type demo struct {
 	*cli.Session
 	dcann     Dcann
 	data      string // directory of the nodes and the story
+	app       string // URL of the reader's application
 	once      bool   // end after the story
 	full      bool   // tell the long story
 	noStory   bool   // only start the parties

@@ -47,6 +47,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if err != nil {
 		return err
 	}
+	s.vars["app"] = d.app
 	if d.noStory {
 		fmt.Fprint(s.out, "Two countries start on this machine. You and Corner Shop are in xz, two vaults are in xy.\n")
 	} else {

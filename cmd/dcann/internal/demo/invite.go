@@ -22,6 +22,9 @@ func (s *grantStory) handOver(ctx context.Context, env string) error {
 	if err := s.startSites(ctx, "wallet", "explorer"); err != nil {
 		return err
 	}
+	if err := s.startConnector(ctx); err != nil {
+		return err
+	}
 	stop, err := s.startWebsite()
 	if err != nil {
 		return err
@@ -57,6 +60,8 @@ func (s *grantStory) invite(file string) error {
 		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
 		{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
 		{"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},
+		{"export APP_URL", "$app"}, {"export CONNECTOR_ISSUER", "$issuer"}, {"export CONNECTOR_API", "$api"},
+		{"export CONNECTOR_SECRET", "$secret"}, {"export CONNECTOR_WEBHOOK_SECRET", "$webhook_secret"},
 	} {
 		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(s.expand(v[1])))
 	}
@@ -64,6 +69,7 @@ func (s *grantStory) invite(file string) error {
 	if err := durable.Create(file, []byte(text.String()), 0o600); err != nil {
 		return err
 	}
+	fmt.Fprint(s.out, s.expand(connectorHint))
 	fmt.Fprintf(s.out, `
 All keeps running until Ctrl-C. Now it is your turn, in your own browser:
    shop      %-34s begin here: connect a passport, and buy something

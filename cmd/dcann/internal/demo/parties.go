@@ -104,9 +104,15 @@ func (s *grantStory) register(ctx context.Context, id, name, country, flags stri
 	if err != nil {
 		return err
 	}
+	return s.accredit(ctx, s.vars[id], country)
+}
+
+// accredit returns when others can prove that the organisation is accredited.
+func (s *grantStory) accredit(ctx context.Context, id, country string) error {
+	at := " --registry $" + country + patiently
 	return s.runAll(ctx,
-		fmt.Sprintf("org status --accreditation-key $dir/%s/%s --status active $%s", country, node.AccreditationFile, id)+at,
-		"prove $"+id+at)
+		fmt.Sprintf("org status --accreditation-key $dir/%s/%s --status active %s", country, node.AccreditationFile, id)+at,
+		"prove "+id+at)
 }
 
 // startVaults registers two providers and starts their gates. It sets $vault and $vault2.

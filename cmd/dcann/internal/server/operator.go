@@ -55,41 +55,51 @@ func (s *Settings) Socket() (string, error) {
 // Call posts to a path, which may have a query, and decodes the answer into out. It repeats a call that ends as
 // Unavailable for as long as --retry says. The server answers with Answer.
 func (o *Operator) Call(ctx context.Context, path string, out any) error {
+	body, err := o.Stream(ctx, path)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	return json.UnmarshalRead(body, out)
+}
+
+// Stream is Call for an answer that is no JSON. The caller closes it.
+func (o *Operator) Stream(ctx context.Context, path string) (io.ReadCloser, error) {
 	for end := time.Now().Add(o.retry); ; {
-		err := o.call(ctx, path, out)
+		body, err := o.call(ctx, path)
 		if !errors.Is(err, registry.Unavailable) || time.Now().After(end) {
-			return err
+			return body, err
 		}
 		select {
 		case <-time.After(500 * time.Millisecond):
 		case <-ctx.Done():
-			return err
+			return nil, err
 		}
 	}
 }
 
-func (o *Operator) call(ctx context.Context, path string, out any) error {
+func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+o.name+path, nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", o.socket)
 	}
 	answer, err := (&http.Transport{DisableKeepAlives: true, DialContext: dial}).RoundTrip(r)
 	if err != nil {
-		return registry.Errorf(registry.Unavailable, "no %s answers at its operator's socket: %v: does it run, and as this user?",
+		return nil, registry.Errorf(registry.Unavailable, "no %s answers at its operator's socket: %v: does it run, and as this user?",
 			o.name, err)
 	}
-	defer answer.Body.Close()
 	if answer.StatusCode == http.StatusOK {
-		return json.UnmarshalRead(answer.Body, out)
+		return answer.Body, nil
 	}
+	defer answer.Body.Close()
 	why, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // the status says enough without it
 	if answer.StatusCode == http.StatusServiceUnavailable {
-		return registry.Errorf(registry.Unavailable, "%s", strings.TrimSpace(string(why)))
+		return nil, registry.Errorf(registry.Unavailable, "%s", strings.TrimSpace(string(why)))
 	}
-	return errors.New(strings.TrimSpace(string(why)))
+	return nil, errors.New(strings.TrimSpace(string(why)))
 }
 
 // Answer returns the handler of a call of an Operator. The call may take any time.

@@ -25,6 +25,9 @@ import (
 // role's Parts it uses Public, Admin, Run, Close, Ready and Describe. The errors of Load are usage errors.
 func Proved(role Role) Role { return &proved{Role: role} }
 
+// Unwrap returns the role that Proved has wrapped.
+func Unwrap(role Role) Role { return role.(*proved).Role }
+
 type proved struct {
 	Role
 	rate    float64

@@ -1,0 +1,60 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+)
+
+// defaultApp is where the demonstration expects the reader's own web application.
+const defaultApp = "http://localhost:3000"
+
+// startConnector sets up and starts a connector for the reader's application at $app. It sets $issuer, $api, $secret and
+// $webhook_secret.
+func (s *grantStory) startConnector(ctx context.Context) error {
+	free, err := freeAddresses(2)
+	if err != nil {
+		return err
+	}
+	s.vars["issuer"], s.vars["api"] = "http://"+localhost(free[0]), "http://"+free[1]
+	s.vars["name"], s.vars["wallet_url"] = "Your Application", s.walletURL()
+	printed, err := s.run(ctx, "connector init --dir $dir/connector --name $name --url $issuer --scope profile,email,address,purchases "+
+		"--redirect-uri $app/callback --webhook $app/webhook --wallet-url $wallet_url --wallet $dir/connector/wallet -o json"+inZone)
+	if err != nil {
+		return err
+	}
+	var made struct {
+		Company string `json:"company"`
+	}
+	if err := json.Unmarshal([]byte(printed), &made); err != nil {
+		return fmt.Errorf("dcann connector init: %w", err)
+	}
+	for name, file := range map[string]string{"secret": "app.secret", "webhook_secret": "app.webhook-secret"} {
+		secret, err := os.ReadFile(s.path("connector", file))
+		if err != nil {
+			return err
+		}
+		s.vars[name] = strings.TrimSpace(string(secret))
+	}
+	if err := s.accredit(ctx, made.Company, home); err != nil {
+		return err
+	}
+	p := s.newProcess("connector", "connector", "--config", s.path("connector", "connector.yaml"), "--api", free[1],
+		"--refresh", "1s", "--ready-file", s.path("connector.ready"))
+	s.fleet.others = append(s.fleet.others, p)
+	return start(ctx, p)
+}
+
+// connectorHint tells a developer what his application needs.
+const connectorHint = `
+Sign in to your own application with OpenID Connect (docs/companies.md):
+   issuer    $issuer
+   client    app, with the scopes openid profile email address purchases
+   secret    $secret
+   api       $api
+   redirect  $app/callback (--app names another address)
+   webhook   $app/webhook, signed with $webhook_secret
+`

@@ -1,0 +1,170 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/plumbing/frames"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// A backup is the line backupMagic, and then frames. Its first row is keyFormat, and the others follow in their order.
+const (
+	backupMagic = "dcann-connector-backup\n"
+	frameHeader = 'H' // value: Backup in JSON
+	frameRow    = 'R'
+)
+
+const (
+	keyFormat    = "connector" // package customers opens only an empty store, or one with this row
+	keyRestoring = "restoring" // stands in its place while a restore is unfinished
+	leases       = "lease/"    // of running connectors, so they are not copied
+
+	batch = 5000 // rows in one transaction of a restore
+)
+
+// Backup describes a backup.
+type Backup struct {
+	Company registry.ID `json:"company"`
+	Time    time.Time   `json:"time"`
+	Rows    int         `json:"rows,omitzero"` // known once it was read
+}
+
+// WriteBackup writes the rows as of one moment. Connectors may use them meanwhile.
+func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company registry.ID) error {
+	header, err := json.Marshal(Backup{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
+	if err != nil {
+		return err
+	}
+	out := frames.NewWriter(w, backupMagic)
+	out.Frame(frameHeader, "", header)
+	err = rows.Snapshot(ctx, func(r storage.Reader) error {
+		format, err := r.Get(keyFormat)
+		if err != nil {
+			return err
+		}
+		out.Frame(frameRow, keyFormat, format)
+		return r.Scan("", "", func(key string, value []byte) bool {
+			if key != keyFormat && !strings.HasPrefix(key, leases) {
+				out.Frame(frameRow, key, value)
+			}
+			return out.Err == nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return out.End()
+}
+
+// VerifyBackup reads a backup to its end.
+func VerifyBackup(backup io.Reader) (Backup, error) {
+	return readBackup(backup, func(string, []byte) error { return nil })
+}
+
+func readBackup(backup io.Reader, row func(key string, value []byte) error) (b Backup, _ error) {
+	in := frames.NewReader(backup)
+	if !in.Begins(backupMagic) {
+		return b, errors.New("this is not the backup of a connector")
+	}
+	if in.Next() != nil || in.Kind != frameHeader || json.Unmarshal(in.Value, &b) != nil {
+		return b, frames.ErrDamaged
+	}
+	for ; ; b.Rows++ {
+		switch err := in.Next(); {
+		case err != nil:
+			return b, frames.ErrDamaged
+		case in.Kind == frames.End && b.Rows > 0:
+			return b, nil
+		case in.Kind != frameRow || (in.Key == keyFormat) != (b.Rows == 0):
+			return b, frames.ErrDamaged
+		}
+		if err := row(in.Key, in.Value); err != nil {
+			return b, err
+		}
+	}
+}
+
+// Restore fills an empty store from a backup. After a failure no connector opens the store, and Restore can be repeated.
+func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, error) {
+	var format []byte
+	waiting := map[string][]byte{}
+	write := func(t storage.Tx) error {
+		defer clear(waiting)
+		for key, value := range waiting {
+			if err := t.Put(key, value); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	b, err := readBackup(backup, func(key string, value []byte) error {
+		if key == keyFormat {
+			format = value
+			return empty(ctx, to)
+		}
+		if waiting[key] = value; len(waiting) < batch {
+			return nil
+		}
+		return to.Update(ctx, write)
+	})
+	if err != nil {
+		return b, err
+	}
+	return b, to.Update(ctx, func(t storage.Tx) error {
+		return errors.Join(write(t), t.Put(keyFormat, format), t.Delete(keyRestoring))
+	})
+}
+
+// empty marks a store as being restored, and removes what a failed restore has left. It refuses any other rows.
+func empty(ctx context.Context, rows storage.Rows) error {
+	for found := batch; found == batch; {
+		err := rows.Update(ctx, func(t storage.Tx) error {
+			var keys []string
+			err := errors.Join(t.Lock(keyFormat), t.Scan("", "", func(key string, _ []byte) bool {
+				if key != keyRestoring {
+					keys = append(keys, key)
+				}
+				return len(keys) < batch
+			}))
+			if found = len(keys); err != nil {
+				return err
+			}
+			if _, err := t.Get(keyRestoring); errors.Is(err, storage.ErrNotFound) && found > 0 {
+				return errors.New("this store was used: restore into a new directory or an empty database")
+			} else if err != nil && !errors.Is(err, storage.ErrNotFound) {
+				return err
+			}
+			for _, key := range keys {
+				if err := t.Delete(key); err != nil {
+					return err
+				}
+			}
+			return t.Put(keyRestoring, []byte("true"))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkRestored refuses the store of a restore that has not ended.
+func checkRestored(ctx context.Context, rows storage.Rows) error {
+	return rows.View(ctx, func(r storage.Reader) error {
+		_, err := r.Get(keyRestoring)
+		switch {
+		case err == nil:
+			return errors.New("a restore into this store has not ended: run dcann connector restore again")
+		case errors.Is(err, storage.ErrNotFound):
+			return nil
+		}
+		return err
+	})
+}

@@ -1,0 +1,105 @@
+// Package frames is the form of the backups of gates and connectors. A frame is a kind, and a key and a value, each after
+// its length as a varint. The last frame has the kind End, and the SHA-256 of all frames before it.
+package frames
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"hash"
+	"io"
+)
+
+// End is the kind of the last frame.
+const End = 'E'
+
+const (
+	buffer  = 256 << 10
+	maxPart = 1 << 20 // of a key or a value that is read, in bytes
+)
+
+// ErrDamaged says that a backup is not what a Writer wrote.
+var ErrDamaged = errors.New("the backup is damaged or cut off: use another copy")
+
+// Writer writes frames. After its first error it writes nothing.
+type Writer struct {
+	Err error
+
+	w   *bufio.Writer
+	sum hash.Hash
+}
+
+// NewWriter begins with the line magic, which says whose backup this is.
+func NewWriter(w io.Writer, magic string) *Writer {
+	f := &Writer{w: bufio.NewWriterSize(w, buffer), sum: sha256.New()}
+	_, f.Err = f.w.WriteString(magic)
+	return f
+}
+
+// Frame writes one frame.
+func (f *Writer) Frame(kind byte, key string, value []byte) {
+	for _, part := range [][]byte{head(kind, key, value), value} {
+		if f.sum.Write(part); f.Err == nil {
+			_, f.Err = f.w.Write(part)
+		}
+	}
+}
+
+func head(kind byte, key string, value []byte) []byte {
+	return binary.AppendUvarint(append(binary.AppendUvarint([]byte{kind}, uint64(len(key))), key...), uint64(len(value)))
+}
+
+// End writes the last frame, and returns the first error of all.
+func (f *Writer) End() error {
+	if f.Frame(End, "", f.sum.Sum(nil)); f.Err != nil {
+		return f.Err
+	}
+	return f.w.Flush()
+}
+
+// Reader reads frames. Its fields are those of the frame that was read last.
+type Reader struct {
+	Kind  byte
+	Key   string
+	Value []byte // the caller may keep it
+
+	in  *bufio.Reader
+	sum hash.Hash
+}
+
+// NewReader does not read yet.
+func NewReader(r io.Reader) *Reader {
+	return &Reader{in: bufio.NewReaderSize(r, buffer), sum: sha256.New()}
+}
+
+// Begins reads the first line, and reports whether that is magic.
+func (r *Reader) Begins(magic string) bool {
+	line, _ := r.in.ReadSlice('\n')
+	return string(line) == magic
+}
+
+// Next reads a frame. Only a frame of the kind End shows that the earlier ones were right. Every error is ErrDamaged.
+func (r *Reader) Next() (err error) {
+	if r.Kind, err = r.in.ReadByte(); err != nil {
+		return errors.Join(ErrDamaged, err)
+	}
+	var parts [2][]byte
+	for i := range parts {
+		n, err := binary.ReadUvarint(r.in)
+		if err != nil || n > maxPart {
+			return errors.Join(ErrDamaged, err)
+		}
+		parts[i] = make([]byte, n)
+		if _, err := io.ReadFull(r.in, parts[i]); err != nil {
+			return errors.Join(ErrDamaged, err)
+		}
+	}
+	if r.Key, r.Value = string(parts[0]), parts[1]; r.Kind == End && !bytes.Equal(r.Value, r.sum.Sum(nil)) {
+		return ErrDamaged
+	}
+	r.sum.Write(head(r.Kind, r.Key, r.Value))
+	r.sum.Write(r.Value)
+	return nil
+}
