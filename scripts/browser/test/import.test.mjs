@@ -121,6 +121,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
     ['13 purchases', `${monthName(14)} to ${monthName(2)}`, '13', 'Cancelled orders: 1']);
   await says(p, `Row 16 of ${hidden.file}.csv`);
   await says(p, 'No valid date · some day');
+  assert.ok(await p.page.getByLabel('Vault One').isChecked());
   await check(p.page, 'import-preview');
   assert.equal(assertOnlyRecords(await sent()), 0);
   await store(p, 13);
@@ -188,6 +189,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await store(p, 2);
   await preview(p, bank(3, 6));
   assert.equal(await fact(p, 'New'), '2 (you have 2 already)');
+  await says(p, `Bank transactions · Bank · ${hidden.file}.csv`);
   assert.match(await fact(p, 'Read as'), /^Day, month, year · .*EUR$/);
   await store(p, 2);
   await follow(p, 'See your records');
@@ -207,7 +209,9 @@ test('she imports an export, sees her chart, and the shop gets the last year and
 
 test('she imports from a request and comes back; a stop and a full vault lose nothing', async (t) => {
   const p = await phone();
-  await begin(p);
+  await begin(p, { vault: 'Vault Two' });
+  await visit(p, '#/first-vault', 'Choose your vault');
+  await p.page.getByLabel('Vault One').check(); // her tick counts without the button
   const details = await requestLink({ detail: { shapes: ['purchase'], since: month(20) } });
   await openLink(p, details, asks);
   await says(p, `You have nothing to give yet from ${monthName(20)} on.`);

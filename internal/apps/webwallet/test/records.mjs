@@ -2,8 +2,9 @@
 // what the manual says.
 import { deepStrictEqual as same, ok, rejects, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
+import { Known } from '../../../../registry/client/js/import/known.js'
 import { withChanges } from '../page/model/details.js'
-import { handOver, Known } from '../page/model/overlap.js'
+import { handOver } from '../page/model/overlap.js'
 import { eachFile, rewrite, without, withoutRepeats } from '../page/model/records.js'
 import { matcher, Search } from '../page/model/search.js'
 import { add, addPlays, addSpending, ranked, sumOf, yearUpTo } from '../page/model/sums.js'
@@ -51,6 +52,10 @@ const pairs = (totals) => ranked(totals).map(({ name, value }) => [name, value])
 {
   const once = withoutRepeats(), records = [purchase(), purchase({ id: 'q' })]
   same(['added-a', 'added-b', 'amazon'].map((source) => once({ source }, structuredClone(records)).length), [2, 0, 2])
+  const files = ['added-a', 'added-b', 'amazon'].map((source) => ({ shape: 'purchase', month: '2026-03', source }))
+  const search = new Search(files, '', async () => ({ records: [purchase()], bad: 0 }))
+  await search.reach(9)
+  same(search.found.map(({ file, repeats }) => [file, repeats]), [[files[0], [files[1]]], [files[2], undefined]])
 }
 
 // Sums.

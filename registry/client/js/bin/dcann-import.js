@@ -1,13 +1,14 @@
 #!/usr/bin/env node
 // The wallet's import as a command. It writes a folder for each shape, which "dcann vault put" takes.
 import { openAsBlob } from 'node:fs'
-import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { readCurrency } from '../import/amounts.js'
 import { merge, readExport } from '../import/index.js'
+import { Known, neededFor } from '../import/known.js'
 import { oneLine } from '../import/words.js'
-import { fileName, formatRecords, parseRecords, shapes } from '../shapes.js'
+import { fileName, formatRecords, parseName, parseRecords, shapes } from '../shapes.js'
 
 /** @import { Answers, Columns, LeftOutReason, Part, Questions, UnreadReason } from '../import/index.js' */
 
@@ -29,8 +30,10 @@ Flags:
   --sign MEANING          received or spent: what an amount without a sign is
   --currency CODE         such as EUR, for rows that name none
   --profile NAME          yours, in a Netflix household
+  --allow-doubles         also write transactions that look like others in FOLDER or in another FILE
 
-Exit code: 0 done; 1 some rows were not read, or writing failed; 2 a file is refused or a question is open.`
+Exit code: 0 done; 1 some rows were not read, or writing failed; 2 a file is refused, a question is open,
+or transactions may be doubles.`
 
 /** @type {Record<LeftOutReason, string>} */
 const leftOutWords = {
@@ -108,6 +111,18 @@ function report(part) {
   if (questions) for (const question of open) say(`${questionWords(questions)[question]}`)
 }
 
+/** Counts for each part the new transactions that the folder or an earlier part may have under another id.
+ * @param {Part[]} parts @param {string} [out] */
+async function compare(parts, out) {
+  const known = new Known(), needed = neededFor(parts), shape = 'transaction', folder = join(out ?? '', shape)
+  const names = out === undefined ? [] : await readdir(folder).catch((err) => (err.code === 'ENOENT' ? [] : Promise.reject(err)))
+  for (const name of names) {
+    const { month = '', source = '' } = parseName(`${shape}/${name}`) ?? {}, file = { shape, month, source }
+    if (needed(file)) known.add(file, parseRecords(shape, await readFile(join(folder, name), 'utf8'), month).records)
+  }
+  return known.compare(parts).counts
+}
+
 /**
  * Appends the new records. Every line that a file has stays, and an interruption leaves it whole.
  * @param {Part} part
@@ -142,21 +157,29 @@ async function open(path) {
 async function run(args) {
   const names = ['out', 'account', 'columns', 'date-order', 'decimal', 'sign', 'currency', 'profile']
   if (args.includes('--help') || args.includes('-h')) return console.log(usage) ?? 0
-  const { values, positionals } = parseArgs({ args, allowPositionals: true,
-    options: Object.fromEntries(names.map((name) => [name, /** @type {const} */ ({ type: 'string' })])) })
+  const parsed = parseArgs({ args, allowPositionals: true, options: { 'allow-doubles': { type: 'boolean' },
+    ...Object.fromEntries(names.map((name) => [name, /** @type {const} */ ({ type: 'string' })])) } })
+  const { positionals } = parsed, values = /** @type {Record<string, string | undefined>} */ (parsed.values)
   if (positionals.length === 0) throw new InputError('name at least one file; --help says more')
   const answers = answersOf(values)
   const files = await Promise.all(positionals.map(open))
   const { parts, ignored } = await readExport(files, { answers: new Proxy({}, { get: () => answers }) })
   const waiting = parts.some((part) => openOf(part).length > 0)
+  const counts = await compare(parts, values.out)
+  const doubles = !parsed.values['allow-doubles'] && [...counts.values()].some(({ alike }) => alike > 0)
+  const obstacle = waiting ? 'answer the questions' : doubles && 'correct the flags, or add --allow-doubles'
   for (const part of parts) {
     report(part)
-    if (values.out !== undefined && !waiting) await store(part, values.out)
+    const { alike } = counts.get(part) ?? {}
+    if (alike) {
+      say(`WARNING: ${alike} of the new transactions may count twice: others have their day and amount, ` +
+        'perhaps with the sign reversed, or day and month swapped')
+    }
+    if (values.out !== undefined && !obstacle) await store(part, values.out)
   }
   if (ignored.length > 0) say(`Other files, which were not imported: ${ignored.length}`, '')
-  if (waiting || values.out === undefined)
-    say(`Nothing was written: ${waiting ? 'answer the questions' : 'add --out FOLDER'}.`, '')
-  return waiting ? 2 : Number(parts.some(({ unread }) => unread.length > 0))
+  if (obstacle || values.out === undefined) say(`Nothing was written: ${obstacle || 'add --out FOLDER'}.`, '')
+  return obstacle ? 2 : Number(parts.some(({ unread }) => unread.length > 0))
 }
 
 process.exitCode = await run(process.argv.slice(2)).catch((err) => {

@@ -45,7 +45,9 @@ function reader(delimiter, header, firstLine) {
       if (!guess.sure && !tally.given.columns) tally.questions.unsure = true
       tally.questions.answers.columns = columns
       tally.questions.header ??= header.map((name) => oneLine(name))
-      tally.questions.rows ??= rows.slice(0, 5).map(({ cells }) => header.map((_, i) => oneLine(cells[i])))
+      const booked = rows.slice(0, 200).filter((row) => !whyLeftOut(row, (role) => row.cells[columns[role] ?? -1] ?? '', true))
+      tally.questions.rows ??= (booked.length > 0 ? booked : rows).slice(0, 5)
+        .map(({ cells }) => header.map((_, i) => oneLine(cells[i])))
       if (!usable) return
       const amountName = header[columns.amount ?? columns.debit ?? columns.credit ?? 0]
       const currency = amountName.match(/\b[A-Z]{3}\b|[€£]/g)?.map(readCurrency).find(Boolean)

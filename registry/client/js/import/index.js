@@ -50,7 +50,7 @@ export { limits }
  *   columns is there also while it is open, which it is if it lacks the date or the amount
  * @property {boolean} [unsure] a bank's CSV: the columns are guessed from values alone, so she must confirm them
  * @property {string[]} [header] a bank's CSV: the name of each column, or '' where it has none
- * @property {string[][]} [rows] a bank's CSV: its first rows
+ * @property {string[][]} [rows] a bank's CSV: its first rows that are not left out
  * @property {string} [date] a date as the file has it, for the question dateOrder
  * @property {string} [amount] an amount as the file has it, for the questions sign and decimal
  * @property {string[]} [profiles]

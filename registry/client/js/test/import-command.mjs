@@ -44,6 +44,21 @@ test('a second import adds what is new, and keeps every line', () => {
   assert.match(readFileSync(january, 'utf8').replace(before, ''), /^\n\{.*novel.*\}\n$/)
 })
 
+test('a file that is read in another way is not added twice, unless she says so', () => {
+  write('card', 'Date,Description,Amount\n03/04/2026,Tea,3.50\n')
+  const card = (order, sign, more = '') => `card --out twice --currency GBP --date-order ${order} --sign ${sign}${more}`
+  run(card('dmy', 'spent'), 0, /added 1 /)
+  for (const [order, sign] of [['dmy', 'received'], ['mdy', 'spent'], ['mdy', 'received']])
+    run(card(order, sign), 2, /1 of the new transactions may count twice[^]*Nothing was written.*--allow-doubles/)
+  assert.deepEqual(list('twice'), ['transaction', 'transaction/2026-04.bank.ndjson'])
+  run(card('dmy', 'spent'), 0, /added 0 /)
+  run(card('dmy', 'received', ' --allow-doubles'), 0, /added 1 /)
+
+  // A refund is no double of its payment, nor is a payment on the swapped date, if one file has both.
+  write('card', 'Date,Description,Amount\n03/04/2026,Tea,3.50\n04/03/2026,Tea,3.50\n03/04/2026,Tea,-3.50\n')
+  run(card('dmy', 'spent').replace('twice', 'once'), 0, /added 3 /)
+})
+
 test('questions, refusals and mistakes write nothing', () => {
   write('plain', '03/04/2026,Tea,3.50\n')
   write('bank', samples.bank)

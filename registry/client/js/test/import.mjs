@@ -109,6 +109,11 @@ test('an OFX file whose debits are positive is asked about, also if a credit has
   assert.deepEqual((await read(text, { sign: 'spent' })).records, (await read(ofx1)).records)
 })
 
+test('the rows of the questions are ones that count', async () => {
+  const { questions } = await read(`Date,Description,Amount\n${'Pending,Tea,3.50\n'.repeat(5)}2026-03-04,Rent,7\n`)
+  assert.deepEqual(questions.rows, [['2026-03-04', 'Rent', '7']])
+})
+
 test('what is ambiguous is asked at once, and gives no record until it is answered', async () => {
   const text = 'Date,Description,Amount,Balance\n03/04/2026,Rent,"1,250",7\n'
   for (const none of [{}, { currency: 'XYZ', sign: '', dateOrder: 'yes', decimal: ';' }]) {

@@ -3,7 +3,7 @@
 // Before its first record, an import stores a note with the ids that it will add to each month, and those of its export that
 // she had already. The note is in the strand, so any of her devices can take the import back, also one that was interrupted.
 import { fileName, isMonth, shapes } from '../../../../../registry/client/js/shapes.js'
-import { handOver, Known } from './overlap.js'
+import { handOver } from './overlap.js'
 import { nameOf } from './parties.js'
 import { grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
@@ -14,7 +14,8 @@ import { filesOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Part } from '../../../../../registry/client/js/import/index.js' */
-/** @import { Batch, Ids, Noted } from './overlap.js' */
+/** @import { Batch, Known } from '../../../../../registry/client/js/import/known.js' */
+/** @import { Ids, Noted } from './overlap.js' */
 /** @import { Session } from './session.js' */
 
 /** @typedef {{ signal?: AbortSignal, onProgress?: (done: number, of: number) => void }} Options */
@@ -41,10 +42,10 @@ export class Import {
   /** Compares an export with her records. It writes nothing. @param {Session} session @param {Part[]} parts
    * @param {Options} [options] */
   static async plan(session, parts, options) {
+    const { Known, neededFor } = await import('../../../../../registry/client/js/import/known.js')
     const known = new Known()
     const lists = await Promise.all([...new Set(parts.map(({ shape }) => shape))].map((shape) => listFiles(session, shape)))
-    const files = lists.flat().filter((file) => parts.some(({ shape, source, months }) =>
-      shape === file.shape && months.has(file.month) && (source === file.source || shape === 'transaction')))
+    const files = lists.flat().filter(neededFor(parts))
     await eachFile(files, async (file) => known.add(file, (await readFile(session, file)).records), options)
     return new Import(session, known.compare(parts))
   }

@@ -3,7 +3,7 @@ import { eachFile } from './records.js'
 
 /** @import { Entry, RecordFile } from './records.js' */
 
-/** @typedef {{ record: Entry, file: RecordFile }} Found */
+/** @typedef {{ record: Entry, file: RecordFile, repeats?: RecordFile[] }} Found repeats have the record too */
 
 const monthsAtOnce = 4
 
@@ -30,6 +30,19 @@ export function matcher(shape, query) {
     const text = words.length > 0 ? fold(searched[shape](record).join(' ')) : ''
     return words.every((word) => text.includes(word))
   }
+}
+
+/** Shows a record once if a company has repeated its append. @template {Found} F @param {F[]} found */
+function foldRepeats(found) {
+  /** @type {Map<string, RecordFile[]>} */
+  const seen = new Map()
+  return found.filter((item) => {
+    if (!item.file.source.startsWith('added-')) return true
+    const text = JSON.stringify(item.record), repeats = seen.get(text)
+    if (repeats) repeats.push(item.file)
+    else seen.set(text, (item.repeats = []))
+    return !repeats
+  })
 }
 
 export class Search {
@@ -70,7 +83,8 @@ export class Search {
         return { bad, found: records.filter(matches).map((record) => ({ record, file, time: timeOf(shape, record) })) }
       }, { signal })
       this.#months.splice(0, monthsAtOnce)
-      const found = read.flatMap((r) => r.found).sort((a, b) => Number(a.time < b.time) - Number(a.time > b.time))
+      const found = foldRepeats(read.flatMap((r) => r.found))
+        .sort((a, b) => Number(a.time < b.time) - Number(a.time > b.time))
       this.found = this.found.concat(found)
       this.bad += read.reduce((n, r) => n + r.bad, 0)
     }

@@ -4,7 +4,7 @@ import { parseName, shapes } from '../../../../../registry/client/js/shapes.js'
 import { fitting } from './answer.js'
 import { gateOf, nameOf } from './parties.js'
 import { Problem } from './problem.js'
-import { eachFile, findStrand, listFiles, listFolder, readFile } from './records.js'
+import { eachFile, findStrand, listFiles, listFolder, readFile, withoutRepeats } from './records.js'
 import { samePlace } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
@@ -69,16 +69,18 @@ export async function holdings(session, request) {
 /** Returns a function that counts what files hold. It reads each file once. other counts files that it cannot read as records.
  * @param {Session} session */
 export function counter(session) {
-  /** @type {Map<ShapedFile, { records: number, bad: number }>} */
+  /** @type {Map<ShapedFile, { records: number, bad: number, appended: import('./records.js').Entry[] }>} */
   const counted = new Map()
   return async (/** @type {ShapedFile[]} */ files, /** @type {AbortSignal} */ signal) => {
     const readable = files.filter(({ name }) => parseName(name))
     await eachFile(readable.filter((file) => !counted.has(file)), async (file) => {
       const { records, bad } = await readFile(session, file)
-      counted.set(file, { records: records.length, bad })
+      const appended = parseName(file.name)?.source?.startsWith('added-') ? records : []
+      counted.set(file, { records: records.length - appended.length, bad, appended })
     }, { signal })
     const sum = (/** @type {'records' | 'bad'} */ what) => readable.reduce((n, file) => n + (counted.get(file)?.[what] ?? 0), 0)
-    return { records: sum('records'), bad: sum('bad'), other: files.length - readable.length }
+    const appended = withoutRepeats()({ source: 'added-' }, readable.flatMap((file) => counted.get(file)?.appended ?? []))
+    return { records: sum('records') + appended.length, bad: sum('bad'), other: files.length - readable.length }
   }
 }
 

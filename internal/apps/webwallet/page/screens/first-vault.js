@@ -16,17 +16,22 @@ export default async function firstVault({ session, host }) {
   if (vaults.length === 0)
     return page(head, ready, note(t('firstVault.none')), button(t('continue'), proceed, { kind: 'primary' }))
 
+  const choice = choices({ legend: t('firstVault.legend'), name: 'vault' }, vaults.map(({ id, name, country, domain }) => ({
+    value: id,
+    label: name,
+    detail: [countryName(country), domain].filter(Boolean).join(' · '),
+    checked: vaults.length === 1,
+  })))
+  // Her tick counts also if she leaves this screen without its buttons.
+  choice.addEventListener('change', ({ target }) => session.store.set('vault', /** @type {HTMLInputElement} */ (target).value))
+  const later = () => {
+    session.store.remove('vault')
+    return proceed()
+  }
   return page(head, ready,
-    form({ text: t('firstVault.done'), beside: [button(t('firstVault.later'), proceed, { kind: 'quiet' })] }, (data) => {
+    form({ text: t('firstVault.done'), beside: [button(t('firstVault.later'), later, { kind: 'quiet' })] }, (data) => {
       if (!data.has('vault')) throw new Problem('error.firstVault')
       session.store.set('vault', data.get('vault'))
       return proceed()
-    },
-    choices({ legend: t('firstVault.legend'), name: 'vault' }, vaults.map(({ id, name, country, domain }) => ({
-      value: id,
-      label: name,
-      detail: [countryName(country), domain].filter(Boolean).join(' · '),
-      checked: vaults.length === 1,
-    }))),
-    note(t('firstVault.note'))))
+    }, choice, note(t('firstVault.note'))))
 }

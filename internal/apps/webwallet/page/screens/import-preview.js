@@ -56,7 +56,7 @@ async function partSummary(part, { fresh = 0, alike = 0 } = {}) {
   const { shape, source, count, months, leftOut, unread } = part
   const [first, last] = [[...months.keys()][0], [...months.keys()].at(-1)]
   const counted = (/** @type {number} */ n) => t(`count.${shape}`, { count: n })
-  return section(dotted(t(`shapes.${shape}`), sourceName(source)),
+  return section(dotted(t(`shapes.${shape}`), sourceName(source), shape === 'transaction' && listOf(part.files)),
     card(
       facts([
         [t('import.fact.found'), counted(count)],

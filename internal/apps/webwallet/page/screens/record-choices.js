@@ -1,6 +1,6 @@
 // The part of an answer that says which of her records go out.
 import { parseName, shapes, shows } from '../../../../../registry/client/js/shapes.js'
-import { readFile } from '../model/records.js'
+import { readFile, withoutRepeats } from '../model/records.js'
 import { timeOf } from '../model/search.js'
 import { counter, firstMonth } from '../model/shared-records.js'
 import { actions, link } from '../ui/actions.js'
@@ -94,7 +94,8 @@ function recordList(session, shape, files) {
   let records = []
   return growing(async (from, to) => {
     while (records.length <= to && months.length > 0) {
-      const more = (await Promise.all(months[0].map((file) => readFile(session, file)))).flatMap((file) => file.records)
+      const read = await Promise.all(months[0].map((file) => readFile(session, file))), once = withoutRepeats()
+      const more = months[0].flatMap(({ name }, i) => once({ source: parseName(name)?.source ?? '' }, read[i].records))
       if (shapes[shape].dated) more.sort((a, b) => timeOf(shape, b).localeCompare(timeOf(shape, a)))
       records = records.concat(more)
       months.shift()

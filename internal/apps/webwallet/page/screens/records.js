@@ -66,9 +66,9 @@ async function found(session, files, query, signal, say) {
     const signer = await signers.get(item.file)
     const mark = signer && badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
     if (mark) badges.set(item.file, [...(badges.get(item.file) ?? []), mark])
-    return foundRow(session, item, mark, () => {
-      signers.delete(item.file)
-      for (const shown of badges.get(item.file) ?? []) shown.remove()
+    return foundRow(session, item, mark, (file) => {
+      signers.delete(file)
+      for (const shown of badges.get(file) ?? []) shown.remove()
     })
   }
   const summary = h('div', { class: 'stack', role: 'status' })
@@ -84,14 +84,16 @@ async function found(session, files, query, signal, say) {
 }
 
 /** @param {Session} session @param {Found} item @param {HTMLElement | undefined} mark of its signature
- * @param {() => void} rewritten */
-function foundRow(session, { record, file }, mark, rewritten) {
+ * @param {(file: RecordFile) => void} rewritten */
+function foundRow(session, { record, file, repeats = [] }, mark, rewritten) {
   const { title, detail } = describe(file.shape, record)
   const remove = async () => {
     const signature = Boolean(mark?.isConnected) && t('records.delete.signed')
-    if (!(await agrees(session, [file], t('records.delete.title', { name: title }), signature))) return
-    await changeFile(session, file, (all) => without(all, record))
-    rewritten()
+    if (!(await agrees(session, [file, ...repeats], t('records.delete.title', { name: title }), signature))) return
+    for (const holding of [...repeats, file]) {
+      await changeFile(session, holding, (all) => without(all, record))
+      rewritten(holding)
+    }
     // The row stays, so that she keeps her place in the list.
     const gone = h('div', { class: 'row note', tabindex: -1 }, t('records.deleted', { name: title }))
     replace(element, gone)

@@ -747,8 +747,8 @@ export default {
     other: '{count} neue Umsätze haben Tag und Betrag anderer, die Sie schon haben oder gerade importieren.',
   },
   'import.alike.note':
-    'Sind es dieselben, zählen sie doppelt. Nehmen Sie dann dieselbe Art von Datei, dieselben Spalten und denselben Namen des ' +
-    'Kontos wie zuvor.',
+    'Das Vorzeichen kann umgekehrt sein, oder Tag und Monat sind vertauscht. Sind es dieselben, zählen sie doppelt. ' +
+    'Nehmen Sie dann dieselbe Art von Datei und dieselben Antworten wie zuvor, oder nehmen Sie den früheren Import zurück.',
   'import.readers': {
     one: 'Mit Ihrer Freigabe kann {companies} einige oder alle neuen Einträge lesen.',
     other: 'Mit Ihren Freigaben können {companies} einige oder alle neuen Einträge lesen.',
@@ -1450,7 +1450,7 @@ export default {
     'Browser öffnen.',
   'moveCopy.uninformed':
     'Bis dahin erfahren diese Unternehmen nicht, dass Sie zu {to} umgezogen sind. Senden Sie jedem seine Nummer und die des ' +
-    'Tresors, oder verbinden Sie sich neu.',
+    'Tresors, oder verbinden Sie sich neu. Ein Unternehmen gibt die beiden Nummern mit „dcann fetch successor“ ein.',
 
   // Errors of folders, requests and vaults
   'error.folder.missing': 'Ihr Pass hat keinen solchen Ordner. Sehen Sie unter Meine Daten nach.',

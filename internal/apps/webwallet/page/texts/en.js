@@ -697,8 +697,8 @@ export default {
     other: '{count} new transactions have the day and amount of others that you have or are importing.',
   },
   'import.alike.note':
-    'If they are the same, they would count twice. Then use the kind of file, the columns and the name of the account that ' +
-    'you used before.',
+    'The sign may be reversed, or day and month swapped. If they are the same, they would count twice. Then use the kind of ' +
+    'file and the answers that you used before, or first take the earlier import back.',
   'import.readers': {
     one: 'Your permission lets {companies} read some or all of the new records.',
     other: 'Your permissions let {companies} read some or all of the new records.',
@@ -1349,7 +1349,7 @@ export default {
     '{from} has not confirmed the end of your permissions there. The wallet keeps trying when you open it in this browser.',
   'moveCopy.uninformed':
     'Until then, these companies cannot learn that you have moved to {to}. Send each its number and that of the vault, or ' +
-    'connect to it again.',
+    'connect to it again. A company enters the two numbers with “dcann fetch successor”.',
 
   // Errors of folders, requests and vaults
   'error.folder.missing': 'Your passport has no such folder. Look under My data.',
