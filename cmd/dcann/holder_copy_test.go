@@ -117,6 +117,36 @@ func TestSheMovesAwayFromADeadVault(t *testing.T) {
 	d.phone.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON")
 }
 
+func TestTheShopAndHerFilesFollowAMoveFromACopy(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	shop, file, link := d.office, d.office.file("alice.grant"), d.office.must(d.asks()...)
+	text := shop.must(d.fetch("grant", link, d.laptop.must("grant", "approve", "--yes", link))...)
+	d.check(os.WriteFile(file, []byte(text), 0o600))
+	stored, err := grant.Parse(text)
+	d.check(err)
+	d.laptop.put("purchases/other", "other")
+	good := d.export()
+	d.old.disturb(silent)
+	d.laptop.fails(cli.ExitUnavailable, "add --from-copy FILE", d.move()...)
+
+	damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
+	successor := d.told(d.laptop, d.fromCopy(damaged, "--abandon", "--grant", string(stored.Name))...)
+	for _, says := range []string{"purchases lacks these files of the copy: other. ", "dcann vault put purchases/NAME",
+		"dcann fetch successor --key FILE GRANT " + string(successor.name) + " " + d.next.id} {
+		d.laptop.fails(cli.ExitOK, says, d.fromCopy(good)...)
+	}
+
+	unrelated := d.approve(d.laptop)
+	shop.fails(cli.ExitUsage, "NAME", d.fetch("successor", file, "none", d.next.id)...)
+	shop.fails(cli.ExitRefused, "false-successor", d.fetch("successor", file, string(unrelated.name), d.next.id)...)
+	shop.fails(cli.ExitUnavailable, "unreachable", d.fetch("get", file, "2026.json")...)
+	for range 2 {
+		shop.must(d.fetch("successor", file, string(successor.name), d.next.id)...)
+	}
+	shop.prints("shoes", d.fetch("get", file, "2026.json")...)
+}
+
 func TestARevocationAfterTheCopyEndsTheSuccessor(t *testing.T) {
 	t.Parallel()
 	d := newTwoDevices(t)
@@ -281,6 +311,10 @@ func TestClosingStrandsNothing(t *testing.T) {
 	d.phone.writes(eachAnswerLostOnce())
 	d.phone.insists(2, closing...)
 	d.phone.shows("deactivated", "passport", "show")
+	d.phone.shows("closed", "wallet", "show")
+	for _, command := range []string{"vault ls", "vault ls purchases", "grant list", "receipts"} {
+		d.laptop.fails(cli.ExitRefused, "your passport is closed", strings.Fields(command)...)
+	}
 	if left := d.places(d.old) + d.places(d.next); left != 0 {
 		t.Errorf("the vaults have %d places", left)
 	}

@@ -67,6 +67,9 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 	return made, cl.deactivate(ctx)
 }
 
+// Closed returns an error if the passport is deactivated.
+func (cl *Closing) Closed() error { return cl.record.closed() }
+
 func (cl *Closing) tolerate(gaps error, abandon bool) error {
 	if gaps != nil && !abandon {
 		return fact.ClosingGaps.Of(gaps)

@@ -22,6 +22,9 @@ type gates struct {
 
 // session returns her session at a provider's gate. The provider need not be active, and may have closed its record.
 func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Session, error) {
+	if err := gs.record.closed(); err != nil {
+		return nil, err
+	}
 	if s := gs.sessions[provider]; s != nil {
 		return s, nil
 	}

@@ -117,7 +117,9 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 		to = d.Strand
 	}
 	open, err := ms.unfinished(ctx, d.Strand, arrived)
-	if err != nil {
+	if !arrived && (vault.Temporary(err) || errors.Is(err, vault.WrongGate)) {
+		return nil, fact.OldVaultSilent.Of(err)
+	} else if err != nil {
 		return nil, err
 	}
 	for _, u := range open {

@@ -20,8 +20,9 @@ import (
 type record struct {
 	device  *Device
 	keys    keys
-	country registry.Country      // where the passport lives
-	current *registry.Record      // in force
+	country registry.Country // where the passport lives
+	current *registry.Record // in force
+	status  registry.Status
 	ended   bool                  // it is deactivated
 	records []*registry.Record    // of all operations, undone ones too
 	known   []registry.Disclosure // of her strands, past ones too
@@ -56,7 +57,8 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 	}
 	before := rec.current
 	rec.current, rec.records, rec.country = history.InForce(), inventory.Records(history.Operations()), inventory.Country(history)
-	rec.ended = history.Lineage().Status != registry.Active
+	rec.status = history.Lineage().Status
+	rec.ended = rec.status != registry.Active
 	kept, err := rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
 	for _, d := range append(history.Held(), kept...) {
 		if !slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Text == d.Text }) {
@@ -82,6 +84,14 @@ func (rec *record) seekStrands(ctx context.Context) {
 	if err := rec.findStrands(ctx); err != nil && !errors.Is(err, registry.Forbidden) {
 		rec.unsure = mayLack(err)
 	}
+}
+
+// closed fails if the passport is deactivated.
+func (rec *record) closed() error {
+	if rec.status != registry.Deactivated && rec.status != registry.Erased {
+		return nil
+	}
+	return fact.PassportClosed.Of(grant.Errorf(grant.PassportInactive, "your passport is closed, so no vault lets it in"))
 }
 
 func mayLack(cause error) error {

@@ -106,8 +106,11 @@ func (rs *Rescues) plan(ctx context.Context, from *copyfile.Reader, name string,
 		}
 		return r, invalid("the copy has no strand %.40q: it has [%s]", name, someOf(has))
 	}
-	if r.move, err = rs.ends(ctx, name, o.To); err != nil || r.swapped {
+	if r.move, err = rs.ends(ctx, name, o.To); err != nil {
 		return r, err
+	}
+	if r.swapped {
+		return r, r.warnOfAbsent(ctx, s.Files)
 	}
 	damaged, err := from.Check(ctx, s)
 	if err != nil {

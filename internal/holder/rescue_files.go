@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dcann/dcann/internal/holder/copyfile"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -26,6 +27,24 @@ func (r rescue) fill(ctx context.Context, from *copyfile.Reader) error {
 				return fmt.Errorf("store %s/%s: %w", r.to.ID, f.Name, err)
 			}
 		}
+	}
+	return nil
+}
+
+// warnOfAbsent names the copy's files that a strand lacks after its move. It stores none, since she may have deleted them.
+func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
+	if err := r.listTarget(ctx); err != nil {
+		return err
+	}
+	var absent []string
+	for _, f := range files {
+		if there := r.have[f.Name]; there == nil || there.Damaged {
+			absent = append(absent, f.Name)
+		}
+	}
+	if absent != nil {
+		r.device.say("WARNING: %v", fact.CopyHasMore.Of(fmt.Errorf("%s lacks these files of the copy: %s. "+
+			"They are not stored, since you may have deleted them", r.to.ID, someOf(absent)), r.to.ID))
 	}
 	return nil
 }

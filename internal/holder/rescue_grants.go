@@ -144,8 +144,9 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 	for _, next := range successors {
 		if old := rs.store.byName[next.Replaces]; old.end() == nil && !next.revoked() {
 			untold = append(untold, next)
-			rs.device.say("WARNING: %s cannot learn of its new grant while %s does not answer. Tell the company: grant %s at "+
-				"provider %s. Or let it ask you again", old.Company, old.Vault, next.Name, next.Provider)
+			rs.device.say("WARNING: %v", fact.SuccessorUntold.Of(fmt.Errorf("%s cannot learn of its new grant while %s does not "+
+				"answer. Tell the company: grant %s at provider %s", old.Company, old.Vault, next.Name, next.Provider),
+				next.Name, next.Provider))
 		}
 	}
 	for _, m := range moves {

@@ -3,8 +3,10 @@ package holder
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -42,8 +44,9 @@ func counted(n int, noun [2]string) string {
 // tally is what a permission shows of one shape.
 type tally struct {
 	records, bad int
-	unread       int    // files
-	first        string // the earliest month with a record
+	unread       int                        // files
+	first        string                     // the earliest month with a record
+	appended     map[[sha256.Size]byte]bool // a company repeats an append after a time-out, and its records count once
 }
 
 // wouldGive says in words what could be read now under a permission with shapes, in the strands at these paths.
@@ -53,7 +56,7 @@ func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Pe
 	}
 	lines := []string{"This gives now, and more as you add records:"}
 	for _, name := range p.Shapes {
-		var t tally
+		t := tally{appended: map[[sha256.Size]byte]bool{}}
 		for _, path := range paths {
 			files, err := s.FilesWithPrefix(ctx, path, name+"/")
 			if err != nil {
@@ -72,7 +75,7 @@ func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Pe
 
 // add counts the lines of a file, and reports whether it could read all of them. A damaged file stops no grant.
 func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bool {
-	name, month, _, _ := grant.SplitFileName(file)
+	name, month, source, _ := grant.SplitFileName(file)
 	sh, known := shape.Find(name)
 	if !known {
 		return false
@@ -88,12 +91,21 @@ func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bo
 			return false
 		case line.Bad != nil:
 			t.bad++
+		case strings.HasPrefix(source, "added-") && t.repeats(line.Record):
 		default:
 			t.records++
 			t.first = min(cmp.Or(t.first, month), cmp.Or(month, t.first))
 		}
 	}
 	return true
+}
+
+// repeats notes an appended record, and reports whether it was noted before.
+func (t tally) repeats(record []byte) bool {
+	sum := sha256.Sum256(record)
+	seen := t.appended[sum]
+	t.appended[sum] = true
+	return seen
 }
 
 func (t tally) words(name string) string {

@@ -147,10 +147,28 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 	})
 }
 
-// follow is connect for old, or for the grant that has replaced it. A gate does not show a replaced grant, so the
-// grants in between are never seen. The last one must fit old all the same.
+// ResumeAt is Resume for a grant whose vault is dead, and so cannot name its successor. The holder has told the company
+// the successor's name and provider. It is verified like one that a gate names, and Options.OnReplaced gets it.
+func (c *Company) ResumeAt(ctx context.Context, g *grant.Grant, provider registry.ID, successor grant.Name) (*Access, error) {
+	if g.Aud == provider && g.Name == successor {
+		return c.Resume(ctx, g)
+	}
+	conn, err := c.followFrom(ctx, g, nil, &grant.Error{Reason: grant.Replaced, Provider: provider, Successor: successor})
+	if err != nil {
+		return nil, err
+	}
+	return newAccess(c, conn), nil
+}
+
+// follow is connect for old, or for the grant that has replaced it.
 func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*connection, error) {
 	conn, err := c.reconnect(ctx, old.Aud, old.Name, verified)
+	return c.followFrom(ctx, old, conn, err)
+}
+
+// followFrom goes on from the result of connecting to old. A gate does not show a replaced grant, so the
+// grants in between are never seen. The last one must fit old all the same.
+func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connection, err error) (*connection, error) {
 	for last, n := old.Name, 0; ; n++ {
 		replaced, ok := errors.AsType[*grant.Error](err)
 		if !ok || replaced.Reason != grant.Replaced {

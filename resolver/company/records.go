@@ -89,7 +89,7 @@ func (f *RecordFile) Signature() string {
 // Month of the last file. If the vault limits the rate of requests, Records waits.
 //
 // An error ends the sequence. A file that is damaged, or larger than MaxRecordFile, is left out, and its error
-// comes last. The reason is grant.OutsideGrant if the grant does not have the shape.
+// comes last. The reason is grant.OutsideGrant if the grant does not have the shape, or begins after months.To.
 func (a *Access) Records(ctx context.Context, shapeName string, months Months) iter.Seq2[*RecordFile, error] {
 	return func(yield func(*RecordFile, error) bool) {
 		if err := a.records(ctx, shapeName, months, func(f *RecordFile) bool { return yield(f, nil) }); err != nil {
@@ -162,8 +162,8 @@ func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []st
 	if m.From = max(m.From, a.Grant().Since); !sh.Dated {
 		m = Months{}
 	}
-	if m.To != "" && m.From > m.To { // a listing would cost an access, and show nothing
-		return nil, nil
+	if m.To != "" && m.From > m.To {
+		return nil, grant.Errorf(grant.OutsideGrant, "the months end with %s, and the grant begins with %s", m.To, m.From)
 	}
 	for _, location := range locations {
 		var items []vault.Item

@@ -111,7 +111,7 @@ func TestOneReadingIsOneAccessAndSkipsWhatIsBad(t *testing.T) {
 	s.finds(a, company.Months{From: "2026-01", To: "2026-01"}, "", january)
 	s.finds(a, company.Months{From: "2026-3"}, vault.Invalid)
 	s.is(grant.TooFrequent, second(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
-	s.finds(a, company.Months{To: "2025-12"}, "")
+	s.finds(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
 
 	whole := s.allow(s.Company(nil), func(c *grant.Content) { c.Shapes, c.Since = nil, "" })
 	s.finds(whole, company.Months{To: "2025-12"}, "", "2025-12 amazon [old] 0/0 none:")

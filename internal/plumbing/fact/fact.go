@@ -53,6 +53,10 @@ const (
 	MoveDamaged     Fact = "move-damaged"
 	OtherEndSilent  Fact = "other-end-silent"
 	MoveWithheld    Fact = "move-withheld"
+	OldVaultSilent  Fact = "old-vault-silent"
+	CopyHasMore     Fact = "copy-has-more"    // strand
+	SuccessorUntold Fact = "successor-untold" // grant, provider
+	PassportClosed  Fact = "passport-closed"
 	CopyGaps        Fact = "copy-gaps"
 	RescuePartial   Fact = "rescue-partial"
 	ClosingGaps     Fact = "closing-gaps"

@@ -25,7 +25,7 @@ func NewFetchCommand(s *cli.Session) *cobra.Command {
 GRANT is a file with what dcann fetch grant has printed. If the person renews the grant or changes
 her vault, the grant has a successor. The commands verify it, use it, and add it to that file.`,
 		newFetchGrantCommand(s), newFetchListCommand(s), newFetchGetCommand(s), newFetchRecordsCommand(s),
-		newFetchAppendCommand(s), newFetchReceiptsCommand(s), newFetchGiveUpCommand(s))
+		newFetchAppendCommand(s), newFetchReceiptsCommand(s), newFetchSuccessorCommand(s), newFetchGiveUpCommand(s))
 }
 
 type fetchGrantOptions struct {
@@ -67,6 +67,9 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 		if err != nil {
 			return err
 		}
+		if since := access.Grant().Since; since > request.Since {
+			opts.session.Say("she has chosen a later month than you asked for: the grant begins with %s", since)
+		}
 		return showGranted(opts.session, access, request.Links)
 	})
 }
@@ -94,9 +97,10 @@ func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) e
 		Passport  registry.ID      `json:"passport"`
 		Provider  registry.ID      `json:"provider"`
 		Expires   time.Time        `json:"expires"`
+		Since     string           `json:"since,omitempty"`
 		Locations []string         `json:"locations"`
 		Grant     string           `json:"grant"`
 		Links     []grant.Attested `json:"links,omitempty"`
-	}{g.Name, g.Iss, g.Aud, expires, access.Locations(), g.Text(), links},
+	}{g.Name, g.Iss, g.Aud, expires, g.Since, access.Locations(), g.Text(), links},
 		func(w io.Writer) { _ = cli.PrintLine(w, "%s", g.Text()) })
 }

@@ -29,7 +29,7 @@ func newFetchRecordsCommand(s *cli.Session) *cobra.Command {
 record, source, file and signature: valid, none, void or unchecked. A valid signature has
 a signer, and a void or unchecked one has a reason. -o csv prints the shape's members as columns.
 Bad lines are skipped, and counted on standard error. All reads of a strand within an hour are
-one access.
+one access. Months that all lie before the grant's first are refused.
 
 If a signer's record cannot be proved now, or a file is damaged, the other records are printed,
 and the exit code is not 0.`,
@@ -61,6 +61,10 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 		write = csvRecords(s.Stdout, sh, !s.PrintsToTerminal())
 	}
 	return opts.withAccess(ctx, func(access *company.Access) error {
+		since, m := access.Grant().Since, opts.months
+		if sh.Dated && m != (company.Months{}) && m.From < since && (m.To == "" || m.To >= since) {
+			s.Say("the grant begins with %s, so earlier months are left out", since)
+		}
 		var records, bad, repeated int
 		var unchecked, failed error
 		for f, err := range access.Records(ctx, sh.Name, opts.months) {

@@ -1,6 +1,7 @@
 package holdercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -60,6 +61,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 		find = func(ctx context.Context) ([]*holder.Grant, error) { return p.Grants.History(ctx) }
 	}
 	list, unreached := find(ctx)
+	unreached = cmp.Or(p.Closing.Closed(), unreached)
 	list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !opts.all })
 	switch {
 	case len(list) > 0 || unreached != nil:

@@ -104,6 +104,9 @@ func newVaultLsCommand(s *cli.Session) *cobra.Command {
 }
 
 func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) error {
+	if err := p.Closing.Closed(); err != nil {
+		return err
+	}
 	strand, folder := inVault(opts.path)
 	switch {
 	case opts.deleted:

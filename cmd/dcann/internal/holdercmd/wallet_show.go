@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/internal/holder/passports"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 )
@@ -46,17 +47,29 @@ func runWalletShow(opts *walletShowOptions) error {
 	if err != nil {
 		opts.session.Say("WARNING: %v", err)
 	}
+	var status registry.Status
+	known, _ := passports.List(opts.session.Wallet) // dcann passport list reports damaged files
+	for _, p := range known {
+		if p.Own {
+			status = p.Status
+		}
+	}
 	v := struct {
 		Directory string          `json:"directory"`
 		ID        registry.ID     `json:"id"`
+		Status    registry.Status `json:"status,omitzero"` // as this device last saw it
 		Registry  string          `json:"registry"`
 		Keys      holder.KeyNames `json:"keys"`
 		Copy      *holder.Copy    `json:"copy,omitzero"`
-	}{cli.Absolute(string(opts.session.Wallet)), o.Passport, outbound.Redact(o.Registry), o.Keys, last}
+	}{cli.Absolute(string(opts.session.Wallet)), o.Passport, status, outbound.Redact(o.Registry), o.Keys, last}
+	passport := string(v.ID)
+	if status == registry.Deactivated || status == registry.Erased {
+		passport += " (closed: " + string(status) + ")"
+	}
 	return opts.session.Show(v, func(w io.Writer) {
 		cli.PrintTable(w, [][]string{
 			{"directory", v.Directory},
-			{"passport", string(v.ID)},
+			{"passport", passport},
 			{"registry", v.Registry},
 			{"keys", v.Keys.Rotation + ", " + v.Keys.Grant + ", " + v.Keys.Auth},
 			{"last copy", copyInWords(last)},

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -34,10 +36,11 @@ type problem struct {
 
 func newCheckCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "check FILE…",
+		Use:   "check FILE|FOLDER…",
 		Short: "check that each line of a file is a valid record",
 		Long: `Counts the valid records of each FILE, and says what is wrong with its first 20 bad lines. If a
 line is bad, the exit code is 1. A signature in the file is skipped, and not verified.
+A FOLDER stands for all its .ndjson files, also those in its subfolders.
 
 A path such as purchase/2026-03.amazon.ndjson names the shape, and the month in which each record
 must lie. For any other FILE, and for - as standard input, give --shape.`,
@@ -51,9 +54,14 @@ must lie. For any other FILE, and for - as standard input, give --shape.`,
 	return c
 }
 
-func runCheck(s *cli.Session, named string, files []string) error {
+func runCheck(s *cli.Session, named string, paths []string) error {
 	var all []checkedFile
+	var files []string
 	var unread error
+	for _, path := range paths {
+		found, err := filesAt(path)
+		files, unread = append(files, found...), errors.Join(unread, err)
+	}
 	bad := 0
 	for _, file := range files {
 		checked, err := checkFile(s, named, file)
@@ -66,6 +74,25 @@ func runCheck(s *cli.Session, named string, files []string) error {
 	}
 	return fmt.Errorf("readers would skip %s: dcann shape show has an example of each shape",
 		render.Counted(bad, "bad line", "bad lines"))
+}
+
+// filesAt returns the .ndjson files below a folder, without hidden ones. Any other path stands for itself.
+func filesAt(path string) (files []string, _ error) {
+	if info, err := os.Stat(path); path == "-" || err != nil || !info.IsDir() {
+		return []string{path}, nil
+	}
+	err := fs.WalkDir(os.DirFS(path), ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() && filepath.Ext(name) == ".ndjson" && !strings.HasPrefix(e.Name(), ".") {
+			files = append(files, filepath.Join(path, name))
+		}
+		return err
+	})
+	if err != nil {
+		return files, cli.Usagef("%s: %v", path, err)
+	} else if files == nil {
+		return nil, cli.Usagef("%s has no .ndjson file: name the files to check", path)
+	}
+	return files, nil
 }
 
 // shapeOf returns the shape of a file, and the month that its name gives.

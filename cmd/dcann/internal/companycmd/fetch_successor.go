@@ -1,0 +1,52 @@
+package companycmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+type fetchSuccessorOptions struct {
+	grantOptions
+	name, provider string
+}
+
+func newFetchSuccessorCommand(s *cli.Session) *cobra.Command {
+	opts := &fetchSuccessorOptions{grantOptions: newGrantOptions(s)}
+	return opts.addVaultFlags(&cobra.Command{
+		Use:   "successor --key FILE GRANT NAME PROVIDER",
+		Short: "take the successor of a grant whose vault is dead",
+		Long: `A dead vault cannot say where a grant went, so the person tells you the NAME of the new grant
+and its PROVIDER. The new grant is fetched from there. It is printed, and added to the file GRANT,
+if she has signed it as the successor of that grant, with the same terms.`,
+		Example: `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
+		Args:    cli.Exactly("GRANT", "NAME", "PROVIDER"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.grantFile, opts.name, opts.provider = args[0], args[1], args[2]
+			return runFetchSuccessor(c.Context(), opts)
+		},
+	})
+}
+
+func runFetchSuccessor(ctx context.Context, opts *fetchSuccessorOptions) error {
+	name, err := grant.ParseName(input.Token(opts.name))
+	if err != nil {
+		return cli.Usagef("NAME: %v", err)
+	}
+	provider, err := cli.ParseID(opts.provider)
+	if err != nil {
+		return err
+	}
+	return opts.withGrant(ctx, func(c *company.Company, old *grant.Grant) error {
+		access, err := c.ResumeAt(ctx, old, provider, name)
+		if err != nil {
+			return err
+		}
+		return showGranted(opts.session, access, nil)
+	})
+}
