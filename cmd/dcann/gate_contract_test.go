@@ -1,83 +1,31 @@
 package main
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"maps"
-	"mime"
 	"net/http"
 	"os"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
-	"go.yaml.in/yaml/v3"
-
+	"github.com/dcann/dcann/internal/testkit/contract"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 const gateOpenAPI = "internal/gatecmd/openapi.yaml"
 
-// gateContract compares the answers of a gate with its OpenAPI file. It is safe for concurrent use.
-type gateContract struct {
-	t    *testing.T
-	file any
-
-	mu       sync.Mutex
-	compiler *jsonschema.Compiler
-	seen     map[string]bool // by operation and status
+func readGateContract(t *testing.T) *contract.File {
+	return contract.Read(t, gateOpenAPI, gateTemplate)
 }
-
-func readGateContract(t *testing.T) *gateContract {
-	c := &gateContract{t: t, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
-	text, err := os.ReadFile(gateOpenAPI)
-	err = errors.Join(err, yaml.Unmarshal(text, &c.file))
-	forbidOtherMembers(c.file)
-	c.compiler.AssertFormat()
-	if err = errors.Join(err, c.compiler.AddResource("urn:gate", c.file)); err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
-
-// forbidOtherMembers makes a member that the file does not describe an error. Clients must ignore such members.
-func forbidOtherMembers(v any) {
-	if m, ok := v.(map[string]any); ok {
-		for _, below := range m {
-			forbidOtherMembers(below)
-		}
-		if m["type"] == "object" {
-			m["additionalProperties"] = false
-		}
-	}
-}
-
-// at returns the object at a JSON pointer, or nil, and its pointer after all references.
-func (c *gateContract) at(pointer string) (map[string]any, string) {
-	m, _ := c.file.(map[string]any)
-	for _, name := range strings.Split(pointer, "/")[1:] {
-		m, _ = m[strings.ReplaceAll(name, "~1", "/")].(map[string]any)
-	}
-	if ref, ok := m["$ref"].(string); ok {
-		return c.at(ref)
-	}
-	return m, pointer
-}
-
-func member(name string) string { return "/" + strings.ReplaceAll(name, "/", "~1") }
 
 var lastSegment = regexp.MustCompile(`^(/dcann/(places|grants|deleted)/)[^/]+$`)
 
-// template returns the path in the file that matches that of a request.
-func (c *gateContract) template(path string) string {
+// gateTemplate returns the path in the file that matches that of a request.
+func gateTemplate(path string) string {
 	if strings.HasPrefix(path, vault.WellKnown) {
 		return vault.WellKnown
 	}
@@ -90,70 +38,6 @@ func (c *gateContract) template(path string) string {
 		return "/{folder}/"
 	}
 	return "/{file}"
-}
-
-// check reports to the test how an answer differs from the file. The body can still be read afterwards.
-func (c *gateContract) check(r *http.Request, answer *http.Response) {
-	operation := "#/paths" + member(c.template(r.URL.Path)) + member(strings.ToLower(r.Method))
-	response, pointer := c.at(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
-	if response == nil && answer.StatusCode >= 400 {
-		response, pointer = c.at(operation + "/responses/default")
-	}
-	err := errors.New("the file has no such answer")
-	if response != nil {
-		err = errors.Join(c.checkHeaders(pointer, answer.Header), c.checkBody(pointer, answer))
-	}
-	if err != nil {
-		c.t.Errorf("%s %s, status %d, is not as %s says: %v", r.Method, r.URL.Path, answer.StatusCode, gateOpenAPI, err)
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.seen[operation+"/responses/"+strconv.Itoa(answer.StatusCode)] = true
-}
-
-func (c *gateContract) checkHeaders(response string, got http.Header) (err error) {
-	headers, _ := c.at(response + "/headers")
-	for name, h := range headers {
-		if got.Get(name) != "" || h.(map[string]any)["required"] == true {
-			err = errors.Join(err, c.validate(response+"/headers/"+name+"/schema", got.Get(name)))
-		}
-	}
-	return err
-}
-
-func (c *gateContract) checkBody(response string, answer *http.Response) (err error) {
-	content, _ := c.at(response + "/content")
-	mediaType, _, _ := mime.ParseMediaType(answer.Header.Get("Content-Type"))
-	switch {
-	case content["*/*"] != nil, content == nil && answer.ContentLength <= 0:
-		return nil
-	case content[mediaType] == nil:
-		return fmt.Errorf("the file has no media type %q", mediaType)
-	case !strings.HasSuffix(mediaType, "json"):
-		return nil
-	}
-	body, cut := io.ReadAll(answer.Body)
-	answer.Body.Close()
-	if answer.Body = io.NopCloser(bytes.NewReader(body)); cut != nil {
-		return nil // the gate was killed, and the client finds no whole JSON
-	}
-	for values := json.NewDecoder(bytes.NewReader(body)); err == nil && values.More(); {
-		var v any
-		if err = values.Decode(&v); err == nil {
-			err = c.validate(response+"/content"+member(mediaType)+"/schema", v)
-		}
-	}
-	return err
-}
-
-func (c *gateContract) validate(schema string, v any) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	compiled, err := c.compiler.Compile("urn:gate" + schema)
-	if err != nil {
-		return err
-	}
-	return compiled.Validate(v)
 }
 
 // TestGateContract gets every successful answer that the OpenAPI file has from a real gate. The scene compares
@@ -206,18 +90,7 @@ func TestGateContract(t *testing.T) {
 	s.check(err)
 	s.check(c.DeletePlace(ctx, "purchases", s.path))
 
-	paths, _ := s.contract.at("#/paths")
-	for path, item := range paths {
-		for method := range item.(map[string]any) {
-			pointer := "#/paths" + member(path) + member(method) + "/responses"
-			responses, _ := s.contract.at(pointer)
-			for _, status := range slices.Sorted(maps.Keys(responses)) {
-				if status < "400" && !s.contract.seen[pointer+"/"+status] {
-					t.Errorf("%s %s never answered %s", method, path, status)
-				}
-			}
-		}
-	}
+	s.contract.CheckAllSeen()
 }
 
 // confirm deposits a grant again.
@@ -248,7 +121,7 @@ func TestGateContractHasEveryReason(t *testing.T) {
 			}
 		}
 	}
-	schema, _ := readGateContract(t).at("#/components/schemas/Reason")
+	schema, _ := readGateContract(t).At("#/components/schemas/Reason")
 	for _, group := range schema["oneOf"].([]any) {
 		for _, reason := range group.(map[string]any)["enum"].([]any) {
 			got[reason.(string)] = group.(map[string]any)["title"].(string)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/contract"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
@@ -42,7 +43,7 @@ type gateScene struct {
 	env       []string // more for the gate
 	ready     atomic.Pointer[server.Readiness]
 	transport http.Transport
-	contract  *gateContract
+	contract  *contract.File
 }
 
 // newGateScene registers all parties, and writes the gate's settings. Its data directory is data, or else a new one.
@@ -156,7 +157,7 @@ func (s *gateScene) RoundTrip(r *http.Request) (*http.Response, error) {
 	r.URL.Scheme, r.URL.Host = to.Scheme, to.Host
 	answer, err := s.transport.RoundTrip(r)
 	if err == nil {
-		s.contract.check(r, answer)
+		s.contract.Check(r, answer)
 	}
 	return answer, err
 }

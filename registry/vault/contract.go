@@ -86,8 +86,8 @@ type Detail struct {
 	Actions   []grant.Action `json:"actions"`
 	Locations []string       `json:"locations"` // URLs of strands; each ends in "/"
 
-	// Classes has the classes of the strand at each location, under a grant with shapes. They tell which strand is
-	// for which shape.
+	// Classes has the classes of the strand at each location, under a grant with shapes or with several classes.
+	// They tell which strand is for which shape or class.
 	Classes map[string][]string `json:"dcann_classes,omitempty"`
 }
 

@@ -79,7 +79,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 		return key, nil
 	}
 	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
-	if len(row.Content.Shapes) > 0 {
+	if len(row.Content.Shapes) > 0 || len(row.Content.Class) > 1 {
 		detail.Classes = map[string][]string{}
 	}
 	var refusal error

@@ -19,6 +19,9 @@ import (
 func TestDescribed(t *testing.T) {
 	releases := needReleases(t)
 	now := described(t, root)
+	if !now["connector GET /v1/events 200 .events[].data.deleteBy: member"] {
+		t.Error("the connector's OpenAPI file was not found")
+	}
 	for _, release := range releases {
 		t.Run(release.String(), func(t *testing.T) {
 			judge(t, release, "described", described(t, tree(t, release)).lostIn(now))
@@ -46,7 +49,7 @@ func described(t *testing.T, dir string) facts {
 			return err
 		}
 		if !isSource {
-			return found.addOpenAPI(text)
+			return found.addOpenAPI(servers[name], text)
 		}
 		for _, m := range metricName.FindAllSubmatch(text, -1) {
 			found.add(string(m[1]), "metric")
@@ -67,7 +70,10 @@ type object = map[string]any
 // openAPI is a whole OpenAPI file.
 type openAPI object
 
-func (f facts) addOpenAPI(text []byte) error {
+// servers keeps the facts of a file apart from those of the node, which has a route /v1/events too.
+var servers = map[string]string{"internal/apps/connector/api/openapi.yaml": "connector "}
+
+func (f facts) addOpenAPI(server string, text []byte) error {
 	var top object
 	if err := yaml.Unmarshal(text, &top); err != nil {
 		return err
@@ -76,7 +82,7 @@ func (f facts) addOpenAPI(text []byte) error {
 	for route, item := range doc.get(top["paths"]) {
 		for _, method := range []string{"get", "head", "put", "post", "patch", "delete"} {
 			if operation := doc.get(doc.get(item)[method]); operation != nil {
-				name := strings.ToUpper(method) + " " + route
+				name := server + strings.ToUpper(method) + " " + route
 				for _, p := range slices.Concat(list(doc.get(item)["parameters"]), list(operation["parameters"])) {
 					f.add(fmt.Sprint(name, " ", doc.get(p)["name"]), "parameter")
 				}
@@ -90,7 +96,7 @@ func (f facts) addOpenAPI(text []byte) error {
 			}
 		}
 	}
-	f.addSchema(doc, "problem ", doc.get(doc.get(top["components"])["schemas"])["Problem"], nil)
+	f.addSchema(doc, server+"problem ", doc.get(doc.get(top["components"])["schemas"])["Problem"], nil)
 	return nil
 }
 

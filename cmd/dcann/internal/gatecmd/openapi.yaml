@@ -388,7 +388,7 @@ components:
               actions: {type: array, items: {enum: [read, append, subscribe]}}
               locations: {type: array, items: {type: string, format: uri, pattern: /$}}
               dcann_classes:
-                description: Under a grant with `shapes`, the classes of the strand at each location
+                description: Under a grant with `shapes` or several classes, the classes of the strand at each location
                 type: object
                 additionalProperties: {$ref: "#/components/schemas/Texts"}
     Place:

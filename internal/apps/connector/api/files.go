@@ -39,11 +39,17 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 	}
 	only := c.query.Get("strand")
 	for _, a := range usable {
+		var whole grant.Permission // a strand may have the classes of several scopes without shapes
+		for _, scope := range a.scopes {
+			if len(scope.Shapes) == 0 {
+				whole.Class = union(whole.Class, scope.Class...)
+			}
+		}
 		for _, location := range a.access.Locations() {
 			sum, classes := sha256.Sum256([]byte(location)), a.access.Classes(location)
 			s := strand{a, location, "str_" + hex.EncodeToString(sum[:8])}
 			s.scopes = slices.DeleteFunc(slices.Clone(a.scopes), func(scope grant.Ask) bool {
-				return !scope.Covers(classes) && (len(scope.Shapes) == 0 || len(common(scope.Class, classes)) == 0)
+				return len(common(scope.Class, classes)) == 0 || len(scope.Shapes) == 0 && !whole.Covers(classes)
 			})
 			if len(s.scopes) > 0 && (only == "" || only == s.id) {
 				found = append(found, s)
@@ -69,6 +75,8 @@ func (s strand) list(ctx context.Context, c *call) (items []vault.Item, _ error)
 }
 
 func toRead(s grant.Ask) bool { return s.Allows(grant.Read) }
+
+func toAppend(s grant.Ask) bool { return s.Allows(grant.Append) && len(s.Shapes) == 0 }
 
 type file struct {
 	Name       string    `json:"name"`
@@ -134,8 +142,9 @@ func getFile(c *call) error {
 
 var (
 	toVault   = []string{"Range", "If-Range", "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since"}
-	fromVault = []string{"Content-Type", "Content-Length", "Content-Range", "Accept-Ranges", "Etag", "Last-Modified", vault.HeaderDigest}
-	buffers   = sync.Pool{New: func() any { return new([256 << 10]byte) }}
+	fromVault = []string{"Content-Type", "Content-Length", "Content-Range", "Accept-Ranges", "Etag", "Last-Modified",
+		vault.HeaderDigest}
+	buffers = sync.Pool{New: func() any { return new([256 << 10]byte) }}
 )
 
 func copyHeaders(to, from http.Header, names []string) {
@@ -190,7 +199,7 @@ func appendFile(c *call) error {
 		return err
 	}
 	return c.once(func(ctx context.Context, t *attempt) (answer appended, _ error) {
-		strands, err := c.strands(customer, "append files", func(s grant.Ask) bool { return s.Allows(grant.Append) && len(s.Shapes) == 0 })
+		strands, err := c.strands(customer, "append files", toAppend)
 		if err != nil {
 			return answer, err
 		}

@@ -55,8 +55,8 @@ type attempt struct {
 }
 
 // refusals are the reasons after which a gate has stored nothing.
-var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full, vault.Moving,
-	grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
+var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full,
+	vault.Moving, grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
 
 // sent notes how a request to the gate has ended.
 func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
@@ -74,7 +74,8 @@ func (c *call) once(do func(context.Context, *attempt) (appended, error)) error 
 	request := hmac.New(sha256.New, []byte(key))
 	fmt.Fprintf(request, "%q %q\n", c.r.URL.Path, c.query.Encode())
 	request.Write(body)
-	t := &attempt{body: body, id: fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %s %s", c.application.ID, c.r.PathValue("did"), key)))}
+	id := sha256.Sum256(fmt.Appendf(nil, "%s %s %s", c.application.ID, c.r.PathValue("did"), key))
+	t := &attempt{body: body, id: fmt.Sprintf("%x", id)}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx()), appendTime)
 	defer cancel()
 	if err := c.Rows.Update(ctx, func(tx storage.Tx) error { return t.claim(tx, request.Sum(nil), c.Store.Now()) }); err != nil {
@@ -121,7 +122,8 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	case t.Answer != nil:
 		return nil
 	case now.Before(t.Until):
-		return &grant.Error{Reason: InProgress, RetryAfter: time.Second, Detail: "a request with this Idempotency-Key is under way: try again"}
+		return &grant.Error{Reason: InProgress, RetryAfter: time.Second,
+			Detail: "a request with this Idempotency-Key is under way: try again"}
 	case !t.Until.IsZero(): // its connector has died
 		t.Sent = true
 	}

@@ -1,0 +1,118 @@
+package connectorcmd
+
+import (
+	"context"
+	"io"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/connector/export"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+type exportOptions struct {
+	session           *cli.Session
+	config            export.Config
+	secretFile, shape string
+}
+
+func newExportCommand(s *cli.Session) *cobra.Command {
+	opts := &exportOptions{session: s}
+	c := &cobra.Command{
+		Use:   "export --secret-file FILE SHAPE OUT",
+		Short: "write the records of one shape, of all customers, to one file",
+		Long: `Reads a shape for each customer of an application, through a running connector. OUT is CSV if its
+name ends in .csv, and NDJSON otherwise. Each record has its customer. A dead or slow vault delays
+no other.
+
+It prints the customers that it could not read, with the reason. If a vault has failed, or the run
+was interrupted, the exit code is not 0 and OUT.progress stays. Then the same command goes on, and
+adds only what is missing. Customers who have not allowed the shape do not change the exit code.`,
+		Example: `  dcann connector export --secret-file shop.secret purchase purchases.csv
+  dcann connector export --api http://connector:7481 --secret-file - --from 2026-01 purchase 2026.ndjson`,
+		Args: cli.Exactly("SHAPE", "OUT"),
+		RunE: func(c *cobra.Command, args []string) error {
+			opts.shape, opts.config.File = args[0], args[1]
+			return runExport(c.Context(), opts)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&opts.config.API, "api", "http://"+defaultAPI, "`URL` of the connector's API")
+	f.StringVar(&opts.secretFile, "secret-file", "", "`file` with the application's secret; - for standard input")
+	f.StringVar(&opts.config.Months.From, "from", "", "the first `month` to read, such as 2026-01")
+	f.StringVar(&opts.config.Months.To, "to", "", "the last `month` to read")
+	cli.Required(c, "secret-file")
+	return c
+}
+
+// complete checks the options, and fills in the rest of config.
+func (o *exportOptions) complete(ctx context.Context) (err error) {
+	c := &o.config
+	if c.Shape, err = cli.ParseShape(o.shape); err != nil {
+		return err
+	}
+	if err := c.Months.Check(); err != nil {
+		return cli.Usagef("--from and --to: %v", err)
+	}
+	if c.File == "-" {
+		return cli.Usagef("OUT is -: expected a file, since an export must be able to go on")
+	}
+	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
+	if c.API = strings.TrimSuffix(strings.TrimRight(input.Trim(c.API), "/"), "/v1"); !strings.Contains(c.API, "://") {
+		c.API = "http://" + c.API // as the setting api has it
+	}
+	if u, err := url.Parse(c.API); err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
+		return cli.Usagef("--api: expected a URL such as http://%s", defaultAPI)
+	}
+	var secret []byte
+	if o.secretFile == "-" {
+		secret, err = o.session.ReadStdin(ctx, "the secret", 4096)
+	} else {
+		secret, err = cli.ReadText(o.secretFile, 4096)
+	}
+	if err != nil {
+		return err
+	}
+	if c.Secret = input.Trim(string(secret)); c.Secret == "" || strings.ContainsAny(c.Secret, "\r\n") {
+		return cli.Usagef("--secret-file: expected the application's secret alone, on one line")
+	}
+	c.Transport, err = o.session.Network().Transport()
+	return err
+}
+
+func runExport(ctx context.Context, opts *exportOptions) error {
+	if err := opts.complete(ctx); err != nil {
+		return err
+	}
+	s, file := opts.session, opts.config.File
+	progress := s.Progress("customers")
+	opts.config.Progress = func(done, all int) { progress.Count(done, float64(done)/float64(all)) }
+	result, err := export.Run(ctx, opts.config)
+	progress.End()
+	if ctx.Err() != nil && !result.Finished {
+		return grant.Errorf(vault.Unavailable, "the export was interrupted: the same command goes on with %s", file)
+	}
+	if err != nil {
+		return cli.ConfigError(err)
+	}
+	err = s.Show(result, func(w io.Writer) {
+		for _, u := range result.Unread {
+			_ = cli.PrintLine(w, "%s  %s  %s", u.Customer, u.Reason, u.Detail)
+		}
+	})
+	s.Say("customers in %s: %d; not read: %d; records added: %d; bad lines skipped: %d",
+		file, result.Customers, len(result.Unread), result.Records, result.BadLines)
+	if err != nil || result.Finished {
+		return err
+	}
+	failed := slices.DeleteFunc(result.Unread, func(u export.Unread) bool { return !u.Again })
+	return grant.Errorf(vault.Unavailable, "%s lacks %d of the customers, whose vaults have failed: the same command adds them later",
+		file, len(failed))
+}

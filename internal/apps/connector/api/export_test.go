@@ -1,0 +1,138 @@
+package api_test
+
+import (
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/internal/apps/connector/export"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+func (s *scene) exportTo(name string) export.Config {
+	sh, _ := shape.Find("purchase")
+	return export.Config{API: s.url, Secret: "shop", Transport: s.Transport, Shape: sh,
+		File: filepath.Join(s.TempDir(), name), CSV: strings.HasSuffix(name, ".csv")}
+}
+
+func TestAnExportGoesOnWithoutDoublesOrGaps(t *testing.T) {
+	s := newScene(t)
+	other := s.Vault(unlimited)
+	alice, bob, revoked, late := s.buyer(s.vault), s.buyer(s.vault), s.buyer(s.vault), s.buyer(other)
+	rogue.Must(revoked.At(s.vault).Revoke(s.Context(), revoked.grant.Name))
+	var many strings.Builder // more than waits in memory
+	for i := range 600 {
+		many.WriteString(strings.Replace(purchase(fmt.Sprint("m", i), "2020-02"), "{", `{"more":"`+strings.Repeat("x", 900)+`",`, 1))
+	}
+	s.put(bob, "purchase/2020-02.own.ndjson", many.String())
+	for _, name := range []string{"all.ndjson", "all.csv"} {
+		config := s.exportTo(name)
+
+		// The other vault hangs in the midst of her records, until all else is done and the run is interrupted.
+		ctx, interrupt := context.WithCancel(s.Context())
+		intercept(other, thisMonth+".own", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		config.Progress = func(done, _ int) {
+			if done == 3 {
+				if _, err := export.Run(ctx, config); err == nil || !strings.Contains(err.Error(), "another export is writing") {
+					t.Errorf("a second run at once: %v", err)
+				}
+				interrupt()
+			}
+		}
+		if r, err := export.Run(ctx, config); !errors.Is(err, context.Canceled) || r.Customers != 2 || r.Finished {
+			t.Fatalf("got %+v, %v", r, err)
+		}
+		config.Progress = nil
+		for _, path := range []string{config.File, config.File + export.ProgressSuffix} { // as a crash leaves them
+			rogue.Must(0, os.WriteFile(path, append(rogue.Must(os.ReadFile(path)), "99 0 did:dca"...), 0o600))
+		}
+
+		intercept(other, thisMonth+".own", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+		r := rogue.Must(export.Run(s.Context(), config))
+		why := map[*holder]export.Unread{}
+		for _, u := range r.Unread {
+			why[map[bool]*holder{true: late, false: revoked}[u.Customer == late.ID]] = u
+		}
+		if r.Finished || len(r.Unread) != 2 || why[late].Reason != vault.Unreachable || !why[late].Again ||
+			why[revoked].Reason != grant.Revoked || why[revoked].Again {
+			t.Errorf("got %+v", r)
+		}
+
+		other.Serve(other.Gate)
+		if r = rogue.Must(export.Run(s.Context(), config)); !r.Finished || r.Customers != 3 || r.Records != 2 || r.BadLines != 1 {
+			t.Errorf("got %+v", r)
+		}
+		text := string(rogue.Must(os.ReadFile(config.File)))
+		for h, n := range map[*holder]int{alice: 2, bob: 602, late: 2, revoked: 0} {
+			if got := strings.Count(text, string(h.ID)); got != n {
+				t.Errorf("%s: %d records of a customer: expected %d", name, got, n)
+			}
+		}
+		if config.CSV {
+			rows := rogue.Must(csv.NewReader(strings.NewReader(text)).ReadAll())
+			if len(rows) != 607 || rows[0][0] != "\ufeffdcann_customer" {
+				t.Errorf("%d rows below %q", len(rows), rows[0])
+			}
+		}
+		for line := range strings.Lines(text) {
+			if !config.CSV && !jsontext.Value(line).IsValid() {
+				t.Fatalf("got the line %q", line)
+			}
+		}
+		if left := rogue.Must(os.ReadDir(filepath.Dir(config.File))); len(left) != 1 {
+			t.Errorf("the directory has %v", left)
+		}
+	}
+}
+
+func TestAnExportDestroysNoOtherFile(t *testing.T) {
+	s := newScene(t)
+	s.buyer(s.vault)
+	down := s.Vault(unlimited)
+	s.buyer(down)
+	down.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	config := s.exportTo("all.ndjson")
+	rogue.Must(export.Run(s.Context(), config))
+	refused := func(c export.Config, part string) {
+		t.Helper()
+		before := string(rogue.Must(os.ReadFile(c.File)))
+		if _, err := export.Run(s.Context(), c); err == nil || !strings.Contains(err.Error(), part) {
+			t.Errorf("got %v: expected %q", err, part)
+		}
+		if string(rogue.Must(os.ReadFile(c.File))) != before {
+			t.Errorf("%s: the file has changed", part)
+		}
+	}
+	narrower, stranger := config, config
+	narrower.Months.From, stranger.Secret = "2026-01", "other"
+	refused(narrower, "another export")
+	refused(stranger, "secret")
+	edited := strings.Replace(string(rogue.Must(os.ReadFile(config.File))), "Green", "Black", 1)
+	rogue.Must(0, os.WriteFile(config.File, []byte(edited), 0o600))
+	refused(config, "was changed")
+	rogue.Must(0, os.Remove(config.File+export.ProgressSuffix))
+	refused(config, "exists")
+}
+
+func TestAnExportStopsAskingADeadVault(t *testing.T) {
+	s := newScene(t)
+	for range 2 * export.Workers {
+		s.admit(s.holder(s.vault, withShapes), "shop", "purchases")
+	}
+	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	r := rogue.Must(export.Run(s.Context(), s.exportTo("all.csv")))
+	if len(r.Unread) != 2*export.Workers || r.Finished || !strings.Contains(fmt.Sprint(r.Unread), "not tried") {
+		t.Errorf("got %+v", r)
+	}
+}

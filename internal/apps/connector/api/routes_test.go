@@ -1,0 +1,19 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/contract"
+)
+
+func TestTheOpenAPIFileHasEveryRoute(t *testing.T) {
+	file := contract.Read(t, "openapi.yaml", nil)
+	for pattern := range routes {
+		method, path, _ := strings.Cut(strings.ReplaceAll(pattern, "...", ""), " ")
+		pointer := "#/paths/" + strings.ReplaceAll(path, "/", "~1") + "/" + strings.ToLower(method)
+		if operation, _ := file.At(pointer); operation == nil {
+			t.Errorf("openapi.yaml lacks %s", pattern)
+		}
+	}
+}

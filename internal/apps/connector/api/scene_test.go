@@ -1,0 +1,219 @@
+package api_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/apps/connector/api"
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/testkit/contract"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+var (
+	both   = []grant.Action{grant.Read, grant.Append}
+	scopes = login.Scopes{
+		"purchases": {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Actions: both}},
+		"recent":    {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Actions: both}, Months: 1},
+		"read":      {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}}},
+		"files":     {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Purchases}, Actions: both}},
+		"interests": {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Interest}}},
+		"drop": {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Purchases},
+			Actions: []grant.Action{grant.Append}}},
+		"phone":     {Life: 90, Links: []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"phone_number"}}}},
+		"has-phone": {Life: 90, Links: []grant.LinkAsk{{Kind: grant.LinkMobile}}},
+	}
+	thisMonth = time.Now().UTC().Format("2006-01")
+)
+
+// scene is a real gate, and a company's API with the applications shop and blog, whose secrets are their ids.
+type scene struct {
+	testing.TB
+	*gatetest.World
+	vault    *gatetest.Vault
+	shop     gatetest.Organisation
+	rows     storage.Rows
+	store    *customers.Store
+	company  *company.Company
+	contract *contract.File
+	url      string
+	stall    time.Duration
+	ahead    atomic.Int64 // of the connector's clock
+}
+
+func unlimited(c *gate.Config) {
+	c.Limits = gate.DefaultLimits()
+	c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1
+}
+
+func newScene(t testing.TB) *scene {
+	if t, ok := t.(*testing.T); ok {
+		t.Parallel()
+	}
+	s := &scene{TB: t, World: gatetest.New(t), contract: contract.Read(t, "openapi.yaml", template)}
+	s.vault, s.shop = s.Vault(unlimited), s.Company(nil)
+	s.rows = rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+	t.Cleanup(func() { s.rows.Close() })
+	s.start()
+	return s
+}
+
+var parameters = regexp.MustCompile(`^(/v1/customers/)[^/]+(?:(/[a-z]+/).+|(/[a-z]+))?$`)
+
+func template(path string) string {
+	m := parameters.FindStringSubmatch(path)
+	if m == nil {
+		return path
+	}
+	last := map[string]string{"/permissions/": "{id}", "/records/": "{shape}", "/files/": "{name}"}
+	return m[1] + "{did}" + m[2] + m[3] + last[m[2]]
+}
+
+// start starts another connector on the same rows. It shares no memory with earlier ones.
+func (s *scene) start() {
+	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{})
+	s.Cleanup(s.company.Close)
+	all := []string{"purchases", "recent", "read", "files", "interests", "drop", "phone", "has-phone"}
+	s.store = rogue.Must(customers.Open(s.Context(), s.rows, s.company, customers.Options{Company: s.shop.ID,
+		Now: func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
+		Applications: []customers.Application{{ID: "shop", Secret: "shop", Scopes: all},
+			{ID: "blog", Secret: "blog", Scopes: all}}}))
+	server := httptest.NewServer(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Ask: scopes.Ask, Stall: s.stall}))
+	s.Cleanup(server.Close)
+	s.url = server.URL
+}
+
+type holder struct {
+	gatetest.Passport
+	vault *gatetest.Vault
+	path  string
+	grant *grant.Grant
+	at    string // her path in the API
+}
+
+// holder has given a grant to read and append. edit may be nil.
+func (s *scene) holder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *holder {
+	h := &holder{Passport: s.Passport(), vault: v}
+	h.path, h.at = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path, "/v1/customers/"+string(h.ID)
+	c := s.Draft(v, s.shop, h.path)
+	if c.Actions = both; edit != nil {
+		edit(h, &c)
+	}
+	h.grant = h.Give(v, c)
+	return h
+}
+
+func withShapes(_ *holder, c *grant.Content) { c.Shapes = []string{"purchase"} }
+
+func (s *scene) admit(h *holder, application string, scopes ...string) (permission string) {
+	return rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: application, Passport: h.ID,
+		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: scopes}))
+}
+
+// buyer is a customer of the shop with the purchases a in 2020-01 and b in this month.
+func (s *scene) buyer(v *gatetest.Vault) *holder {
+	h := s.holder(v, withShapes)
+	s.put(h, "purchase/2020-01.own.ndjson", purchase("a", "2020-01")+"not a record\n")
+	s.put(h, "purchase/"+thisMonth+".own.ndjson", purchase("b", thisMonth))
+	s.admit(h, "shop", "purchases")
+	return h
+}
+
+func purchase(id, month string) string {
+	return fmt.Sprintf(`{"id":%q,"orderDate":"%s-01","seller":"Shop","name":"Green tea","orderQuantity":1,"price":"4.50",`+
+		`"priceCurrency":"EUR"}`+"\n", id, month)
+}
+
+func (s *scene) put(h *holder, name, text string) {
+	s.Helper()
+	u := vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "text/html"}
+	if err := h.At(h.vault).Put(s.Context(), h.path, name, u); err != nil {
+		s.Fatal(err)
+	}
+}
+
+// intercept lets h answer the vault's requests that have part in their method and path. It passes the others to the gate.
+func intercept(v *gatetest.Vault, part string, h http.HandlerFunc) {
+	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.Method+" "+r.URL.Path, part) {
+			h(w, r)
+		} else {
+			v.Gate.ServeHTTP(w, r)
+		}
+	}))
+}
+
+type answer struct {
+	*http.Response
+	s    *scene
+	body string
+	cut  error
+}
+
+// send sends a request such as "GET /v1/events". headers are names and values.
+func (s *scene) send(secret, request, body string, headers ...string) answer {
+	s.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	r := rogue.Must(http.NewRequestWithContext(s.Context(), method, s.url+path, strings.NewReader(body)))
+	r.Header.Set("Authorization", "Bearer "+secret)
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	a := answer{Response: rogue.Must(s.Transport.RoundTrip(r)), s: s}
+	text, cut := io.ReadAll(a.Body)
+	a.Body.Close()
+	a.body, a.cut, a.Body = string(text), cut, io.NopCloser(strings.NewReader(string(text)))
+	if a.StatusCode != http.StatusMethodNotAllowed && !strings.Contains(a.body, "no such path") {
+		s.contract.Check(r, a.Response)
+	}
+	return a
+}
+
+func (s *scene) get(path string, headers ...string) answer {
+	s.Helper()
+	return s.send("shop", "GET "+path, "", headers...)
+}
+
+// is expects a whole answer with this status and these parts. A part after "!" must be absent.
+func (a answer) is(status int, parts ...string) answer {
+	a.s.Helper()
+	ok := a.StatusCode == status && a.cut == nil
+	for _, part := range parts {
+		part, absent := strings.CutPrefix(part, "!")
+		ok = ok && strings.Contains(a.body, part) != absent
+	}
+	if !ok {
+		a.s.Errorf("%s %s: got %d, %v, %.900s: expected %d with %q",
+			a.Request.Method, a.Request.URL, a.StatusCode, a.cut, a.body, status, parts)
+	}
+	return a
+}
+
+func (a answer) member(name string) string {
+	var members map[string]any
+	_ = json.Unmarshal([]byte(a.body), &members)
+	text, _ := members[name].(string)
+	return text
+}
+
+func final(reason string) string   { return `"reason":"` + reason + `","temporary":false` }
+func passing(reason string) string { return `"reason":"` + reason + `","temporary":true` }

@@ -1,0 +1,146 @@
+package export
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/apps/connector/api"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// silence is how long the connector may send nothing. It gives up on a vault sooner.
+const silence = 3 * api.DefaultStall
+
+// get calls take with an answer whose status is 200, or returns the API's refusal. An error ends the whole run.
+func (r *run) get(ctx context.Context, path string, query url.Values, take func(*http.Response) error) (*api.Problem, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silent := time.AfterFunc(silence, cancel)
+	defer silent.Stop()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.API+path+"?"+query.Encode(), nil)
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Authorization", "Bearer "+r.Secret)
+	answer, err := r.Transport.RoundTrip(request)
+	if err != nil {
+		return nil, r.gone(err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode == http.StatusOK {
+		answer.Body = watched{answer.Body, silent}
+		return nil, take(answer)
+	}
+	p := new(api.Problem)
+	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), p) != nil || p.Reason == "" {
+		return nil, r.gone(fmt.Errorf("status %d is not from a connector's API", answer.StatusCode))
+	}
+	if p.Reason == api.WrongSecret {
+		return nil, grant.Errorf(p.Reason, "the connector at %s has no application with this secret", r.API)
+	}
+	return p, nil
+}
+
+func (r *run) gone(err error) error {
+	return grant.Errorf(vault.Unreachable, "no whole answer came from the connector at %s: %v. Run the export again once it is up",
+		r.API, err)
+}
+
+type watched struct {
+	io.ReadCloser
+	silent *time.Timer
+}
+
+func (w watched) Read(p []byte) (int, error) {
+	w.silent.Reset(silence)
+	return w.ReadCloser.Read(p)
+}
+
+// list returns all customers by the provider of their vaults.
+func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
+	byVault := map[registry.ID][]registry.ID{}
+	for after := registry.ID(""); ; {
+		var page api.Customers
+		query := url.Values{"after": {string(after)}, "limit": {strconv.Itoa(api.MaxPage)}}
+		refusal, err := r.get(ctx, "/v1/customers", query, func(answer *http.Response) error {
+			if err := json.UnmarshalRead(answer.Body, &page); err != nil {
+				return r.gone(err)
+			}
+			return nil
+		})
+		switch {
+		case err != nil:
+			return nil, err
+		case refusal != nil:
+			return nil, grant.Errorf(refusal.Reason, "list the customers: %s", refusal.Detail)
+		}
+		for _, c := range page.Customers {
+			provider := r.vaultOf(c)
+			byVault[provider] = append(byVault[provider], c.ID)
+		}
+		if after = page.Next; after == "" {
+			return byVault, nil
+		}
+	}
+}
+
+// reading is what came for one customer.
+type reading struct {
+	records, bad int
+	refusal      *api.Problem
+}
+
+// read writes a customer's records to w, each with her id before it.
+func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got reading, _ error) {
+	query, before := url.Values{"from": {r.Months.From}, "to": {r.Months.To}}, `{"customer":"`+string(id)+`",`
+	if r.CSV {
+		query.Set("format", "csv")
+		before = string(id) + ","
+	}
+	refusal, err := r.get(ctx, "/v1/customers/"+string(id)+"/records/"+r.Shape.Name, query, func(answer *http.Response) error {
+		lines, out := bufio.NewScanner(answer.Body), []byte(nil)
+		lines.Buffer(nil, company.MaxRecordFile)
+		for header := r.CSV; lines.Scan(); header = false {
+			line := lines.Bytes()
+			if problem, failed := bytes.CutPrefix(line, []byte(api.ErrorLine)); failed {
+				if got.refusal = new(api.Problem); json.Unmarshal(bytes.TrimSuffix(problem, []byte("}")), got.refusal) != nil {
+					return r.gone(errors.New("its last line is cut"))
+				}
+				return nil
+			}
+			if header {
+				continue
+			}
+			if !r.CSV {
+				line = bytes.TrimPrefix(line, []byte("{"))
+			}
+			out = append(append(append(out[:0], before...), line...), '\n')
+			if _, err := w.Write(out); err != nil {
+				return err
+			}
+			got.records++
+		}
+		if err := lines.Err(); err != nil {
+			return r.gone(err)
+		}
+		got.bad, _ = strconv.Atoi(answer.Trailer.Get(api.TrailerBadLines))
+		return nil
+	})
+	if refusal != nil {
+		got.refusal = refusal
+	}
+	return got, err
+}

@@ -1,0 +1,155 @@
+// Package contract holds a server's answers against its OpenAPI file.
+package contract
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+	"go.yaml.in/yaml/v3"
+)
+
+// File compares the answers of a server with its OpenAPI file. It is safe for concurrent use.
+type File struct {
+	t        testing.TB
+	path     string
+	file     any
+	template func(path string) string
+
+	mu       sync.Mutex
+	compiler *jsonschema.Compiler
+	seen     map[string]bool // by operation and status
+}
+
+// Read reads an OpenAPI file. template returns the path in the file that matches that of a request.
+func Read(t testing.TB, path string, template func(path string) string) *File {
+	c := &File{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
+	text, err := os.ReadFile(path)
+	err = errors.Join(err, yaml.Unmarshal(text, &c.file))
+	forbidOtherMembers(c.file)
+	c.compiler.AssertFormat()
+	if err = errors.Join(err, c.compiler.AddResource("urn:openapi", c.file)); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// forbidOtherMembers makes a member that the file does not describe an error. Clients must ignore such members.
+func forbidOtherMembers(v any) {
+	if m, ok := v.(map[string]any); ok {
+		for _, below := range m {
+			forbidOtherMembers(below)
+		}
+		if m["type"] == "object" && m["additionalProperties"] != true {
+			m["additionalProperties"] = false
+		}
+	}
+}
+
+// At returns the object at a JSON pointer, or nil, and its pointer after all references.
+func (c *File) At(pointer string) (map[string]any, string) {
+	m, _ := c.file.(map[string]any)
+	for _, name := range strings.Split(pointer, "/")[1:] {
+		m, _ = m[strings.ReplaceAll(name, "~1", "/")].(map[string]any)
+	}
+	if ref, ok := m["$ref"].(string); ok {
+		return c.At(ref)
+	}
+	return m, pointer
+}
+
+func member(name string) string { return "/" + strings.ReplaceAll(name, "/", "~1") }
+
+// Check reports to the test how an answer differs from the file. The body can still be read afterwards.
+func (c *File) Check(r *http.Request, answer *http.Response) {
+	operation := "#/paths" + member(c.template(r.URL.Path)) + member(strings.ToLower(r.Method))
+	response, pointer := c.At(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
+	if response == nil && answer.StatusCode >= 400 {
+		response, pointer = c.At(operation + "/responses/default")
+	}
+	err := errors.New("the file has no such answer")
+	if response != nil {
+		err = errors.Join(c.checkHeaders(pointer, answer.Header), c.checkBody(pointer, answer))
+	}
+	if err != nil {
+		c.t.Errorf("%s %s, status %d, is not as %s says: %v", r.Method, r.URL.Path, answer.StatusCode, c.path, err)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.seen[operation+"/responses/"+strconv.Itoa(answer.StatusCode)] = true
+}
+
+func (c *File) checkHeaders(response string, got http.Header) (err error) {
+	headers, _ := c.At(response + "/headers")
+	for name, h := range headers {
+		if got.Get(name) != "" || h.(map[string]any)["required"] == true {
+			err = errors.Join(err, c.validate(response+"/headers/"+name+"/schema", got.Get(name)))
+		}
+	}
+	return err
+}
+
+func (c *File) checkBody(response string, answer *http.Response) (err error) {
+	content, _ := c.At(response + "/content")
+	mediaType, _, _ := mime.ParseMediaType(answer.Header.Get("Content-Type"))
+	switch {
+	case content["*/*"] != nil, content == nil && answer.ContentLength <= 0:
+		return nil
+	case content[mediaType] == nil:
+		return fmt.Errorf("the file has no media type %q", mediaType)
+	case !strings.HasSuffix(mediaType, "json"):
+		return nil
+	}
+	body, cut := io.ReadAll(answer.Body)
+	answer.Body.Close()
+	if answer.Body = io.NopCloser(bytes.NewReader(body)); cut != nil {
+		return nil // the server was killed, and the client finds no whole JSON
+	}
+	for values := json.NewDecoder(bytes.NewReader(body)); err == nil && values.More(); {
+		var v any
+		if err = values.Decode(&v); err == nil {
+			err = c.validate(response+"/content"+member(mediaType)+"/schema", v)
+		}
+	}
+	return err
+}
+
+func (c *File) validate(schema string, v any) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	compiled, err := c.compiler.Compile("urn:openapi" + schema)
+	if err != nil {
+		return err
+	}
+	return compiled.Validate(v)
+}
+
+// CheckAllSeen reports each successful answer in the file that Check has not seen.
+func (c *File) CheckAllSeen() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	paths, _ := c.At("#/paths")
+	for path, item := range paths {
+		for method := range item.(map[string]any) { // "parameters" has no responses
+			pointer := "#/paths" + member(path) + member(method) + "/responses"
+			responses, _ := c.At(pointer)
+			for _, status := range slices.Sorted(maps.Keys(responses)) {
+				if status < "400" && !c.seen[pointer+"/"+status] {
+					c.t.Errorf("%s %s never answered %s", method, path, status)
+				}
+			}
+		}
+	}
+}
