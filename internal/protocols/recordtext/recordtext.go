@@ -107,13 +107,20 @@ func cellsOf(record []byte, columns []string) []string {
 
 // escapeControls writes as \uXXXX what steers a terminal or the direction of writing. JSON keeps its meaning.
 func escapeControls(text string) string {
+	if !strings.ContainsFunc(text, steers) {
+		return text
+	}
 	var b strings.Builder
 	for _, r := range text {
-		if unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
+		if steers(r) {
 			fmt.Fprintf(&b, `\u%04x`, r)
 		} else {
 			b.WriteRune(r)
 		}
 	}
 	return b.String()
+}
+
+func steers(r rune) bool {
+	return (r < ' ' || r > '~') && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }
