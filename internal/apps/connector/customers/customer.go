@@ -80,6 +80,8 @@ type Permission struct {
 	Scopes []string `json:"scopes,omitempty"` // of the logins that have named it
 	Offer  string   `json:"offer,omitzero"`   // the id of the offer that it accepts
 
+	Subscribed bool `json:"subscribed,omitzero"` // the application has asked to be told of changes
+
 	Grant   grant.Name       `json:"grant"`
 	Content grant.Content    `json:"content"`         // of the grant, without Links
 	Links   []grant.LinkKind `json:"links,omitempty"` // that the grant shows. Access.Grant has their claims
@@ -131,7 +133,15 @@ type Ref struct {
 // unknown, and after a move from a dead vault g may replace an earlier one. The nonce ties them all together.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
-	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && g.Permission.Equal(p.Content.Permission)
+	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && p.resembles(g)
+}
+
+// resembles reports whether g gives the same as the present grant, apart from the first month: a successor may have a
+// later one.
+func (p *Permission) resembles(g *grant.Grant) bool {
+	present := p.Content.Permission
+	present.Since = g.Since
+	return g.Permission.Equal(present)
 }
 
 // permissionOf returns the permission that has g, or had it, or that g succeeds. It is nil if there is none.
@@ -141,7 +151,7 @@ func (c *Customer) permissionOf(g *grant.Grant) *Permission {
 		func(p *Permission) bool { return p.Grant == g.Replaces && p.precedes(g) },
 		func(p *Permission) bool { return p.precedes(g) },
 		func(p *Permission) bool {
-			return p.Content.Replaces != "" && p.Content.Nonce == g.Nonce && g.Permission.Equal(p.Content.Permission)
+			return p.Content.Replaces != "" && p.Content.Nonce == g.Nonce && p.resembles(g)
 		},
 	} {
 		if p := c.find(match); p != nil {

@@ -222,7 +222,7 @@ func (t *tx) fanOut(j Job) {
 		case CheckCountry:
 			t.schedule(passportJob(CheckPassport, r.value, t.now))
 		case ResetVault:
-			t.changed(ref)
+			t.editGrant(ref, (*account).changed)
 			fallthrough
 		default:
 			t.schedule(grantJob(CheckGrant, ref, t.now))
@@ -263,11 +263,6 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time
 // Succeed stores a verified grant in each permission that it succeeds, unless that was revoked. It reports whether the
 // grant belongs to any permission.
 func (q Jobs) Succeed(ctx context.Context, g *grant.Grant) (known bool, _ error) {
-	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) {
-		if p := c.permissionOf(g); p != nil {
-			known = true
-			c.saw(p, g)
-		}
-	})
+	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.succeed(g) || known })
 	return known, err
 }

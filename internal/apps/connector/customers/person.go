@@ -10,10 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/company"
 )
 
 // warning is how long before its end a grant is said to be expiring, or half of its life if that is less.
 const warning = 7 * 24 * time.Hour
+
+// maxPermissions bounds the row of a customer, who can give new grants without end.
+const maxPermissions = 50
 
 // person is one passport with her rows in all applications, during a transaction. Applications can share a grant,
 // because a wallet deposits no second one for the same permission.
@@ -182,13 +186,15 @@ func (c *account) admit(a Admission) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
 	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // at a login she consents anew
+		c.makeRoom()
 		sum := sha256.Sum256([]byte(a.Grant.Name))
 		id = "prm_" + hex.EncodeToString(sum[:12])
-		c.Permissions = append(c.Permissions, Permission{ID: id, Offer: a.Offer, Granted: c.t.now})
+		c.Permissions = append(c.Permissions, Permission{ID: id, Granted: c.t.now})
 		p = &c.Permissions[len(c.Permissions)-1]
 		fallthrough
 	case p.Reason == GivenUp && a.Key != "": // the grant has lived on for another application, and she says yes again
 		p.hold(a.Grant)
+		p.Scopes, p.Offer, p.Subscribed = nil, a.Offer, false
 		defer c.raise(EventGranted, p) // with the scopes
 	case p.State == Revoked:
 		c.t.fail(grant.Errorf(grant.Revoked, "the grant was revoked; only a new one from the holder helps"))
@@ -196,7 +202,30 @@ func (c *account) admit(a Admission) (id string) {
 		c.saw(p, a.Grant)
 	}
 	p.Scopes = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Scopes, a.Scopes))))
+	p.Subscribed = p.Subscribed || a.Subscribe
 	return p.ID
+}
+
+// makeRoom drops the oldest ended permission of a customer who has maxPermissions. It fails if none has ended.
+func (c *account) makeRoom() {
+	if len(c.Permissions) < maxPermissions {
+		return
+	}
+	if i := slices.IndexFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() }); i >= 0 {
+		c.Permissions = slices.Delete(c.Permissions, i, i+1)
+	} else {
+		c.t.fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions of hers: she must revoke one first",
+			maxPermissions))
+	}
+}
+
+// succeed stores the verified grant g in the permission that it succeeds. It reports whether g belongs to any.
+func (c *account) succeed(g *grant.Grant) bool {
+	p := c.permissionOf(g)
+	if p != nil {
+		c.saw(p, g)
+	}
+	return p != nil
 }
 
 // saw notes that a vault has given a token for the verified grant g.
@@ -208,6 +237,12 @@ func (c *account) saw(p *Permission, g *grant.Grant) {
 	case p.State == Suspended && p.Grant == g.Name:
 		p.State, p.Reason = Active, ""
 		c.raise(EventResumed, p)
+	}
+}
+
+func (c *account) changed(p *Permission) {
+	if p.Subscribed {
+		c.raise(EventChanged, p)
 	}
 }
 

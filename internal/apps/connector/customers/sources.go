@@ -106,15 +106,7 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 			t.schedule(grantJob(CheckGrant, Ref{provider, name}, t.now))
 		}
 		for _, name := range n.Changed {
-			t.changed(Ref{provider, name})
-		}
-	})
-}
-
-func (t *tx) changed(ref Ref) {
-	t.editGrant(ref, func(c *account, p *Permission) {
-		if p.Content.Allows(grant.Subscribe) {
-			c.raise(EventChanged, p)
+			t.editGrant(Ref{provider, name}, (*account).changed)
 		}
 	})
 }

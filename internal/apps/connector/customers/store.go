@@ -104,6 +104,7 @@ type Admission struct {
 	Grant       *grant.Grant // nil for a sign-in alone
 	Scopes      []string
 	Offer       string
+	Subscribe   bool // the scopes or the offer have this action. The grant may have it for another application
 }
 
 // Admit makes her a customer of the application, and returns the id of the grant's permission, if there is a grant. A
@@ -123,6 +124,9 @@ func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ er
 			}
 			if a.Grant != nil {
 				permission = c.admit(a)
+				for _, other := range p.accounts { // no job inspects a grant that one application has
+					other.succeed(a.Grant)
+				}
 			}
 		})
 	})

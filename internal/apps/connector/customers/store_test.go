@@ -33,8 +33,7 @@ func newStore(t *testing.T) (*customers.Store, *time.Time) {
 		Applications: []customers.Application{{ID: "shop"}, {ID: "shop-2"}}}))
 	for n := 1; n <= 3; n++ {
 		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: now.Unix() + 1e7}}
-		g.Actions = []grant.Action{grant.Read, grant.Subscribe}
-		rogue.Must(s.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
+		rogue.Must(s.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
 		*now = now.Add(time.Hour)
 	}
 	return s, now

@@ -119,7 +119,7 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 	}
 	admission := customers.Admission{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
 	if signIn.Access != nil {
-		admission.Grant = signIn.Access.Grant()
+		admission.Grant, admission.Subscribe = signIn.Access.Grant(), request.Allows(grant.Subscribe)
 		for _, name := range l.Scopes {
 			if name != oidc.ScopeOpenID {
 				admission.Scopes = append(admission.Scopes, name)

@@ -164,3 +164,20 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		t.Errorf("there are %d rows: expected the old ones to be gone", n)
 	}
 }
+
+func TestALoginSubscribesOnlyIfItsScopeDoes(t *testing.T) {
+	s := newScene(t)
+	told := scope()
+	told.Actions = []grant.Action{grant.Read, grant.Subscribe}
+	s.config.Scopes["address"], s.config.Scopes["kept"] = told, scope("address")
+	s.restart()
+	b := s.browser()
+	g := s.give(s.alice, b.begin("openid address"))
+	for _, name := range []string{"kept", "address"} {
+		b.code(yes(s.alice, b.begin("openid "+name), g))
+		got := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID)).Permissions[0].Subscribed
+		if got != (name == "address") {
+			t.Errorf("after the scope %s, subscribed is %v", name, got)
+		}
+	}
+}

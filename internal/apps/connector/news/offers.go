@@ -92,6 +92,6 @@ func (o *offers) accept(ctx context.Context, g *grant.Grant) error {
 		return err
 	}
 	_, err := o.config.Store.Admit(ctx, customers.Admission{Application: offer.Application, Passport: g.Iss, Grant: g,
-		Offer: offer.ID})
+		Offer: offer.ID, Subscribe: offer.Allows(grant.Subscribe)})
 	return err
 }

@@ -169,7 +169,8 @@ func (s *scene) give(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 
 func (s *scene) admit(application string, h *holder) *holder {
 	h.permission = rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: application, Passport: h.ID,
-		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: []string{"purchases"}}))
+		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: []string{"purchases"},
+		Subscribe: h.grant.Allows(grant.Subscribe)}))
 	return h
 }
 

@@ -1,0 +1,143 @@
+package customers_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// holder is one passport in a store with the applications shop and club. Her first vault is did(0).
+type holder struct {
+	*testing.T
+	*customers.Store
+	grants int
+}
+
+func newHolder(t *testing.T) *holder {
+	return &holder{T: t, Store: rogue.Must(customers.Open(t.Context(), newRows(t), nil,
+		customers.Options{Applications: []customers.Application{{ID: "shop"}, {ID: "club"}}}))}
+}
+
+func (h *holder) named(c grant.Content) *grant.Grant {
+	h.grants++
+	return &grant.Grant{Name: grant.Name(fmt.Sprint(h.grants)), Content: c}
+}
+
+func (h *holder) give() *grant.Grant {
+	now := time.Now().Unix()
+	return h.named(grant.Content{Iss: did(1), Aud: did(0), Iat: now, Exp: now + 1e7, Nonce: fmt.Sprint(h.grants),
+		Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Subscribe}, Shapes: []string{"purchase"}}})
+}
+
+// move returns a successor at another vault.
+func (h *holder) move(g *grant.Grant) *grant.Grant {
+	c := g.Successor(time.Now())
+	c.Aud = did(9)
+	return h.named(c)
+}
+
+// login passes the scope "news" as one with the action subscribe.
+func (h *holder) login(application, scope string, g *grant.Grant) (string, error) {
+	return h.Admit(h.Context(), customers.Admission{Application: application, Passport: g.Iss, Key: "key", Grant: g,
+		Scopes: []string{scope}, Subscribe: scope == "news"})
+}
+
+// tell applies a page from the vault of g.
+func (h *holder) tell(g *grant.Grant, n customers.News) {
+	v, _, _ := h.Sources().Vault(h.Context(), g.Aud)
+	n.After, n.Next = v.Cursor, v.Cursor+"+"
+	rogue.Must(0, h.Sources().Apply(h.Context(), g.Aud, n))
+}
+
+func (h *holder) revoke(g *grant.Grant) {
+	receipt := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
+	h.tell(g, customers.News{Receipts: []*grant.Receipt{receipt}})
+}
+
+func (h *holder) change(g *grant.Grant) { h.tell(g, customers.News{Changed: []grant.Name{g.Name}}) }
+
+func (h *holder) expect(application, want string) {
+	h.Helper()
+	var got []string
+	for _, e := range rogue.Must(h.Events(h.Context(), application, "", 99)) {
+		got = append(got, strings.TrimPrefix(string(e.Type), "permission."))
+	}
+	if strings.Join(got, " ") != want {
+		h.Errorf("%s has the events %v: expected %s", application, got, want)
+	}
+}
+
+func (h *holder) permissions(application string) []customers.Permission {
+	return rogue.Must(h.Customer(h.Context(), application, did(1))).Permissions
+}
+
+func TestASuccessorMayBeginWithALaterMonth(t *testing.T) {
+	h := newHolder(t)
+	g := h.give()
+	rogue.Must(h.login("shop", "purchases", g))
+	g = h.move(g)
+	g.Since = "2026-06"
+	rogue.Must(h.Jobs().Succeed(t.Context(), g))
+	h.revoke(g)
+	h.expect("shop", "granted replaced revoked")
+}
+
+func TestTheSuccessorOfALoginReachesAllApplications(t *testing.T) {
+	h := newHolder(t)
+	g := h.give()
+	rogue.Must(h.login("shop", "purchases", g))
+	g = h.move(g)
+	rogue.Must(h.login("club", "purchases", g))
+	h.revoke(g)
+	h.expect("shop", "granted replaced revoked")
+	h.expect("club", "granted revoked")
+}
+
+func TestOnlyAnApplicationThatHasSubscribedIsToldOfChanges(t *testing.T) {
+	h := newHolder(t)
+	g := h.give()
+	rogue.Must(h.login("shop", "news", g))
+	rogue.Must(h.login("shop", "purchases", g))
+	rogue.Must(h.login("club", "purchases", g))
+	h.change(g)
+	h.expect("shop", "granted changed")
+	h.expect("club", "granted")
+}
+
+func TestWhatWasGivenUpDoesNotComeBackWithALoginForLess(t *testing.T) {
+	h := newHolder(t)
+	g := h.give()
+	rogue.Must(h.login("club", "purchases", g)) // keeps the grant alive
+	id := rogue.Must(h.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
+	rogue.Must(h.login("shop", "news", g))
+	rogue.Must(0, h.GiveUp(t.Context(), "shop", g.Iss, id))
+	rogue.Must(h.login("shop", "purchases", g))
+	h.change(g)
+	h.expect("shop", "granted revoked granted")
+	if p := h.permissions("shop")[0]; fmt.Sprint(p.Scopes) != "[purchases]" || p.Offer != "" {
+		t.Errorf("the permission has the scopes %v and the offer %q", p.Scopes, p.Offer)
+	}
+}
+
+func TestOnePassportCannotFillTheStore(t *testing.T) {
+	h := newHolder(t)
+	var last *grant.Grant
+	for range 50 {
+		last = h.give()
+		rogue.Must(h.login("shop", "purchases", last))
+	}
+	if _, err := h.login("shop", "purchases", h.give()); err == nil || customers.Passing(err) {
+		t.Errorf("one more permission: %v", err)
+	}
+	rogue.Must(h.login("shop", "purchases", last))
+	h.revoke(last)
+	id := rogue.Must(h.login("shop", "purchases", h.give()))
+	if all := h.permissions("shop"); len(all) != 50 || all[49].ID != id || all[0].Grant != "1" {
+		t.Errorf("she has %d permissions: expected the new one in place of the revoked one", len(all))
+	}
+}
