@@ -50,7 +50,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	held, timer, known := p.held(), p.timer(), len(p.accounts) > 0
 	fn(p)
 	for _, c := range p.accounts {
-		t.put(customerKey(c.application, passport), &c.Customer)
+		t.putChanged(customerKey(c.application, passport), &c.Customer)
 	}
 	holds := p.held()
 	for _, ref := range held {

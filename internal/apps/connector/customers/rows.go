@@ -1,6 +1,7 @@
 package customers
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -146,6 +148,14 @@ func (t *tx) put(key string, v any) {
 	value, err := json.Marshal(v)
 	if t.fail(err); t.err == nil {
 		t.fail(t.w.Put(key, value))
+	}
+}
+
+// putChanged is put, unless the row has this value. Most checks of a customer change nothing.
+func (t *tx) putChanged(key string, v any) {
+	var stored jsontext.Value
+	if value, err := json.Marshal(v); err != nil || !t.get(key, &stored) || !bytes.Equal(stored, value) {
+		t.put(key, v)
 	}
 }
 

@@ -197,6 +197,9 @@ func TestACrashAfterEveryCommitLosesNothing(t *testing.T) {
 	accepted := s.accept(s.vault)
 	crashes := 0
 	for finished := false; !finished; crashes++ {
+		if crashes == 100 {
+			t.Fatal("a job repeats a write, and never gets further")
+		}
 		rows := &dying{Rows: s.rows}
 		c := s.startOn(rows)
 		testkit.Eventually(t, "a crash, or the end", func() bool {
