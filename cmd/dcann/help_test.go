@@ -37,7 +37,7 @@ func TestFirstSteps(t *testing.T) {
 	indented := regexp.MustCompile(`(?m)^  \S.*(\n {6}.*)*`)
 	for audience, job := range map[string]string{
 		"holders":      "wallet init.*vault add.*vault put.*grant approve.*grant revoke.*wallet recover",
-		"companies":    "key new.*org create.*trust.*request.*fetch grant.*fetch get",
+		"companies":    "connector init.*key new.*org create.*trust.*request.*fetch grant.*fetch get",
 		"providers":    "key new.*org create.*trust.*gate --provider.*gate invite",
 		"operators":    "cluster init.*serve.*org accredit.*backup.*policy submit",
 		"verification": "trust.*resolve.*prove.*verify.*audit",

@@ -1,4 +1,4 @@
-# A country, a resolver, a gate and a wallet's host, each under a profile of its name. See "Containers" in installing.md.
+# A country, a resolver, a gate, a wallet's host and a connector, each under a profile of its name. See "Containers" in installing.md.
 # All ports are on this machine's loopback: put a proxy with HTTPS in front of them.
 name: dcann
 
@@ -91,10 +91,22 @@ services:
     volumes:
       - {<<: *settings, source: ./wallet}
       - wallet:/var/lib/dcann
+  connector:
+    <<: *server
+    profiles: [connector]
+    command: [connector]
+    environment:
+      <<: *proxy
+      DCANN_CONFIG: /etc/dcann/connector.yaml
+    healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7482"]}
+    ports: ["127.0.0.1:7480:7480", "127.0.0.1:7481:7481", "127.0.0.1:7482:7482"] # only 7480 is for the proxy
+    volumes:
+      - {<<: *settings, source: ./connector}
+      - connector:/var/lib/dcann
 
 networks:
   default:
     ipam:
       config: [{subnet: 172.28.74.0/24, gateway: 172.28.74.1}]
 
-volumes: {node-0: {}, node-1: {}, node-2: {}, resolver: {}, gate: {}, wallet: {}}
+volumes: {node-0: {}, node-1: {}, node-2: {}, resolver: {}, gate: {}, wallet: {}, connector: {}}

@@ -12,3 +12,5 @@ scrape_configs:
     static_configs: [{targets: ["127.0.0.1:7431"]}]
   - job_name: dcann-wallet
     static_configs: [{targets: ["127.0.0.1:7440"]}]
+  - job_name: dcann-connector
+    static_configs: [{targets: ["127.0.0.1:7482"]}]

@@ -52,6 +52,8 @@ groups:
           sum by (job, instance) (rate(dcann_http_requests_total{status="500"}[5m])) > 0
           or sum by (job, instance) (rate(dcann_attestor_requests_total{code=~"500|502"}[5m])) > 0
           or sum by (job, instance) (rate(dcann_coalition_requests_total{code=~"500|502"}[5m])) > 0
+          or sum by (job, instance) (rate(dcann_connector_requests_total{code="500"}[5m])) > 0
+          or sum by (job, instance) (rate(dcann_connector_api_requests_total{code="500"}[5m])) > 0
         for: 10m
         labels: {severity: page}
         annotations:
@@ -332,6 +334,32 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not published a table that is due."
           runbook: runbook.md#a-table-is-late
+
+  - name: dcann-connectors
+    rules:
+      - alert: DcannWebhooksWait
+        expr: dcann_connector_webhook_oldest_seconds > 15 * 60
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The application {{ $labels.application }} does not take the webhooks of {{ $labels.instance }}."
+          runbook: runbook.md#webhooks-wait
+      - alert: DcannNewsUnread
+        expr: dcann_connector_vaults_failing + dcann_connector_feeds_failing > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the news of a vault or a registry."
+          runbook: runbook.md#a-connector-cannot-read-news
+      - alert: DcannSignInsFail
+        expr: >-
+          sum by (job, instance) (rate(dcann_connector_logins_total{result="failed"}[15m]))
+          / sum by (job, instance) (rate(dcann_connector_logins_total{result=~"signed-in|failed"}[15m])) > 0.5
+        for: 20m
+        labels: {severity: page}
+        annotations:
+          summary: "Most logins at {{ $labels.instance }} fail."
+          runbook: runbook.md#logins-fail-at-a-connector
 
   # Witnesses and auditors.
   - name: dcann-watchers

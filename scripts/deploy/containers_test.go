@@ -41,7 +41,8 @@ func prepare(t *testing.T) string {
 	if len(blocks) != 1 {
 		t.Fatalf("docs/installing.md has %d blocks of commands from \"Containers\" on: this test types exactly one", len(blocks))
 	}
-	out := run(t, top, "env", "HOME="+openDir(t), "bash", "-euc", blocks[0][1]+"cp gate/sign.pem provider-sign.pem && pwd")
+	out := run(t, top, "env", "HOME="+openDir(t), "bash", "-euc", blocks[0][1]+"cp gate/sign.pem provider-sign.pem && "+
+		"cp connector/sign.pem company-sign.pem && pwd")
 	return out[strings.LastIndex(out, "\n")+1:]
 }
 
@@ -63,7 +64,7 @@ func chown(t *testing.T, dir string, user int) {
 
 // runAll starts the containers of all parts, and asks their probes. dir is the result of prepare.
 func runAll(t *testing.T, dir string, all map[string]*container) {
-	if len(all) != 6 || all["node-0"] == nil {
+	if len(all) < 6 || all["node-0"] == nil {
 		t.Fatalf("the containers are %v: expected three nodes, a resolver, a gate and a host", slices.Collect(maps.Keys(all)))
 	}
 	var names []string
@@ -87,9 +88,12 @@ func runAll(t *testing.T, dir string, all map[string]*container) {
 	provider := dcann("org create --rotation provider.pem --sign-key provider-sign.pem --name Vault --role provider " +
 		"--jurisdiction fr --domain vault.example --endpoint https://vault.example/")
 	dcann("org status --accreditation-key country/D/accreditation.pem --status active " + provider)
+	company := dcann("org create --rotation provider.pem --sign-key company-sign.pem --name Shop --role recipient " +
+		"--jurisdiction fr --domain shop.example --use ServiceProvision:Name+EmailAddress")
 	for name, c := range all {
 		if !strings.HasPrefix(name, "node-") {
-			c.start(t, []string{"https://registry.example", registry, "YOUR-IDENTIFIER", provider})
+			c.start(t, []string{"https://registry.example", registry, "company: YOUR-IDENTIFIER", "company: " + company,
+				"YOUR-IDENTIFIER", provider})
 		}
 	}
 	for name, c := range all {
@@ -108,6 +112,9 @@ func runAll(t *testing.T, dir string, all map[string]*container) {
 		}
 		if strings.HasPrefix(name, "gate") {
 			c.await(t, []string{"gate", "backup", "--to", "-"})
+		}
+		if name == "connector" {
+			c.await(t, []string{"connector", "backup", "--to", "-"})
 		}
 		if strings.HasPrefix(name, "resolver") {
 			until(t, func() error {

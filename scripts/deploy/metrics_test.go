@@ -20,7 +20,7 @@ import (
 
 // ports has the port at which testdata/programs.sh has each program answer /metrics.
 var ports = map[string]int{"registry": 7400, "resolver": 7401, "wallet": 7402, "gate": 7403, "witness": 7404, "auditor": 7405,
-	"keeper": 7406, "attestor": 7407, "coalition": 7408}
+	"keeper": 7406, "attestor": 7407, "coalition": 7408, "connector": 7409}
 
 // prometheus is the URL of a Prometheus.
 type prometheus string

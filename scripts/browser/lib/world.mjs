@@ -14,7 +14,7 @@ export const repository = fileURLToPath(new URL('../../..', import.meta.url));
 export const patience = 120_000;
 
 const dir = mkdtempSync(join(tmpdir(), 'dcann-journeys-'));
-const bin = process.env.JOURNEY_BIN ?? dir;
+export const bin = process.env.JOURNEY_BIN ?? dir;
 const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('DCANN_'));
 const env = { ...Object.fromEntries(inherited), XDG_DATA_HOME: dir };
 const zone = ['--zone', join(dir, 'zone'), '--zone-root', join(dir, 'zone', '1.root.json')];
@@ -130,17 +130,23 @@ async function run(args, options = {}) {
   return (await running).stdout.trimEnd();
 }
 
-/** Starts dcann demo, and returns it with the links that it prints last. The caller stops it. */
-export async function startDemo() {
+let demos = 0;
+
+/**
+ * Starts dcann demo, and returns it with the links that it prints last, and its file env. The caller stops it.
+ * @param {string[]} [flags]
+ */
+export async function startDemo(flags = []) {
+  const name = `demo${++demos}`;
   await build();
   const link = /^ {3}(shop|wallet|explorer) +(http\S+)/gm;
   /** @returns {Record<string, string>} */
   const links = () => Object.fromEntries([...demo.log().matchAll(link)].map((match) => match.slice(1)));
   /** @type {Server} */
-  const demo = new Server('demo', ['dcann', 'demo', '--http', '127.0.0.1:0', '--data', join(dir, 'demo')],
+  const demo = new Server(name, ['dcann', 'demo', '--http', '127.0.0.1:0', '--data', join(dir, name), ...flags],
     () => links().explorer);
   await demo.start();
-  return { links: links(), stop: () => demo.remove() };
+  return { links: links(), env: join(dir, name, 'env'), stop: () => demo.remove() };
 }
 
 /**

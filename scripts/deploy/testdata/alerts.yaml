@@ -17,6 +17,8 @@ DcannRequestsFail:
     - dcann_http_requests_total{status="500"} 0+1x12
     - dcann_attestor_requests_total{code="502"} 0+1x12
     - dcann_coalition_requests_total{code="500"} 0+1x12
+    - dcann_connector_requests_total{code="500"} 0+1x12
+    - dcann_connector_api_requests_total{code="500"} 0+1x12
   quiet:
     - dcann_http_requests_total{status="503"} 0+1x12 & dcann_attestor_requests_total{code="400"} 0+1x12
     - dcann_http_requests_total{status="500"} 0x8 1x3
@@ -118,6 +120,21 @@ DcannLoginsFail:
   fires: ['dcann_attestor_logins_total{result="server_error"} 0+3x22 & dcann_attestor_logins_total{result="access_denied"} 0+9x22']
   quiet: ['dcann_attestor_logins_total{result="server_error"} 0+3x22 & dcann_attestor_logins_total{result="attested"} 0+9x22']
 DcannTableLate: {at: 10, fires: [dcann_coalition_due_seconds -29000x10], quiet: [dcann_coalition_due_seconds -21600x10]}
+
+DcannWebhooksWait:
+  at: 6
+  fires: [dcann_connector_webhook_oldest_seconds 901+60x6]
+  quiet: [dcann_connector_webhook_oldest_seconds 500+60x6]
+DcannNewsUnread:
+  at: 61
+  fires:
+    - dcann_connector_vaults_failing 1x61 & dcann_connector_feeds_failing 0x61
+    - dcann_connector_vaults_failing 0x61 & dcann_connector_feeds_failing 1x61
+  quiet: [dcann_connector_vaults_failing 0x5 1x55 & dcann_connector_feeds_failing 0x61]
+DcannSignInsFail:
+  at: 22
+  fires: ['dcann_connector_logins_total{result="failed"} 0+3x22 & dcann_connector_logins_total{result="denied"} 0+9x22']
+  quiet: ['dcann_connector_logins_total{result="failed"} 0+3x22 & dcann_connector_logins_total{result="signed-in"} 0+9x22']
 
 DcannLogForked: {at: 1, fires: [dcann_witness_log_forked 0 1], quiet: [dcann_witness_log_forked 0 0]}
 DcannWitnessNotAsked: {at: 20, fires: [dcann_witness_log_size 7x20], quiet: [dcann_witness_log_size 7+1x20]}

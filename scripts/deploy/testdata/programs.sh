@@ -43,10 +43,14 @@ dcann attestor "${zone[@]}" --attestor "$attestor" --sign-key attestor-sign.pem 
   --monitor "$h:7407" --kind mobile --oidc-issuer "$oidc" --oidc-client-id attestor &
 dcann coalition "${zone[@]}" --coalition "$club" --sign-key club-sign.pem --data club --http "127.0.0.1:$club_port" --monitor "$h:7408" \
   --questions questions.json --class AgeRange &
+secret=$(head -c 33 /dev/urandom | base64)
+dcann connector "${zone[@]}" --company "$club" --sign-key club-sign.pem --data connector --url "http://localhost:$club_port" \
+  --http "$h:7480" --api "$h:7481" --monitor "$h:7409" \
+  --applications "{app: {secret: '$secret', webhook: 'http://$h:7481/none', webhook-secret: 'whsec_$secret'}}" &
 
 while sleep 1; do
   for url in "$h:7401/v1/records/$vault" "localhost:$gate_port/dcann/none" \
-    "localhost:$attestor_port/livez" "localhost:$club_port/livez"; do
+    "localhost:$attestor_port/livez" "localhost:$club_port/livez" "$h:7480/livez" "$h:7481/v1/customers"; do
     curl -so /dev/null --noproxy '*' "$url" || true
   done
 done

@@ -114,8 +114,12 @@ func (r *role) addScope(e process.Entry) error {
 	if shape, ok := login.StandardShapes[e.Name]; ok && !f.Changed("shape") {
 		_ = f.Set("shape", shape) // any text is valid
 	}
+	ownUse := f.Changed("action") || f.Changed("frequency")
 	if err := r.defaults.Apply(f); err != nil {
 		return fmt.Errorf("scope-defaults: %w", err)
+	}
+	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // these two defaults do not apply to links alone
+		f.Lookup("action").Changed, f.Lookup("frequency").Changed = false, false
 	}
 	switch {
 	case !f.Changed("shape") && !f.Changed("class") && !f.Changed("link"):

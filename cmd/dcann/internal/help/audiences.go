@@ -57,6 +57,15 @@ dcann passport, key, sign, submit and the rest of strand are for holders who man
 	steps: `A company asks a person for a grant, and then reads her data from her vault.
 
 ` + nameRegistry + `
+For a web application, run a connector. Your application then needs only an OpenID Connect client.
+The second command registers your company, and says what is still to do.
+  dcann trust > trust.txt
+  dcann connector init --dir connector --trust trust.txt --name "Corner Shop" --url https://shop.example/passport \
+      --scope profile,purchases --redirect-uri https://shop.example/callback --webhook https://shop.example/webhook
+  dcann connector --config connector/connector.yaml &
+
+Without a connector:
+
 1. Make two keys. The first owns your record, and the second signs your requests.
   dcann key new --out shop.pem
   dcann key new --out sign.pem

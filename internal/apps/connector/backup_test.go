@@ -1,0 +1,92 @@
+package connector
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+func newRows(t *testing.T, content map[string]string) storage.Rows {
+	rows, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { rows.Close() })
+	if err := rows.Update(t.Context(), func(tx storage.Tx) (err error) {
+		for key, value := range content {
+			err = errors.Join(err, tx.Put(key, []byte(value)))
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return rows
+}
+
+func contentOf(t *testing.T, rows storage.Rows) map[string]string {
+	all := map[string]string{}
+	if err := rows.View(t.Context(), func(r storage.Reader) error {
+		return r.Scan("", "", func(key string, value []byte) bool { all[key] = string(value); return true })
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// backupOf returns a backup of so many customers, and the rows that it must restore.
+func backupOf(t *testing.T, customers int) ([]byte, map[string]string) {
+	content := map[string]string{keyFormat: "{}", "about/1": "true", leases + "news": "{}"}
+	for i := range customers {
+		content[fmt.Sprint("customer/", customers, "/", i)] = fmt.Sprint(i)
+	}
+	var backup bytes.Buffer
+	if err := WriteBackup(t.Context(), &backup, newRows(t, content), "did:dcann:xz:bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy"); err != nil {
+		t.Fatal(err)
+	}
+	delete(content, leases+"news")
+	return backup.Bytes(), content
+}
+
+func TestEachDamageOfABackupIsFound(t *testing.T) {
+	backup, content := backupOf(t, 2)
+	if got, err := VerifyBackup(bytes.NewReader(backup)); err != nil || got.Rows != len(content) {
+		t.Fatalf("%+v, %v: expected %d rows", got, err, len(content))
+	}
+	for i := range backup {
+		flipped := bytes.Clone(backup)
+		flipped[i] ^= 1
+		for _, damaged := range [][]byte{backup[:i], flipped} {
+			if _, err := VerifyBackup(bytes.NewReader(damaged)); err == nil {
+				t.Errorf("damage at byte %d passes", i)
+			}
+		}
+	}
+}
+
+func TestAFailedRestoreIsRepeated(t *testing.T) {
+	large, _ := backupOf(t, 2*batch+1)
+	to := newRows(t, nil)
+	if _, err := Restore(t.Context(), bytes.NewReader(large[:len(large)-1]), to); err == nil || len(contentOf(t, to)) <= batch {
+		t.Fatalf("%v: expected a failure after some rows", err)
+	}
+	if _, err := Open(t.Context(), Config{Rows: to}); err == nil || !strings.Contains(err.Error(), "restore again") {
+		t.Fatalf("%v: expected that no connector opens the store", err)
+	}
+	backup, content := backupOf(t, batch+1)
+	if _, err := Restore(t.Context(), bytes.NewReader(backup), to); err != nil || !maps.Equal(contentOf(t, to), content) {
+		t.Fatalf("%v: expected the rows of the second backup alone", err)
+	}
+	for _, used := range []storage.Rows{to, newRows(t, map[string]string{"gate": "x"})} {
+		before := contentOf(t, used)
+		if _, err := Restore(t.Context(), bytes.NewReader(large), used); err == nil || !maps.Equal(contentOf(t, used), before) {
+			t.Errorf("%v: expected a refusal that changes nothing", err)
+		}
+	}
+}
