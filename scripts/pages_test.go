@@ -79,7 +79,7 @@ func TestTrialPage(t *testing.T) {
 // TestPagesHideNoCommands checks that each block names its language, and that TestPages finds every shell block.
 func TestPagesHideNoCommands(t *testing.T) {
 	t.Parallel()
-	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html"}
+	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}
 	for _, page := range manual(t) {
 		for i, f := range fence.FindAllStringSubmatch(readDocument(t, page), -1) {
 			indent, kind := f[1], f[2]
