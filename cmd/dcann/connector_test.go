@@ -3,13 +3,18 @@
 package main
 
 import (
+	"io"
+	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
 func TestConnectorInit(t *testing.T) {
@@ -35,7 +40,8 @@ func TestConnectorInit(t *testing.T) {
 		t.Fatalf("wrong settings have registered a company: %s", listed)
 	}
 
-	expectOutput(t, env, first, cli.ExitOK, "is pending$", `^   https://shop.example/id/\*$`, `^   use ServiceProvision:EmailAddress\+Name$`,
+	expectOutput(t, env, first, cli.ExitOK, "is pending$", `^   https://shop.example/id/\*$`,
+		`^   use ServiceProvision:EmailAddress\+Name$`,
 		`^   https://shop.example/.well-known/dcann-notices$`)
 	saved, err := os.ReadFile(file)
 	if err != nil {
@@ -55,7 +61,8 @@ func TestConnectorInit(t *testing.T) {
 	expectOutput(t, env, again, cli.ExitUsage, "rotation key with --key")
 	expectOutput(t, env, again+" --key "+w.file("safe.pem"), cli.ExitOK, id+" is active$", `use ServiceProvision:.*TelephoneNumber`)
 
-	other := "connector init --company " + id + " --sign-key " + w.file("c/sign.pem") + " --redirect-uri https://shop.example/back --dir "
+	other := "connector init --company " + id + " --sign-key " + w.file("c/sign.pem") +
+		" --redirect-uri https://shop.example/back --dir "
 	expectOutput(t, env, other+w.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
 	expectOutput(t, env, other+w.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
 
@@ -81,4 +88,49 @@ func TestConnectorInit(t *testing.T) {
 			t.Errorf("%s: %v: expected that only its owner may read it", secret, err)
 		}
 	}
+}
+
+// TestConnectorMovesToPostgres restores the backup of one connector into a database, and runs two connectors on that.
+func TestConnectorMovesToPostgres(t *testing.T) {
+	t.Parallel()
+	database := storagetest.Postgres(t)(t)
+	w := troubleWorld(t)
+	w.must("connector", "init", "--dir", w.file("c"), "--trust", w.file("trust.txt"), "--name", "Shop",
+		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
+	config := " --config " + w.file("c/connector.yaml") + " "
+	// start returns the keys of ID tokens that a new connector publishes.
+	start := func(name, flags string) (keys string, stop func()) {
+		address := testkit.Address(t)
+		cmd := exec.Command("dcann", strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
+			" --data "+w.file(name))...)
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		stop = func() { _ = cmd.Process.Kill(); _ = cmd.Wait() }
+		t.Cleanup(stop)
+		testkit.Until(t, func() error { return expectAnswer("http://"+address+"/keys", `^200 .*"kid"`, 0) })
+		answer, err := http.Get("http://" + address + "/keys")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		body, _ := io.ReadAll(answer.Body)
+		return string(body), stop
+	}
+	keys, stop := start("own", "")
+	backup := func(name string) {
+		expectOutput(t, nil, "connector backup"+config+"--data "+w.file(name)+" --to "+w.file(name+".backup"), cli.ExitOK, "verified")
+	}
+	backup("own")
+	stop()
+	restore := "connector restore" + config + w.file("own.backup") + " --store " + database + " --data "
+	expectOutput(t, nil, restore+w.file("own"), cli.ExitUsage, "connector.db exists")
+	expectOutput(t, nil, restore+w.file("a"), cli.ExitOK, "restored the backup")
+	expectOutput(t, nil, restore+w.file("a"), cli.ExitRefused, "this store was used")
+	for _, name := range []string{"a", "b"} {
+		if got, _ := start(name, "--store "+database); got != keys {
+			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)
+		}
+	}
+	backup("b")
 }

@@ -47,7 +47,8 @@ func backupOf(t *testing.T, customers int) ([]byte, map[string]string) {
 		content[fmt.Sprint("customer/", customers, "/", i)] = fmt.Sprint(i)
 	}
 	var backup bytes.Buffer
-	if err := WriteBackup(t.Context(), &backup, newRows(t, content), "did:dcann:xz:bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy"); err != nil {
+	const company = "did:dcann:xz:bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy"
+	if err := WriteBackup(t.Context(), &backup, newRows(t, content), company); err != nil {
 		t.Fatal(err)
 	}
 	delete(content, leases+"news")

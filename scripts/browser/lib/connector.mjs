@@ -25,7 +25,7 @@ export async function startConnector(name, { scopes, applications, actions = ['r
   const file = join(world.dir, `connector-${port}.yaml`);
   writeFileSync(file, JSON.stringify({
     company: company.id, 'sign-key': company.key, url: issuer, http: `127.0.0.1:${port}`, api: `127.0.0.1:${apiPort}`,
-    data: `connector-${port}`, admin: 'off', refresh: '1s', wallets: { 'Test Wallet': `${world.wallet.url}/` },
+    data: `connector-${port}`, refresh: '1s', wallets: { 'Test Wallet': `${world.wallet.url}/` },
     'scope-defaults': { purpose: 'ServiceProvision', life: 'P90D', retention: 'P30D', action: actions },
     scopes: Object.fromEntries(scopes.map((scope) => [scope, scope === 'purchases' ? { shape: 'purchase', months: 12 } : {}])),
     applications: Object.fromEntries(applications.map(({ id, redirectURIs, webhook }) => [id, {
@@ -34,5 +34,5 @@ export async function startConnector(name, { scopes, applications, actions = ['r
   }, null, 2));
   const server = dcannServer(`connector-${port}`, ['connector', '--config', file]);
   await server.start();
-  return { ...company, server, issuer, api: `http://127.0.0.1:${apiPort}`, secrets, webhookSecret, stop: () => server.remove() };
+  return { ...company, server, file, issuer, api: `http://127.0.0.1:${apiPort}`, secrets, webhookSecret, stop: () => server.remove() };
 }

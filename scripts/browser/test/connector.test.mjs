@@ -42,7 +42,7 @@ async function startCompany(t, name) {
   await once(server.listen(port, '127.0.0.1'), 'listening');
   const api = async (path) =>
     (await fetch(`${connector.api}/v1/customers/${path}`, { headers: { authorization: `Bearer ${connector.secrets.web}` } })).json();
-  return { name, url, events, api,
+  return { name, url, events, api, connector,
     told: (type) => until(`${name} to be told ${type}`, () => events.find((event) => event.type === `permission.${type}`)) };
 }
 
@@ -114,6 +114,7 @@ test('two companies follow her address through a change and a dead vault, until 
     await until(`${company.name} to read on`, async () => (await town(company)) === 'Newtown');
   }
 
+  await dcann(`connector backup --config ${flowers.connector.file} --to flowers.backup`);
   await follow(p, 'Permissions');
   const revoke = p.page.getByRole('button', { name: /: Flower Post$/ });
   await revoke.waitFor();
@@ -122,10 +123,18 @@ test('two companies follow her address through a change and a dead vault, until 
   const ending = await flowers.told('revoked');
   t.diagnostic(`from her press to the verified webhook: ${ending.came - pressed} ms`);
   assert.equal(ending.data.permission, flowers.events[0].data.permission);
-  assert.equal(Date.parse(ending.data.deleteBy) - Date.parse(ending.timestamp) > 29 * 864e5, true);
+  assert.ok(Date.parse(ending.data.deleteBy) - Date.parse(ending.timestamp) > 29 * 864e5);
   assert.equal((await flowers.api(`${id}/records/address`)).temporary, false);
   assert.equal(await town(paper), 'Newtown');
-  assert.ok(!paper.events.some((event) => event.type === 'permission.revoked'));
+  assert.ok(!paper.events.some((event) => event.type === ending.type));
+
+  // A connector that is restored from before the revocation learns of it again.
+  await flowers.connector.server.stop();
+  await dcann(`connector restore --config ${flowers.connector.file} --data flowers-restored flowers.backup`);
+  flowers.connector.server.command.push('--data', join(world.dir, 'flowers-restored'));
+  await flowers.connector.server.start();
+  await until('the ending after the restore', () => flowers.events.some((e) => e.type === ending.type && e.id !== ending.id));
+  assert.equal((await flowers.api(id)).permissions[0].state, 'revoked');
 });
 
 test("the manual's applications sign her in on the demo, show her purchases, and hear of her revocation", async (t) => {

@@ -165,7 +165,8 @@ func usesOf(s connector.Settings) (uses []registry.Purpose, _ error) {
 		classes[ask.Purpose] = append(classes[ask.Purpose], ask.Classes()...)
 	}
 	for _, purpose := range slices.Sorted(maps.Keys(classes)) {
-		uses = append(uses, registry.Purpose{Purpose: []string{purpose}, Class: slices.Compact(slices.Sorted(slices.Values(classes[purpose])))})
+		slices.Sort(classes[purpose])
+		uses = append(uses, registry.Purpose{Purpose: []string{purpose}, Class: slices.Compact(classes[purpose])})
 	}
 	return uses, nil
 }
@@ -269,7 +270,8 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		waiting = append(waiting, input.Name(use.Purpose[0])+":"+strings.Join(classes, "+"))
 	}
 	file, status := o.path(settingsFile), r.Organisation.Status
-	result := map[string]any{"company": r.ID, "status": status, "config": file, "issuer": s.URL, "paths": paths, "unaccredited": waiting}
+	result := map[string]any{"company": r.ID, "status": status, "config": file, "issuer": s.URL, "paths": paths,
+		"unaccredited": waiting}
 	return o.session.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "company %s is %s\n\n1. Start the connector:\n   dcann connector --config %s\n", r.ID, status, file)
 		fmt.Fprintf(w, "2. Let these addresses reach its setting http:\n   %s\n", strings.Join(paths, "\n   "))

@@ -33,7 +33,8 @@ var settingsTemplate string
 const noCompany = `company: ""`
 
 // datedScopes are the scopes that init offers beside those of OpenID Connect, with their shapes.
-var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction", "listening": "listening", "viewing": "viewing"}
+var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction",
+	"listening": "listening", "viewing": "viewing"}
 
 // firstSettings are the flags that only go into a new file. settings.tmpl reads the exported fields.
 type firstSettings struct {
@@ -80,7 +81,8 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	if err := s.derive(); err != nil {
 		return nil, err
 	}
-	files := map[string][]byte{"app.secret": []byte(rand.Text() + rand.Text() + "\n"), "app.webhook-secret": []byte(webhooks.NewSecret() + "\n")}
+	files := map[string][]byte{"app.secret": []byte(rand.Text() + rand.Text() + "\n"),
+		"app.webhook-secret": []byte(webhooks.NewSecret() + "\n")}
 	if s.Trust, err = o.trust(files); err != nil {
 		return nil, err
 	}

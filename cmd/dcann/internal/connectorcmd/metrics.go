@@ -39,9 +39,10 @@ func metrics(c *connector.Connector) prometheus.Collector {
 		}
 		l, n := c.Login.Stats(), c.News.Stats()
 		count(begun, l.Begun)
-		for result, n := range map[string]uint64{"signed-in": l.SignedIn, "denied": l.Denied, "refused": l.Refused, "failed": l.Failed} {
-			count(logins, n, result)
-		}
+		count(logins, l.SignedIn, "signed-in")
+		count(logins, l.Denied, "denied")
+		count(logins, l.Refused, "refused")
+		count(logins, l.Failed, "failed")
 		count(notices, n.Notices)
 		count(refused, n.NoticesRefused)
 		count(fetches, n.Fetches)

@@ -40,10 +40,12 @@ func roleOf(s *server.Settings) *role { return server.Unwrap(s.Role).(*role) }
 
 func (r *role) Add(s *server.Settings) {
 	f, c := s.Flags, &r.settings
-	f.StringVar(&c.URL, "url", "", "the issuer: the `URL` at which browsers reach --http, on your accredited domain; it may have a path")
+	f.StringVar(&c.URL, "url", "",
+		"the issuer: the `URL` at which browsers reach --http, on your accredited domain; it may have a path")
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, in plain HTTP; keep it private")
 	f.StringVar(&r.store, "store", "",
-		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE (default DATA/"+rowsFile+")")
+		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
+			"(default DATA/"+rowsFile+")")
 	f.Uint64Var(&c.Epoch, "epoch", 1, "the company's epoch; after a sale nobody signs in until the new owner raises it")
 	f.DurationVar(&c.Poll, "poll", news.DefaultPoll, "how often each vault is asked for news, in case a notice is lost: 1s to 24h")
 	f.BoolVar(&r.private, "allow-private", false, "reach vaults at private addresses too")

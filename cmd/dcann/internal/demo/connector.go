@@ -21,8 +21,9 @@ func (s *grantStory) startConnector(ctx context.Context) error {
 	}
 	s.vars["issuer"], s.vars["api"] = "http://"+localhost(free[0]), "http://"+free[1]
 	s.vars["name"], s.vars["wallet_url"] = "Your Application", s.walletURL()
-	printed, err := s.run(ctx, "connector init --dir $dir/connector --name $name --url $issuer --scope profile,email,address,purchases "+
-		"--redirect-uri $app/callback --webhook $app/webhook --wallet-url $wallet_url --wallet $dir/connector/wallet -o json"+inZone)
+	printed, err := s.run(ctx, "connector init --dir $dir/connector --name $name --url $issuer "+
+		"--scope profile,email,address,purchases --redirect-uri $app/callback --webhook $app/webhook "+
+		"--wallet-url $wallet_url --wallet $dir/connector/wallet -o json"+inZone)
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,8 @@ Nothing leaves this machine; without --data nothing stays.`,
 			return cli.Usagef("--once and --full are about a story: leave them out, or leave out --no-story")
 		}
 		app = strings.TrimSuffix(strings.TrimSpace(app), "/")
-		if u, err := url.Parse(app); err != nil || u.Scheme != "http" || !limit.NamesLoopback(u.Host) || strings.ContainsAny(app, "?#") {
+		u, err := url.Parse(app)
+		if err != nil || u.Scheme != "http" || !limit.NamesLoopback(u.Host) || strings.ContainsAny(app, "?#") {
 			return cli.Usagef("--app %q: expected an address on this machine, such as %s", app, defaultApp)
 		}
 		temporary := data == ""
