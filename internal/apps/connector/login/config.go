@@ -37,7 +37,7 @@ type Config struct {
 	Resolver *resolver.Resolver // that of Company
 
 	Clients *limit.Clients // default: no proxy is trusted
-	Log     *slog.Logger   // default: none. zitadel/oidc writes to slog's default logger
+	Log     *slog.Logger   // default: none. zitadel/oidc writes to slog's default logger: see LimitLog
 }
 
 // Wallet is a wallet's host.

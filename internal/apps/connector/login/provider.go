@@ -63,7 +63,7 @@ type Stats struct {
 // New checks the configuration. It does no I/O: keys are made when they are first needed.
 func New(c Config) (*Provider, error) {
 	c.Issuer, c.Epoch = strings.TrimSuffix(c.Issuer, "/"), cmp.Or(c.Epoch, 1)
-	c.Clients, c.Log = cmp.Or(c.Clients, new(limit.Clients)), cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+	c.Clients, c.Log = cmp.Or(c.Clients, new(limit.Clients)), LimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
