@@ -35,6 +35,8 @@ type World struct {
 	Trust     resolver.Trust
 	Transport *http.Transport // for clients of gates
 
+	TrustFile, Node string // the content and the URL from which another process makes the same Trust
+
 	registry *rogue.Registry
 	ahead    atomic.Int64
 
@@ -52,7 +54,8 @@ func New(t testing.TB) *World {
 	t.Cleanup(node.Close)
 	t.Cleanup(w.Transport.CloseIdleConnections)
 	node.Answer(w.answer)
-	w.Trust = rogue.Must(resolver.Pinned([]byte("log "+w.registry.Key()+"\nquorum none\n"), node.URL))
+	w.TrustFile, w.Node = "log "+w.registry.Key()+"\nquorum none\n", node.URL
+	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
 	w.publish()
 	return w
 }

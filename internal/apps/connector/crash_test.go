@@ -1,0 +1,344 @@
+//go:build linux
+
+package connector_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/oauth2"
+
+	"github.com/dcann/dcann/internal/apps/connector/api"
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/shape"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+var seed = flag.Uint64("seed", 1, "chooses the moments at which TestKillsLoseNoCustomerAndNoEvent kills")
+
+// personal has each customer's record of a shape, and secrets has what no file of a connector may show of them.
+var (
+	personal = map[string]string{
+		"name":    `{"id":"n","name":"Ada Quillfeather"}`,
+		"email":   `{"id":"e","email":"countess@example.org"}`,
+		"address": `{"id":"a","address":{"street_address":"7 Marrowbone Lane"}}`,
+	}
+	secrets = []string{"Quillfeather", "countess", "Marrowbone"}
+)
+
+func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
+	long.Test(t) // the leases of a killed connector last 15 seconds
+	t.Run("embedded", func(t *testing.T) {
+		t.Parallel()
+		newScene(t, "", 1, *seed).crash()
+	})
+	t.Run("PostgreSQL", func(t *testing.T) {
+		t.Parallel()
+		newScene(t, storagetest.Postgres(t)(t), 2, *seed).crash()
+	})
+}
+
+func (s *scene) crash() {
+	first, survivor := s.connectors[0], s.connectors[len(s.connectors)-1]
+	var all []*holder
+	come := func(n int) {
+		for range n {
+			h := &holder{Passport: s.Passport()}
+			all = append(all, h)
+			if s.logIn(h); len(all)%3 == 0 {
+				s.logIn(h) // she returns, which raises no event
+			} else if len(all) > 1 {
+				s.revoke(h)
+			}
+		}
+	}
+
+	// The first connector leads, since the other starts only in the midst of the first login.
+	come(1)
+	s.await(all)
+	s.append(all[0])
+
+	s.victims = []*process{survivor}
+	s.webhookDown.Store(true)
+	come(4)
+	first.start(s.T)
+	testkit.Eventually(s.T, "a refused webhook", func() bool { return slices.ContainsFunc(s.received(), refused) })
+
+	// All connectors die after the application has taken an event, and before they know that.
+	s.killAtWebhook.Store(true)
+	s.webhookDown.Store(false)
+	testkit.Within(s.T, 5*time.Minute+testkit.Patience, testkit.Condition("a webhook after the outage", func() bool {
+		return !s.killAtWebhook.Load()
+	}))
+	seen := len(s.received())
+	s.victims = s.connectors
+	come(6)
+
+	s.victims = nil
+	first.kill()
+	survivor.start(s.T)
+	s.await(all)
+	testkit.Eventually(s.T, "the repetition of "+s.unanswered, func() bool {
+		return slices.ContainsFunc(s.received()[seen:], func(a attempt) bool { return a.ID == s.unanswered })
+	})
+	s.loseNotices.Store(true) // only a connector that has taken over the news polls
+	s.revoke(all[0])
+	s.await(all)
+
+	s.checkCustomers(survivor, all)
+	s.checkEvents(survivor, all)
+	s.checkFiles(survivor, all[0])
+	s.Logf("seed %d: kills cut %d requests off, and the webhook got %d", *seed, s.cut, len(s.received()))
+}
+
+func refused(a attempt) bool { return !a.taken }
+
+// holder is a customer with her wallet.
+type holder struct {
+	gatetest.Passport
+	grant  *grant.Grant
+	events []customers.EventType // that the application must get
+}
+
+func request(method, address, path, body string, header ...string) *http.Request {
+	r := rogue.Must(http.NewRequest(method, "http://"+address+path, strings.NewReader(body)))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	for pair := range slices.Chunk(header, 2) {
+		r.Header.Set(pair[0], pair[1])
+	}
+	return r
+}
+
+const verifier = "a-verifier-of-more-than-forty-three-characters"
+
+var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
+
+// logIn begins at one connector and ends at the other. It never repeats a login that has brought a code, since that would
+// hide the loss of a customer.
+func (s *scene) logIn(h *holder) {
+	s.Pass(0) // a new checkpoint
+	begin, end := s.connectors[0], s.connectors[len(s.connectors)-1]
+	if len(s.victims) > 0 && s.random.IntN(2) == 0 {
+		begin, end = end, begin
+	}
+	code := ""
+	for code == "" {
+		code = s.code(h, begin, end)
+	}
+	h.events = []customers.EventType{customers.EventGranted}
+	form := url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {callback}, "code_verifier": {verifier},
+		"client_id": {"app"}, "client_secret": {secret}}
+	var tokens struct {
+		Access string `json:"access_token"`
+	}
+	for again := false; tokens.Access == ""; again = true {
+		switch got, ok := s.send(begin, "token", nil, request("POST", begin.public, "/token", form.Encode())); {
+		case !ok:
+		case again && bytes.Contains(got.body, []byte("was used before")): // the kill came after the commit
+			return
+		case json.Unmarshal(got.body, &tokens) != nil || tokens.Access == "":
+			s.Fatalf("the code brings no token: %s %s", got.Status, got.body)
+		}
+	}
+	claims := s.get(end, end.public, "/userinfo", tokens.Access)
+	for _, text := range append(secrets, string(h.ID)) {
+		if !bytes.Contains(claims, []byte(text)) {
+			s.Fatalf("the claims lack %s: %s", text, claims)
+		}
+	}
+}
+
+// code returns the code of a login, or "" if a kill has cut that off.
+func (s *scene) code(h *holder, begin, end *process) string {
+	jar := rogue.Must(cookiejar.New(nil))
+	query := url.Values{"client_id": {"app"}, "redirect_uri": {callback}, "response_type": {"code"},
+		"scope":                 {"openid profile email address purchases"},
+		"code_challenge_method": {"S256"}, "code_challenge": {oauth2.S256ChallengeFromVerifier(verifier)}}
+	got, ok := s.send(begin, "authorize", jar, request("GET", begin.public, "/authorize?"+query.Encode(), ""))
+	if !ok {
+		return ""
+	}
+	id := loginField.FindSubmatch(got.body)
+	if id == nil {
+		s.Fatalf("the page offers no wallet: %s %s", got.Header.Get("Location"), got.body)
+	}
+	form := url.Values{"login": {string(id[1])}, "wallet": {"https://wallet.example/"}}
+	if got, ok = s.send(begin, "wallet", jar, request("POST", begin.public, "/wallet", form.Encode())); !ok {
+		return ""
+	}
+	asked, err := grant.ParseLink(got.Header.Get("Location"))
+	storagetest.Must(s.T, err)
+	if h.grant == nil {
+		s.give(h, asked)
+	}
+	answer := rogue.Must(url.Parse(rogue.Must(asked.SignedIn(h.Grant, h.grant, time.Now()))))
+	if got, ok = s.send(end, "answer", jar, request("GET", end.public, answer.RequestURI(), "")); !ok {
+		return ""
+	}
+	code := rogue.Must(url.Parse(got.Header.Get("Location"))).Query().Get("code")
+	if code == "" {
+		s.Fatalf("the answer brings no code: %s %s %s", got.Status, got.Header.Get("Location"), got.body)
+	}
+	return code
+}
+
+func (s *scene) give(h *holder, asked *grant.Request) {
+	var paths []string
+	for _, name := range asked.Shapes {
+		sh, _ := shape.Find(name)
+		path := h.AddStrand(s.vault, name, registry.Granted, sh.Class).Strand.Path
+		if paths = append(paths, path); personal[name] != "" {
+			upload := vault.Upload{Body: strings.NewReader(personal[name]), Size: int64(len(personal[name]))}
+			storagetest.Must(s.T, h.At(s.vault).Put(s.Context(), path, name+"/current.ndjson", upload))
+		}
+	}
+	h.grant = h.Give(s.vault, asked.Approve(s.vault.ID, paths, 1, 0, s.Now()))
+}
+
+// revoke kills a victim at about the time when it takes the notice, stores the event, or sends that.
+func (s *scene) revoke(h *holder) {
+	if len(s.victims) > 0 {
+		victim := s.victims[s.random.IntN(len(s.victims))]
+		victim.start(s.T)
+		defer victim.killAfter(time.Duration(s.random.Float64() * 3 * float64(s.took["answer"])))()
+	}
+	_, err := h.At(s.vault).Revoke(s.Context(), h.grant.Name)
+	storagetest.Must(s.T, err)
+	h.events = append(h.events, customers.EventRevoked)
+}
+
+// append appends a record at the first connector, and repeats that at the last one after a kill.
+func (s *scene) append(h *holder) {
+	const record = `{"id":"1","orderDate":"2026-01-02","seller":"Marrowbone","name":"Tea","orderQuantity":1,"price":"4.50",` +
+		`"priceCurrency":"EUR"}`
+	for i, p := range []*process{s.connectors[0], s.connectors[len(s.connectors)-1]} {
+		if i == 1 {
+			p.kill()
+		}
+		path := "/v1/customers/" + string(h.ID) + "/records/purchase"
+		got, _ := s.send(p, "append", nil, request("POST", p.api, path, record,
+			"Authorization", "Bearer "+secret, "Content-Type", "application/x-ndjson", "Idempotency-Key", "the-key-of-the-append"))
+		if replayed := got.Header.Get("Idempotent-Replayed") == "true"; got.StatusCode/100 != 2 || replayed != (i == 1) {
+			s.Fatalf("append %d: %s, replayed: %v: %s", i+1, got.Status, replayed, got.body)
+		}
+		if records := s.get(p, p.api, path, secret); bytes.Count(records, []byte("Tea")) != 1 {
+			s.Fatalf("expected her one purchase: %s", records)
+		}
+	}
+}
+
+// get repeats a request until no kill cuts it off.
+func (s *scene) get(p *process, address, path, token string) []byte {
+	s.Helper()
+	for {
+		if got, ok := s.send(p, "get", nil, request("GET", address, path, "", "Authorization", "Bearer "+token)); ok {
+			if got.StatusCode != http.StatusOK {
+				s.Fatalf("%s: %s %s", path, got.Status, got.body)
+			}
+			return got.body
+		}
+	}
+}
+
+// await waits until the application has taken every event that is due.
+func (s *scene) await(all []*holder) {
+	s.Helper()
+	testkit.Until(s.T, func() error {
+		got := s.received()
+		for i, h := range all {
+			for _, kind := range h.events {
+				if !slices.ContainsFunc(got, func(a attempt) bool { return a.taken && a.Type == kind && a.Data.Customer == h.ID }) {
+					return fmt.Errorf("the webhook lacks %s of customer %d", kind, i)
+				}
+			}
+		}
+		return nil
+	})
+}
+
+func (s *scene) checkCustomers(p *process, all []*holder) {
+	for i, h := range all {
+		var got api.Customer
+		storagetest.Must(s.T, json.Unmarshal(s.get(p, p.api, "/v1/customers/"+string(h.ID), secret), &got))
+		want := customers.Active
+		if slices.Contains(h.events, customers.EventRevoked) {
+			want = customers.Revoked
+		}
+		if len(got.Permissions) != 1 || got.Permissions[0].State != want {
+			s.Errorf("customer %d has %+v: expected one permission that is %s", i, got.Permissions, want)
+		}
+	}
+}
+
+// checkEvents compares the webhooks with the API's list, and that with what the customers have done.
+func (s *scene) checkEvents(p *process, all []*holder) {
+	var list struct{ Events []customers.Event }
+	storagetest.Must(s.T, json.Unmarshal(s.get(p, p.api, "/v1/events?limit=100", secret), &list))
+	kinds, before, last := map[registry.ID][]customers.EventType{}, map[string]string{}, map[registry.ID]string{}
+	for _, e := range list.Events {
+		who := e.Data.Customer
+		kinds[who], before[e.ID], last[who] = append(kinds[who], e.Type), last[who], e.ID
+	}
+	for i, h := range all {
+		if !slices.Equal(kinds[h.ID], h.events) {
+			s.Errorf("customer %d has the events %v: expected %v", i, kinds[h.ID], h.events)
+		}
+	}
+	bodies, taken := map[string]string{}, map[string]bool{"": true}
+	for _, a := range s.received() {
+		switch previous, listed := before[a.ID]; {
+		case !listed || a.header != a.ID:
+			s.Errorf("webhook %s is no event of the API: %s", a.header, a.body)
+		case !taken[previous]:
+			s.Errorf("%s came before her event %s was taken", a.body, previous)
+		case bodies[a.ID] != "" && bodies[a.ID] != a.body:
+			s.Errorf("%s was repeated as %s", bodies[a.ID], a.body)
+		}
+		bodies[a.ID], taken[a.ID] = a.body, taken[a.ID] || a.taken
+	}
+}
+
+// checkFiles looks for her data, plain and in base64. It must find her passport in the store, so it can read that.
+func (s *scene) checkFiles(p *process, h *holder) {
+	backup := filepath.Join(s.TempDir(), "backup")
+	if out, err := exec.Command(p.binary, "connector", "backup", "--config", p.config, "--to", backup).CombinedOutput(); err != nil {
+		s.Fatalf("backup: %v: %s", err, out)
+	}
+	p.end(os.Interrupt) // which completes the log
+	for _, file := range append(rogue.Must(filepath.Glob(filepath.Join(p.data, "*.db"))), backup, s.log) {
+		content := rogue.Must(os.ReadFile(file))
+		if named := bytes.Contains(content, []byte(h.ID)); named == (file == s.log) {
+			s.Errorf("%s names her passport: %v", file, named)
+		}
+		for _, text := range secrets {
+			forms := []string{text}
+			for skip := range 3 {
+				forms = append(forms, base64.RawURLEncoding.EncodeToString([]byte(text[skip:skip+6])))
+			}
+			if slices.ContainsFunc(forms, func(form string) bool { return bytes.Contains(content, []byte(form)) }) {
+				s.Errorf("%s has %q", file, text)
+			}
+		}
+	}
+}

@@ -1,0 +1,37 @@
+//go:build linux
+
+package connector_test
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"os"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+// This test needs the binary, because zitadel/oidc writes to the default logger of the process.
+func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
+	long.Test(t)
+	s := newScene(t, "", 1, 0)
+	p := s.connectors[0]
+	const rounds = 100
+	for i := range rounds {
+		for _, r := range []*http.Request{
+			request("POST", p.public, "/token", fmt.Sprint("grant_type=", i)),
+			request("POST", p.public, "/token", "grant_type=authorization_code&client_id=app&client_secret=wrong"),
+			request("GET", p.public, "/userinfo", "", "Authorization", "Bearer false"),
+		} {
+			if got, _ := s.send(p, "bad", nil, r); got.StatusCode/100 != 4 {
+				t.Fatalf("%s: %s: expected a refusal", r.URL, got.Status)
+			}
+		}
+	}
+	p.end(os.Interrupt)
+	if n := bytes.Count(rogue.Must(os.ReadFile(s.log)), []byte("oidc_error.type")); n == 0 || n >= rounds/2 {
+		t.Errorf("the log has %d of %d refusals: expected a few", n, 3*rounds)
+	}
+}

@@ -1,0 +1,253 @@
+//go:build linux
+
+package connector_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/webhooks"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/shape"
+)
+
+func TestMain(m *testing.M) {
+	defer testkit.RemoveBinaries()
+	m.Run()
+}
+
+const (
+	secret   = "the-secret-of-the-application"
+	callback = "https://app.shop.example/back"
+)
+
+// scene is connectors of the real binary on one store, a real gate, and an application's webhook.
+type scene struct {
+	*testing.T
+	*gatetest.World
+	vault      *gatetest.Vault
+	connectors []*process
+	log        string // the file of all connectors
+
+	random  *rand.Rand
+	victims []*process               // that may be killed now
+	took    map[string]time.Duration // by the last request of each kind
+	cut     int                      // requests that a kill has cut off
+
+	loseNotices, webhookDown, killAtWebhook atomic.Bool
+
+	unanswered string // the event at which killAtWebhook has killed
+
+	mu       sync.Mutex
+	attempts []attempt
+}
+
+// attempt is one request to the webhook.
+type attempt struct {
+	customers.Event
+	header, body string // webhook-id, and the event as it came
+	taken        bool
+}
+
+// newScene starts no connector yet. store is empty for the embedded one.
+func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
+	binary, dir, w := testkit.Binary(t), t.TempDir(), gatetest.New(t)
+	s := &scene{T: t, World: w, vault: w.Vault(nil), log: filepath.Join(dir, "log"), random: rand.New(rand.NewPCG(seed, 0)),
+		took: map[string]time.Duration{}}
+	domain, webhook := httptest.NewUnstartedServer(http.HandlerFunc(s.notice)), httptest.NewServer(http.HandlerFunc(s.webhook))
+	t.Cleanup(domain.Close)
+	t.Cleanup(webhook.Close)
+	shop := w.CompanyAt(fmt.Sprint("localhost:", domain.Listener.Addr().(*net.TCPAddr).Port), nil)
+	for name := range personal {
+		sh, _ := shape.Find(name)
+		shop.Uses[0].Class = append(shop.Uses[0].Class, sh.Class)
+	}
+	shop.Update()
+	shop.Accredit(registry.OrgActive, 1)
+
+	write := func(name string, content []byte) string {
+		storagetest.Must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+		return filepath.Join(dir, name)
+	}
+	log := rogue.Must(os.OpenFile(s.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600))
+	t.Cleanup(func() {
+		if log.Close(); t.Failed() {
+			t.Logf("the connectors' log:\n%s", rogue.Must(os.ReadFile(s.log)))
+		}
+	})
+	type m = map[string]any
+	settings := m{"company": shop.ID, "sign-key": write("sign.pem", rogue.Must(shop.Signer.Key.(jws.PrivateKey).PEM())),
+		"url": "http://" + shop.Domain, "trust": write("trust.txt", []byte(w.TrustFile)), "registry": w.Node, "poll": "1s",
+		"log-level": "debug", "scope-defaults": m{"purpose": gatetest.Purpose, "life": "P90D"},
+		"scopes": m{"profile": m{}, "email": m{}, "address": m{},
+			"purchases": m{"shape": "purchase", "action": []string{"read", "append"}}},
+		"applications": m{"app": m{"secret": secret, "redirect-uris": callback, "scopes": "profile email address purchases",
+			"webhook": webhook.URL, "webhook-secret": webhooks.NewSecret()}}}
+	if store != "" {
+		settings["store"] = store
+	}
+	for i := range connectors {
+		p := &process{binary: binary, log: log, data: filepath.Join(dir, fmt.Sprint(i)),
+			public: testkit.AddressOn(t, "127.0.0.1"), api: testkit.AddressOn(t, "127.0.0.1")}
+		settings["http"], settings["api"], settings["data"] = p.public, p.api, p.data
+		p.config = write(fmt.Sprint(i, ".yaml"), rogue.Must(json.Marshal(settings)))
+		s.connectors = append(s.connectors, p)
+		t.Cleanup(p.kill)
+	}
+	domain.Start()
+	return s
+}
+
+// notice passes a gate's notice on to the last connector.
+func (s *scene) notice(w http.ResponseWriter, r *http.Request) {
+	if s.loseNotices.Load() {
+		w.WriteHeader(http.StatusAccepted)
+		return
+	}
+	to := &url.URL{Scheme: "http", Host: s.connectors[len(s.connectors)-1].public}
+	proxy := httputil.ReverseProxy{Transport: transport, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) },
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }}
+	proxy.ServeHTTP(w, r)
+}
+
+func (s *scene) webhook(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	a := attempt{header: r.Header.Get("Webhook-Id"), body: string(body), taken: !s.webhookDown.Load()}
+	if err != nil || json.Unmarshal(body, &a.Event) != nil || !a.taken {
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}
+	if err != nil { // the sender was killed
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.attempts = append(s.attempts, a); a.taken && s.killAtWebhook.Load() {
+		for _, p := range s.connectors {
+			p.kill()
+		}
+		s.unanswered = a.ID
+		s.killAtWebhook.Store(false)
+	}
+}
+
+func (s *scene) received() []attempt {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.attempts)
+}
+
+// transport keeps no connection, since a kill would leave it dead.
+var transport = &http.Transport{DisableKeepAlives: true}
+
+type reply struct {
+	*http.Response
+	body []byte
+}
+
+// send starts the connector if it is down, and sends it a request. A victim is killed during every fourth request, at a
+// random moment of the time that the last one of its kind took. send returns false if that has cut the request off.
+func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Request) (_ reply, ok bool) {
+	s.Helper()
+	p.start(s.T)
+	began, killed := time.Now(), slices.Contains(s.victims, p) && s.random.IntN(4) == 0
+	if killed {
+		defer p.killAfter(time.Duration(s.random.Float64() * float64(s.took[kind])))()
+	}
+	client := http.Client{Transport: transport, Jar: jar, Timeout: testkit.Patience,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	answer, err := client.Do(r)
+	if err == nil {
+		defer answer.Body.Close()
+		var body []byte
+		if body, err = io.ReadAll(answer.Body); err == nil {
+			s.took[kind] = time.Since(began)
+			return reply{answer, body}, true
+		}
+	}
+	if !killed {
+		s.Fatal(kind, err)
+	}
+	s.cut++
+	return reply{}, false
+}
+
+// process is one connector, which may be down.
+type process struct {
+	binary, config, data string
+	public, api          string // addresses
+	log                  *os.File
+
+	mu    sync.Mutex
+	cmd   *exec.Cmd     // nil while it is down
+	ended chan struct{} // closed when cmd has ended
+}
+
+// start returns when the connector answers. It does nothing if that runs.
+func (p *process) start(t *testing.T) {
+	t.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cmd != nil {
+		return
+	}
+	cmd, ended := exec.Command(p.binary, "connector", "--config", p.config), make(chan struct{})
+	cmd.Stdout, cmd.Stderr, cmd.Env = p.log, p.log, []string{}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // in case the test itself is killed
+	storagetest.Must(t, cmd.Start())
+	p.cmd, p.ended = cmd, ended
+	go func() { _ = cmd.Wait(); close(ended) }()
+	testkit.Until(t, func() error {
+		select {
+		case <-ended:
+			t.Fatal("a connector has ended at its start:", cmd.ProcessState)
+		default:
+		}
+		answer, err := (&http.Client{Transport: transport}).Get("http://" + p.public + "/keys")
+		if err != nil {
+			return err
+		}
+		answer.Body.Close()
+		return testkit.Condition("the keys, not "+answer.Status, func() bool { return answer.StatusCode == http.StatusOK })()
+	})
+}
+
+func (p *process) kill() { p.end(os.Kill) }
+
+// killAfter returns a function that waits for the kill.
+func (p *process) killAfter(d time.Duration) (wait func()) {
+	done := make(chan struct{})
+	time.AfterFunc(d, func() { p.kill(); close(done) })
+	return func() { <-done }
+}
+
+func (p *process) end(signal os.Signal) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cmd != nil {
+		_ = p.cmd.Process.Signal(signal)
+		<-p.ended
+		p.cmd = nil
+	}
+}
