@@ -88,8 +88,8 @@ func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error)
 	}
 	answer, err := (&http.Transport{DisableKeepAlives: true, DialContext: dial}).RoundTrip(r)
 	if err != nil {
-		return nil, registry.Errorf(registry.Unavailable, "no %s answers at its operator's socket: %v: does it run, and as this user?",
-			o.name, err)
+		return nil, registry.Errorf(registry.Unavailable,
+			"no %s answers at its operator's socket: %v: does it run, as this user and with this --data?", o.name, err)
 	}
 	if answer.StatusCode == http.StatusOK {
 		return answer.Body, nil

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -46,7 +45,8 @@ func (r *run) get(ctx context.Context, path string, query url.Values, take func(
 	}
 	p := new(api.Problem)
 	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), p) != nil || p.Reason == "" {
-		return nil, r.gone(fmt.Errorf("status %d is not from a connector's API", answer.StatusCode))
+		return nil, grant.Errorf(vault.Unreachable, "%s answers with status %d, and not as a connector's API. "+
+			"Give the address of the API, not of the issuer, or run the export again once it is up", r.API, answer.StatusCode)
 	}
 	if p.Reason == api.WrongSecret {
 		return nil, grant.Errorf(p.Reason, "the connector at %s has no application with this secret", r.API)
