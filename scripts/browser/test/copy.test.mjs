@@ -95,8 +95,8 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   await p.page.unrouteAll({ behavior: 'wait' });
   await visit(p, '#/data', 'My data');
   await until('the successor of the revoked grant to end', async () => (await reads()) === 2);
-  for (const name of [kept, later]) await assert.rejects(filesUnder(name), { reason: 'replaced' });
-  await assert.rejects(filesUnder(unticked), { reason: 'revoked' });
+  for (const [name, reason] of [[kept, 'replaced'], [later, 'replaced'], [unticked, 'revoked']])
+    await until(`an old grant to be ${reason}`, () => filesUnder(name).then(() => false, (error) => error.reason === reason));
   await visit(p, '#/move-vault', 'Move to another vault');
   await says(p, 'Vault One still has folders that have moved to Vault Two');
 });
