@@ -59,6 +59,9 @@ func TestPages(t *testing.T) {
 			typed++
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()
+				if strings.Contains(text, "\nnode ") {
+					needNode(t)
+				}
 				typePage(t, text)
 			})
 		}
