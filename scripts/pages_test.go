@@ -59,7 +59,7 @@ func TestPages(t *testing.T) {
 			typed++
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()
-				if strings.Contains(text, "\nnode ") {
+				if strings.Contains(text, "dcann-import.js") {
 					needNode(t)
 				}
 				typePage(t, text)
