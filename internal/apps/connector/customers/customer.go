@@ -85,7 +85,6 @@ type Permission struct {
 	Grant   grant.Name       `json:"grant"`
 	Content grant.Content    `json:"content"`         // of the grant, without Links
 	Links   []grant.LinkKind `json:"links,omitempty"` // that the grant shows. Access.Grant has their claims
-	Signed  string           `json:"signed,omitzero"` // the grant, as evidence of her consent; empty if it shows links
 
 	Granted time.Time `json:"granted"`
 	Ended   time.Time `json:"ended,omitzero"`
@@ -108,12 +107,10 @@ func (p *Permission) DeleteBy() time.Time {
 
 // hold makes g the present grant.
 func (p *Permission) hold(g *grant.Grant) {
-	p.Grant, p.Content, p.Signed, p.Links = g.Name, g.Content, g.Text(), nil
+	p.Grant, p.Content, p.Links = g.Name, g.Content, nil
+	p.Content.Links = nil
 	for _, link := range g.Shown() {
 		p.Links = append(p.Links, link.Kind)
-	}
-	if len(g.Links) > 0 {
-		p.Content.Links, p.Signed = nil, ""
 	}
 	p.State, p.Reason, p.Ended, p.Warned, p.Recheck = Active, "", time.Time{}, false, time.Time{}
 }
