@@ -14,6 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage"
@@ -170,17 +171,10 @@ func writeKey(tx storage.Tx, id string, row keyRow) error {
 
 // expire deletes up to 32 keys that began before a time.
 func expire(tx storage.Tx, before time.Time) error {
-	var old []string
-	err := tx.Scan(rowAges, "", func(key string, _ []byte) bool {
-		if key >= ageKey(before) {
-			return false
-		}
-		old = append(old, key)
-		return len(old) < 32
-	})
+	old, err := customers.DeleteBefore(tx, rowAges, strings.TrimPrefix(ageKey(before), rowAges))
 	for _, key := range old {
 		if err == nil {
-			err = errors.Join(tx.Delete(key), tx.Delete(rowKeys+key[len(ageKey(before)):]))
+			err = tx.Delete(rowKeys + key[len(ageKey(before)):])
 		}
 	}
 	return err

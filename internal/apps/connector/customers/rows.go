@@ -202,3 +202,21 @@ func (t *tx) folders(prefix string) (names []string) {
 
 // page is how many rows one transaction of background work handles, and all stands for no limit.
 const page, all = 500, 1 << 30
+
+// DeleteBefore deletes up to 32 rows whose keys come before prefix+first, and returns their keys. The login and the API
+// expire their own rows with it.
+func DeleteBefore(tx storage.Tx, prefix, first string) (old []string, _ error) {
+	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
+		if key >= prefix+first {
+			return false
+		}
+		old = append(old, key)
+		return len(old) < 32
+	})
+	for _, key := range old {
+		if err == nil {
+			err = tx.Delete(key)
+		}
+	}
+	return old, err
+}

@@ -133,6 +133,9 @@ func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ er
 	return permission, err
 }
 
+// Application returns the application with this id, and whether the settings have it.
+func (s *Store) Application(id string) (Application, bool) { return s.db.application(id) }
+
 func (d *db) application(id string) (Application, bool) {
 	for _, a := range d.options.Applications {
 		if a.ID == id {

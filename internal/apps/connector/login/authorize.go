@@ -46,7 +46,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 	if err != nil {
 		return misconfigured("its request cannot be read")
 	}
-	app, ok := p.application(asked.ClientID)
+	app, ok := p.config.Store.Application(asked.ClientID)
 	switch {
 	case !ok:
 		return misconfigured("client_id is not an application in the connector's settings")
@@ -157,7 +157,7 @@ func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bo
 	if !keys.open(asCookie, p.jar.get(r, cookieLogin+id), l) || l.ID != id || !p.now().Before(l.expires()) {
 		return nil, false
 	}
-	app, _ := p.application(l.Application)
+	app, _ := p.config.Store.Application(l.Application)
 	return l, slices.Contains(app.RedirectURIs, l.RedirectURI)
 }
 

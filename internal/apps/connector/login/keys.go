@@ -18,6 +18,7 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -129,7 +130,7 @@ func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error)
 		if _, err := tx.Get(rowKeys + periodKey(period)); !errors.Is(err, storage.ErrNotFound) {
 			return err
 		}
-		if err := deleteBefore(tx, rowKeys, periodKey(oldest)); err != nil {
+		if _, err := customers.DeleteBefore(tx, rowKeys, periodKey(oldest)); err != nil {
 			return err
 		}
 		return tx.Put(rowKeys+periodKey(period), value)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/zitadel/oidc/v3/pkg/op"
 
-	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 )
 
@@ -100,15 +99,6 @@ func (p *Provider) Stats() Stats {
 }
 
 func (p *Provider) now() time.Time { return p.config.Store.Now() }
-
-func (p *Provider) application(id string) (customers.Application, bool) {
-	for _, a := range p.config.Store.Applications() {
-		if a.ID == id {
-			return a, true
-		}
-	}
-	return customers.Application{}, false
-}
 
 // challenging adds what the library leaves out: a limit on the body, a ban on caching, and the challenge of a 401.
 func challenging(challenge string, next http.Handler) http.Handler {

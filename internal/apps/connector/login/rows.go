@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -66,7 +67,7 @@ func (o outcomes) change(ctx context.Context, id string, next func(outcome) outc
 			return err
 		}
 		if was == open {
-			if err := deleteBefore(tx, rowOutcomes, idPrefix(o.now().Add(-outcomeLife))); err != nil {
+			if _, err := customers.DeleteBefore(tx, rowOutcomes, idPrefix(o.now().Add(-outcomeLife))); err != nil {
 				return err
 			}
 		}
@@ -99,23 +100,5 @@ func (o outcomes) redeem(ctx context.Context, id string) (bool, error) {
 
 func (o outcomes) burn(ctx context.Context, id string) error {
 	_, err := o.change(ctx, id, func(outcome) outcome { return burnt })
-	return err
-}
-
-// deleteBefore deletes up to 32 rows whose keys come before prefix+first.
-func deleteBefore(tx storage.Tx, prefix, first string) error {
-	var old []string
-	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
-		if key >= prefix+first {
-			return false
-		}
-		old = append(old, key)
-		return len(old) < 32
-	})
-	for _, key := range old {
-		if err == nil {
-			err = tx.Delete(key)
-		}
-	}
 	return err
 }

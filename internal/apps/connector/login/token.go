@@ -83,7 +83,7 @@ func (s server) Keys(ctx context.Context, _ *op.Request[struct{}]) (*op.Response
 }
 
 func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentials]) (op.Client, error) {
-	app, _ := s.p.application(r.Data.ClientID)
+	app, _ := s.p.config.Store.Application(r.Data.ClientID)
 	_, raw, _ := (&http.Request{Header: r.Header}).BasicAuth() // many clients do not form-encode it, as RFC 6749 demands
 	if app.Secret == "" || !same(app.Secret, r.Data.ClientSecret) && !same(app.Secret, raw) {
 		return nil, op.NewStatusError(oidc.ErrInvalidClient().WithDescription("client_id or the secret is wrong"),
@@ -192,7 +192,7 @@ func (s server) userinfo(ctx context.Context, token string) (map[string]any, err
 	if json.Unmarshal(keys.verify(typAccess, token), &access) != nil || s.p.now().Unix() >= access.Exp {
 		return nil, customers.ErrNotFound
 	}
-	_, listed := s.p.application(access.Application)
+	_, listed := s.p.config.Store.Application(access.Application)
 	switch is, err := s.p.rows.get(ctx, access.Login); {
 	case err != nil:
 		return nil, err
