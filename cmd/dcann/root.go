@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/verifycmd"
 )
 
-// newRootCommand builds the command tree for one run. A new command goes into the list below or into serverCommands,
+// newRootCommand builds the command tree for one run. A new command goes into clientCommands or serverCommands,
 // and into its audience's group in internal/help. A command returns its errors. It writes its result with s.Show,
 // and everything else with s.Say.
 func newRootCommand(s *cli.Session) *cobra.Command {
@@ -45,6 +45,22 @@ person's data lives and which keys sign the person's permissions.
 		cli.CheckTyped(s, c, args)
 		return nil
 	}
+	root.AddCommand(clientCommands(s)...)
+	root.AddCommand(serverCommands(s)...)
+	addVersionFlag(root, s)
+	cli.Choices(root, "output", "text", "json", "csv")
+	help.Install(root)
+	root.InitDefaultCompletionCmd()
+	for _, c := range root.Commands() {
+		if c.Name() == "completion" {
+			c.Args, c.RunE = cobra.ArbitraryArgs, cli.OnlyHolds
+		}
+	}
+	return root
+}
+
+// clientCommands returns the top-level commands that every system has.
+func clientCommands(s *cli.Session) []*cobra.Command {
 	walletGroup, offerGroup, strandGroup := holdercmd.NewWalletCommand(s), companycmd.NewOfferCommand(s), passportcmd.NewStrandCommand(s)
 	walletGroup.AddCommand(walletHostCommands(s)...)
 	offerGroup.AddCommand(holdercmd.NewOfferFindCommand(s), holdercmd.NewOfferShowCommand(s), holdercmd.NewOfferAcceptCommand(s))
@@ -52,7 +68,7 @@ person's data lives and which keys sign the person's permissions.
 	passportGroup.AddCommand(holdercmd.NewPassportCloseCommand(s))
 	strandGroup.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
 	strandGroup.AddCommand(cli.Writing(orgcmd.NewStrandAcceptCommand(s), orgcmd.NewStrandWithdrawCommand(s))...)
-	root.AddCommand(
+	return []*cobra.Command{
 		walletGroup,
 		holdercmd.NewVaultCommand(s),
 		holdercmd.NewGrantCommand(s),
@@ -81,16 +97,5 @@ person's data lives and which keys sign the person's permissions.
 		verifycmd.NewWatchCommand(s),
 		verifycmd.NewHealthCommand(s),
 		newVersionCommand(s),
-	)
-	root.AddCommand(serverCommands(s)...)
-	addVersionFlag(root, s)
-	cli.Choices(root, "output", "text", "json", "csv")
-	help.Install(root)
-	root.InitDefaultCompletionCmd()
-	for _, c := range root.Commands() {
-		if c.Name() == "completion" {
-			c.Args, c.RunE = cobra.ArbitraryArgs, cli.OnlyHolds
-		}
 	}
-	return root
 }
