@@ -16,8 +16,6 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
 // unzip returns the entries of a ZIP file.
@@ -253,11 +251,8 @@ func TestABadCopyChangesNothing(t *testing.T) {
 func TestAWorseCopyReplacesNoBetterOne(t *testing.T) {
 	t.Parallel()
 	m := newMarket(t)
-	first, second, root := m.vault("First Vault"), m.vault("Second Vault"), t.TempDir()
-	blobs, err := dir.Open(root)
-	m.check(err)
-	t.Cleanup(func() { blobs.Close() })
-	m.restart(first, func(c *gate.Config) { c.Blobs = blobs })
+	first, second := m.vault("First Vault"), m.vault("Second Vault")
+	root := m.withBlobsInFolder(first)
 	p, _ := m.alice(first)
 	large := strings.Repeat("large", 1<<19)
 	p.put("purchases/1-large", large)

@@ -10,8 +10,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
 // copiesOnly runs a move that copies all files but one named z, and fails at that.
@@ -64,11 +62,8 @@ func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
 func TestACancelledMoveMendsADamagedFile(t *testing.T) {
 	t.Parallel()
 	m := newMarket(t)
-	first, second, root := m.vault("First Vault"), m.vault("Second Vault"), t.TempDir()
-	blobs, err := dir.Open(root)
-	m.check(err)
-	t.Cleanup(func() { blobs.Close() })
-	m.restart(first, func(c *gate.Config) { c.Blobs = blobs })
+	first, second := m.vault("First Vault"), m.vault("Second Vault")
+	root := m.withBlobsInFolder(first)
 	p, _ := m.alice(first)
 	p.copiesOnly(second)
 	m.change(root, "shoes", "sh0es")

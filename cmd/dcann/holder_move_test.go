@@ -59,6 +59,16 @@ func (m *market) restart(v *testVault, configure func(*gate.Config)) {
 	m.start(v)
 }
 
+// withBlobsInFolder gives the gate a directory for its files, which a test can damage, and returns it.
+func (m *market) withBlobsInFolder(v *testVault) string {
+	root := m.t.TempDir()
+	blobs, err := dir.Open(root)
+	m.check(err)
+	m.t.Cleanup(func() { blobs.Close() })
+	m.restart(v, func(c *gate.Config) { c.Blobs = blobs })
+	return root
+}
+
 // beforeUpstream puts the gate before a WebDAV server, and returns that server's directory.
 func (m *market) beforeUpstream(v *testVault) string {
 	root := m.t.TempDir()
@@ -264,11 +274,8 @@ func TestAVaultThatKeepsNoDeletedFiles(t *testing.T) {
 func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
 	t.Parallel()
 	m := newMarket(t)
-	first, second, root := m.vault("First Vault"), m.vault("Second Vault"), t.TempDir()
-	blobs, err := dir.Open(root)
-	m.check(err)
-	t.Cleanup(func() { blobs.Close() })
-	m.restart(first, func(c *gate.Config) { c.Blobs = blobs })
+	first, second := m.vault("First Vault"), m.vault("Second Vault")
+	root := m.withBlobsInFolder(first)
 	p, _ := m.alice(first)
 	large := strings.Repeat("large", 1<<19)
 	for name, content := range map[string]string{"0-flipped": "flipped", "1-large": large, "2-missing": "missing"} {
