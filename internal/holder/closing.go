@@ -79,8 +79,8 @@ func (cl *Closing) tolerate(gaps error, abandon bool) error {
 	return nil
 }
 
-// places returns her places at all vaults that she has used, also those that the passport does not name. The error tells of
-// vaults that did not answer.
+// places returns her places at all vaults that she has used. The passport need not name them. The error names the vaults
+// that did not answer.
 func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 	if err := cl.grants.store.open(); err != nil {
 		return nil, err

@@ -90,7 +90,7 @@ func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
 	return s.ask(w, r, []string{Shape}, Since(time.Now()))
 }
 
-// askStrand asks for all files of her strand. That works with any wallet and vault, also those that know no shapes.
+// askStrand asks for all files of her strand. Wallets and vaults without shapes can answer that too.
 func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error { return s.ask(w, r, nil, "") }
 
 // ask signs a request, keeps it in a new session, and sends the browser to the wallet.

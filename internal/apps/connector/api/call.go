@@ -87,7 +87,7 @@ func (c *call) takes(names ...string) error {
 	return nil
 }
 
-// customer returns the customer in the path. parameters are those that the route takes.
+// customer returns the customer in the path. It refuses any query parameter that is not listed.
 func (c *call) customer(parameters ...string) (*customers.Customer, error) {
 	if err := c.takes(parameters...); err != nil {
 		return nil, err

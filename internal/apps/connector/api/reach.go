@@ -97,8 +97,8 @@ type accessed struct {
 	access *company.Access
 }
 
-// access returns up to most of the reaches that can be used, and at least one. It passes over those that a vault refuses
-// for good. It fails on an outage, since the answer would silently lack something.
+// access returns between one and most usable reaches. It skips a reach that its vault refuses for good.
+// It fails on an outage, since the answer would silently lack something.
 func (c *call) access(customer *customers.Customer, most int, what string, met need) (usable []accessed, _ error) {
 	found, err := c.reaches(customer, what, met)
 	if err != nil {

@@ -90,7 +90,7 @@ func (s *Store) GiveUp(ctx context.Context, application string, passport registr
 	})
 }
 
-// Forget removes a customer from an application, with all events about her, also those that are not delivered yet. It
+// Forget removes a customer from an application. All events about her go too, delivered or not. It
 // gives her permissions up as GiveUp does, and raises no event. The error may be ErrNotFound.
 func (s *Store) Forget(ctx context.Context, application string, passport registry.ID) error {
 	return s.release(ctx, application, passport, func(p *person, c *account) {

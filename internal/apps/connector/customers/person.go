@@ -158,7 +158,7 @@ func (c *account) due(p *Permission) time.Time {
 	return p.Expires().Add(-min(warning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
 }
 
-// age warns of grants that expire soon, ends those that have expired, and drops permissions that ended long ago.
+// age applies the clock to her permissions. It warns of a near expiry, ends expired ones, and drops long-ended ones.
 func (c *account) age() {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {

@@ -45,7 +45,7 @@ func (c cookies) get(r *http.Request, name string) string {
 	return value
 }
 
-// addLogin sets a login's cookie, and deletes the oldest of those that no longer fit.
+// addLogin sets a login's cookie. It deletes the oldest login cookies if there is no room for all.
 func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, sealed string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })
