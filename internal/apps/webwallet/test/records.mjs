@@ -9,9 +9,11 @@ import { eachFile, rewrite, without, withoutRepeats } from '../page/model/record
 import { matcher, Search } from '../page/model/search.js'
 import { add, addPlays, addSpending, ranked, sumOf, yearUpTo } from '../page/model/sums.js'
 import { countMatches, rules, suggestions } from '../page/model/tag-rules.js'
-import english from '../page/texts/en.js'
 import { describe, money } from '../page/ui/records.js'
+import { hasText, loadMoreTexts } from '../page/ui/text.js'
 import { folderName } from '../page/ui/words.js'
+
+await loadMoreTexts()
 
 const purchase = (more) => ({
   id: 'p', orderDate: '2026-03-14', seller: 'Shop', name: 'Thing', orderQuantity: 1, price: '1.00', priceCurrency: 'EUR', ...more,
@@ -156,7 +158,7 @@ for (const text of ['Insulin', 'Pregnancy test', 'Nappies baby', 'Pharmacy', 'Cl
 }
 const manual = readFileSync(new URL('../../../../docs/records.md', import.meta.url), 'utf8')
 for (const { tag, shape, least, words } of rules) {
-  ok(`tags.reason.${tag}` in english, `${tag} has no reason`)
+  ok(hasText(`tags.reason.${tag}`), `${tag} has no reason`)
   const row = `| \`${tag}\` | ${least} | \`${shape}\` | ${words.join(', ') || 'any'} |`
   ok(manual.includes(row), `the manual lacks the rule ${tag}`)
 }

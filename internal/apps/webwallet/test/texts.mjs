@@ -1,19 +1,26 @@
 // Every language has the keys of English, with the same parameters, and every key that the page names exists.
 import { deepStrictEqual as same, ok } from 'node:assert'
 import { readFileSync, readdirSync } from 'node:fs'
-import english from '../page/texts/en.js'
 import { languages } from '../page/ui/text.js'
 
 const page = new URL('../page/', import.meta.url)
 const read = (name) => readFileSync(new URL(name, page), 'utf8')
 const parameters = (text) => [typeof text, ...new Set((text.other ?? text).match(/\{\w+\}/g))].sort()
+const load = async (folder, code) => (await import(new URL(`${folder}/${code}.js`, page))).default
 
-same(readdirSync(new URL('texts', page)).sort(), Object.keys(languages).map((code) => `${code}.js`).sort())
-for (const code of Object.keys(languages)) {
-  const { default: texts } = await import(new URL(`texts/${code}.js`, page))
-  same(Object.keys(english).filter((key) => !(key in texts)), [], `${code} lacks texts`)
-  same(Object.keys(texts).filter((key) => !(key in english)), [], `${code} has texts that English lacks`)
-  for (const key in texts) same(parameters(texts[key]), parameters(english[key]), `${code}: the parameters of ${key}`)
+const english = {}
+for (const folder of ['texts', 'texts/more']) {
+  const files = readdirSync(new URL(folder, page)).filter((name) => name !== 'more')
+  same(files.sort(), Object.keys(languages).map((code) => `${code}.js`).sort())
+  const original = await load(folder, 'en')
+  same(Object.keys(original).filter((key) => key in english), [], 'texts that stand in both files')
+  Object.assign(english, original)
+  for (const code of Object.keys(languages)) {
+    const texts = await load(folder, code)
+    same(Object.keys(original).filter((key) => !(key in texts)), [], `${folder}/${code}.js lacks texts`)
+    same(Object.keys(texts).filter((key) => !(key in original)), [], `${folder}/${code}.js has texts that English lacks`)
+    for (const key in texts) same(parameters(texts[key]), parameters(original[key]), `${code}: the parameters of ${key}`)
+  }
 }
 
 const named = readdirSync(page, { recursive: true })

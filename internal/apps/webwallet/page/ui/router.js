@@ -3,7 +3,7 @@ import { actions, button } from './actions.js'
 import { h, replace } from './dom.js'
 import { explain } from './errors.js'
 import { notice, page } from './parts.js'
-import { t } from './text.js'
+import { loadMoreTexts, t } from './text.js'
 
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
@@ -154,7 +154,8 @@ export async function redraw() {
   let screen
   try {
     const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
-    screen = await (await route.load()).default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
+    const [loaded] = await Promise.all([route.load(), (location.hash !== '#/welcome' || requestWaits()) && loadMoreTexts()])
+    screen = await loaded.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
   } catch (error) {
     if (!signal.aborted) screen = failure(error, redraw)
   }

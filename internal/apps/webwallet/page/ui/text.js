@@ -4,7 +4,7 @@ import english from '../texts/en.js'
 
 /** @typedef {Record<string, string | { one: string, other: string }>} Texts */
 
-/** Each language, by its own name. To add one, add its file to texts/. */
+/** Each language, by its own name. To add one, add its files to texts/ and texts/more/. */
 export const languages = { en: 'English', de: 'Deutsch' }
 
 const settings = new Store('settings')
@@ -13,6 +13,7 @@ const settings = new Store('settings')
 let texts = english
 let code = 'en'
 let formats = 'en'
+let needsMore = false
 
 /** The code of the language in use. */
 export const language = () => code
@@ -28,9 +29,20 @@ export async function useLanguage(chosen) {
   if (chosen) settings.set('language', chosen)
   const wanted = [settings.get('language') ?? '', ...navigator.languages].map((tag) => tag.split('-')[0])
   const next = wanted.find((tag) => Object.hasOwn(languages, tag)) ?? 'en'
-  texts = next === 'en' ? english : (await import(`../texts/${next}.js`)).default
+  const [first, more] = await Promise.all([
+    next === 'en' ? { default: english } : import(`../texts/${next}.js`),
+    needsMore ? import(`../texts/more/${next}.js`) : undefined,
+  ])
+  texts = { ...first.default, ...more?.default }
   document.documentElement.lang = code = next
   formats = navigator.languages.find((tag) => /^[a-z]+-[A-Z]{2}$/.test(tag) && tag.startsWith(code + '-')) ?? code
+}
+
+/** Adds the texts of texts/more/, which the first load leaves out. */
+export async function loadMoreTexts() {
+  needsMore = true
+  const [wanted, more] = [code, await import(`../texts/more/${code}.js`)]
+  if (wanted === code) texts = { ...texts, ...more.default }
 }
 
 /** @param {string} key */
