@@ -64,19 +64,20 @@ export async function newRecoveryKey(list, seed = crypto.getRandomValues(new Uin
  */
 export const sheetLine = ({ id, words }) => `${mark}1 ${id} ${words.join(' ')}`
 
+const terminalNotes = [
+  'The recovery sheet of your data passport. Keep it on paper, in a safe place.',
+  'Whoever has it can take your passport. Nobody can give it back to you.',
+  'If your device is lost or stolen, type at once:  dcann wallet recover',
+]
+
 /**
  * The sheet as a text file.
  * @param {Sheet} sheet
+ * @param {string[]} [notes] paragraphs for its holder, which programs skip. By default, those of the command line
  */
-export function sheetText(sheet) {
-  let text = `${mark}1
-# The recovery sheet of your data passport. Keep it on paper, in a safe place.
-# Whoever has it can take your passport. Nobody can give it back to you.
-# If your device is lost or stolen, type at once:  dcann wallet recover
-
-${sheet.id}
-
-`
+export function sheetText(sheet, notes = terminalNotes) {
+  const lines = notes.flatMap((note) => note.match(/\S.{0,76}(?=\s|$)|\S+/g) ?? [])
+  let text = `${mark}1\n${lines.map((line) => `# ${line}\n`).join('')}\n${sheet.id}\n\n`
   sheet.words.forEach((word, i) => (text += `${String(i + 1).padStart(2)} ${i % 4 === 3 ? word + '\n' : word.padEnd(12)}`))
   const code = qrCode(sheetLine(sheet))
   for (let y = -4; y < code.length + 4; y += 2) {

@@ -98,6 +98,8 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
     const place = Number((await p.page.locator(':focus').getAttribute('name'))?.slice(1));
     await p.page.keyboard.type(` ${words[place - 1].slice(0, 4).toUpperCase()}`);
   }
+  await p.page.keyboard.press('Tab');
+  await p.page.keyboard.type(id.slice(-6).toUpperCase());
   await p.page.keyboard.press('Enter');
   await shows(p, 'Protect it with a passkey');
   await use('Create a passkey');
@@ -115,6 +117,8 @@ test('a wrong word, a lost answer and a reload lose nothing of a new passport', 
   await press(p, 'I have my sheet');
   await typeWordsBack(p, sheet.words.map((word) => (word === 'zoo' ? 'able' : 'zoo')));
   await complains(p, /Word \d+ is wrong/);
+  await typeWordsBack(p, sheet.words, sheet.id.slice(0, -1));
+  await complains(p, 'The number ends differently');
 
   await p.page.reload();
   await follow(p, 'Go on with that sheet');

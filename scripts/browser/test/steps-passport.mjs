@@ -33,20 +33,26 @@ export async function visit(p, hash, title) {
   await shows(p, title);
 }
 
+/** @type {WeakMap<Phone, Sheet>} */
+const lastRead = new WeakMap();
+
 /** Reads the sheet that is shown. @type {(p: Phone) => Promise<Sheet>} */
 export async function readSheet(p) {
   await shows(p, 'Keep your recovery sheet');
   const words = (await p.page.locator('.sheet li').allInnerTexts()).map((line) => line.split(' ')[1]);
   secret(words.join(' '), words.slice(0, 4).join(' '));
-  return { id: await p.page.locator('.sheet .code').innerText(), words };
+  const sheet = { id: await p.page.locator('.sheet .code').innerText(), words };
+  lastRead.set(p, sheet);
+  return sheet;
 }
 
-/** @type {(p: Phone, words: string[]) => Promise<void>} */
-export async function typeWordsBack(p, words) {
+/** id is by default that of the sheet that she has read. @type {(p: Phone, words: string[], id?: string) => Promise<void>} */
+export async function typeWordsBack(p, words, id = lastRead.get(p)?.id ?? '') {
   await shows(p, 'Check your sheet');
-  for (const input of await p.page.getByRole('textbox').all()) {
+  for (const input of await p.page.getByRole('textbox', { name: /^Word/ }).all()) {
     await input.fill(words[Number((await input.getAttribute('name'))?.slice(1)) - 1]);
   }
+  await p.page.getByLabel('Last 6 characters').fill(id.slice(-6));
   await press(p, 'Continue');
 }
 

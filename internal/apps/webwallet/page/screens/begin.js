@@ -1,14 +1,13 @@
 // A new passport: country, sheet, words typed back, passkey. first-vault.js is the last step.
-import { listedWord, sheetText } from '../../../../../registry/client/js/index.js'
 import { Problem } from '../model/problem.js'
 import { createPassport, listDevice } from '../model/recovery.js'
 import { Store } from '../model/store.js'
 import { actions, button, form } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
-import { card, choices, download, field, note, notice, page, points, select } from '../ui/parts.js'
+import { card, choices, field, note, notice, page, points, select } from '../ui/parts.js'
 import { enter, show } from '../ui/router.js'
 import { countryName, locale, t } from '../ui/text.js'
-import { secretField, sheetView } from './sheet.js'
+import { keepSheet } from './sheet.js'
 import { localWarning, newPasskey, openSession } from './sign-in.js'
 
 /** @import { Host } from '../model/host.js' */
@@ -51,30 +50,7 @@ function countryStep(host) {
 }
 
 /** @type {(host: Host, made: Begun) => HTMLElement} */
-const sheetStep = (host, made) =>
-  page({ title: t('begin.sheet'), lead: t('begin.sheet.lead'), step: [2, steps] },
-    actions(
-      button(t('begin.print'), () => print(), { icon: 'print' }),
-      button(t('begin.save'), () => download('recovery-sheet.txt', sheetText(made)), { icon: 'download' })),
-    sheetView(made),
-    notice('info', t('begin.sheet.note')),
-    actions(button(t('begin.sheet.done'), () => show(wordsStep(host, made)), { kind: 'primary' })))
-
-/** @type {(host: Host, made: Begun) => HTMLElement} */
-function wordsStep(host, made) {
-  const places = [...crypto.getRandomValues(new Uint8Array(3))].map((byte, third) => 8 * third + (byte % 8) + 1)
-  const back = button(t('begin.words.back'), () => show(sheetStep(host, made)), { kind: 'quiet' })
-  return page({ title: t('begin.words'), lead: t('begin.words.lead'), step: [3, steps] },
-    form({ text: t('continue'), beside: [back] }, async (data) => {
-      const list = await host.words()
-      const typed = (/** @type {number} */ place) => String(data.get(`w${place}`)).toLowerCase().replace(/[^a-z]/g, '')
-      const place = places.find((p) => listedWord(typed(p), list) !== made.words[p - 1])
-      if (place) throw new Problem('error.sheet.wrong', { place })
-      show(passkeyStep(host, made))
-    },
-    h('div', { class: 'word-fields' },
-      places.map((place) => field({ label: t('begin.word', { place }) }, h('input', { name: `w${place}`, ...secretField }))))))
-}
+const sheetStep = (host, made) => keepSheet(host, made, () => show(passkeyStep(host, made)), { steps: [2, steps] })
 
 /** @type {(host: Host, made: Begun) => HTMLElement} */
 const passkeyStep = (host, made) =>

@@ -1,8 +1,57 @@
-// The recovery sheet, as it is shown and printed.
-import { qrCode, sheetLine } from '../../../../../registry/client/js/index.js'
+// The recovery sheet, as it is shown, printed, saved and checked.
+import { listedWord, qrCode, sheetLine, sheetText } from '../../../../../registry/client/js/index.js'
+import { Problem } from '../model/problem.js'
+import { actions, button, form } from '../ui/actions.js'
 import { h, svg } from '../ui/dom.js'
-import { note } from '../ui/parts.js'
+import { download, field, note, notice, page } from '../ui/parts.js'
+import { show } from '../ui/router.js'
 import { t } from '../ui/text.js'
+
+/** @import { Sheet } from '../../../../../registry/client/js/index.js' */
+/** @import { Host } from '../model/host.js' */
+/** @import { Say } from '../ui/actions.js' */
+
+const tail = 6 // characters of the number that she types back
+
+/**
+ * Two pages: she keeps a new sheet, and then types parts of it back.
+ * @param {Host} host
+ * @param {Sheet} sheet
+ * @param {(say: Say) => unknown} done runs when her copy has passed the check. If it throws, she can try again
+ * @param {{ steps?: [number, number], back?: string, lead?: string }} [options] steps numbers the first of the two pages
+ * @returns {HTMLElement}
+ */
+export function keepSheet(host, sheet, done, options = {}) {
+  const { steps, back, lead = t('begin.sheet.lead') } = options
+  const save = () => download('recovery-sheet.txt', sheetText(sheet, [t('sheet.title'), t('sheet.warning'), ...advice()]))
+  const again = button(t('begin.words.back'), () => show(keepSheet(host, sheet, done, options)), { kind: 'quiet' })
+  const check = () => show(page({ title: t('begin.words'), lead: t('begin.words.lead'), step: steps && [steps[0] + 1, steps[1]] },
+    checkForm(host, sheet, done, again)))
+  return page({ title: t('begin.sheet'), lead, back, step: steps },
+    notice('warning', t('begin.sheet.note')),
+    actions(button(t('begin.print'), () => print(), { icon: 'print' }), button(t('begin.save'), save, { icon: 'download' })),
+    sheetView(sheet),
+    actions(button(t('begin.sheet.done'), check, { kind: 'primary' })))
+}
+
+/** @type {(host: Host, sheet: Sheet, done: (say: Say) => unknown, again: HTMLElement) => HTMLElement} */
+function checkForm(host, { id, words }, done, again) {
+  const places = [...crypto.getRandomValues(new Uint8Array(3))].map((byte, third) => 8 * third + (byte % 8) + 1)
+  return form({ text: t('continue'), beside: [again] }, async (data, say) => {
+    const list = await host.words()
+    const typed = (/** @type {string} */ name) => String(data.get(name)).toLowerCase().replace(/[^a-z0-9]/g, '')
+    const place = places.find((p) => listedWord(typed(`w${p}`).replace(/\d/g, ''), list) !== words[p - 1])
+    if (place) throw new Problem('error.sheet.wrong', { place })
+    if (!typed('tail').endsWith(id.slice(-tail))) throw new Problem('error.sheet.tail')
+    await done(say)
+  },
+  h('div', { class: 'word-fields' },
+    places.map((place) => field({ label: t('begin.word', { place }) }, h('input', { name: `w${place}`, ...secretField })))),
+  field({ label: t('begin.tail', { count: tail }) }, h('input', { name: 'tail', class: 'code', ...secretField })))
+}
+
+/** What a person without a terminal does with the sheet. */
+const advice = () => [t('sheet.use', { address: location.origin }), t('sheet.elsewhere')]
 
 /** @param {string} text */
 function picture(text) {
@@ -16,16 +65,16 @@ function picture(text) {
 
 /**
  * Translation is off: a browser would send the words to a service, and show other ones.
- * @param {import('../../../../../registry/client/js/index.js').Sheet} sheet
+ * @param {Sheet} sheet
  */
-export const sheetView = (sheet) =>
+const sheetView = (sheet) =>
   h('section', { class: 'sheet', translate: 'no' },
     h('h2', null, t('sheet.title')),
     h('div', null, note(t('sheet.number')), h('p', { class: 'code number' }, sheet.id)),
     h('ol', { lang: 'en' }, sheet.words.map((word, i) => h('li', null, h('span', null, i + 1), ' ', word))),
     picture(sheetLine(sheet)),
     note(t('sheet.warning')),
-    note(t('sheet.use', { address: location.host })))
+    advice().map((text) => note(text)))
 
 /** For fields into which she types a sheet. Spelling aids send text to servers, and forms are remembered on disk. */
 export const secretField = { autocomplete: 'off', autocapitalize: 'none', autocorrect: 'off', spellcheck: 'false' }

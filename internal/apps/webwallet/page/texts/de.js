@@ -79,20 +79,28 @@ export default {
   'begin.print': 'Drucken',
   'begin.save': 'Als Datei speichern',
   'begin.sheet.note':
-    'Bewahren Sie es nicht auf diesem Gerät auf. Ein Dieb, der hier ein Foto oder eine Datei davon findet, hat Ihren Pass für ' +
-    'immer.',
+    'Bewahren Sie das Blatt nicht auf diesem Gerät auf. Wenn Sie es speichern, drucken Sie die Datei oder legen Sie sie auf ' +
+    'einen USB-Stick, und löschen Sie sie hier: Ein Dieb, der sie findet, hat Ihren Pass für immer.',
   'begin.sheet.done': 'Ich habe mein Blatt',
   'begin.words': 'Prüfen Sie Ihr Blatt',
-  'begin.words.lead': 'Tippen Sie drei Wörter von Ihrem Blatt ab, damit Sie wissen, dass es stimmt.',
+  'begin.words.lead': 'Tippen Sie drei Wörter und das Ende der Nummer von Ihrem Blatt ab, damit Sie wissen, dass es stimmt.',
   'begin.word': 'Wort {place}',
+  'begin.tail': 'Letzte {count} Zeichen der Nummer',
+  'error.sheet.tail':
+    'Die Nummer endet anders. Vergleichen Sie sie ganz mit dem Blatt: Die Wörter allein bringen Ihren Pass nicht zurück.',
   'begin.words.back': 'Blatt noch einmal zeigen',
   'sheet.title': 'Notfallblatt Ihres Datenpasses',
-  'sheet.number': 'Passnummer',
+  'sheet.number': 'Datenpass-Nummer',
   'sheet.code': 'QR-Code mit der Nummer und den Wörtern',
   'sheet.warning':
     'Bewahren Sie dieses Blatt sicher auf. Wer es hat, kann Ihren Pass übernehmen. Niemand kann es Ihnen ersetzen, und ' +
     'niemand Ehrliches fragt Sie danach.',
-  'sheet.use': 'Ist Ihr Telefon weg, öffnen Sie sofort {address} und wählen Sie „Mein Telefon ist verloren“.',
+  'sheet.use':
+    'Ist Ihr Telefon weg, öffnen Sie sofort {address} auf irgendeinem Telefon oder Computer. Wählen Sie „Mein Telefon ist ' +
+    'verloren“ und geben Sie dieses Blatt an.',
+  'sheet.elsewhere':
+    'Gibt es diese Seite nicht mehr, gilt das Blatt auch in einer anderen DCANN-Wallet, der Sie vertrauen, und mit „dcann ' +
+    'wallet recover“.',
   'passkey.title': 'Mit einem Passkey schützen',
   'passkey.lead': 'Von nun an öffnen Sie Ihren Pass so, wie Sie dieses Gerät entsperren.',
   'passkey.how': 'Ein Passkey nutzt Fingerabdruck, Gesicht oder PIN anstelle eines Passworts.',

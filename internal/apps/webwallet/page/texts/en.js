@@ -74,19 +74,28 @@ export default {
     'is never shown again.',
   'begin.print': 'Print',
   'begin.save': 'Save as a file',
-  'begin.sheet.note': 'Keep it away from this device. A thief who finds a photo or a file of it here has your passport for good.',
+  'begin.sheet.note':
+    'Keep the sheet away from this device. If you save it, print the file or move it to a USB stick, and delete it here: a ' +
+    'thief who finds it has your passport for good.',
   'begin.sheet.done': 'I have my sheet',
   'begin.words': 'Check your sheet',
-  'begin.words.lead': 'Type three words from your copy, so that you know it is right.',
+  'begin.words.lead': 'Type three words and the end of the number from your copy, so that you know it is right.',
   'begin.word': 'Word {place}',
+  'begin.tail': 'Last {count} characters of the number',
+  'error.sheet.tail':
+    'The number ends differently. Compare all of it with the sheet: the words alone do not get your passport back.',
   'begin.words.back': 'Show the sheet again',
   'sheet.title': 'Recovery sheet of your data passport',
-  'sheet.number': 'Passport number',
+  'sheet.number': 'Data passport number',
   'sheet.code': 'QR code with the number and the words',
   'sheet.warning':
     'Keep this sheet in a safe place. Whoever has it can take your passport. Nobody can give it back to you, and nobody ' +
     'honest asks you for it.',
-  'sheet.use': 'If your phone is gone, open {address} at once, and choose “I lost my phone”.',
+  'sheet.use':
+    'If your phone is gone, open {address} on any phone or computer at once. Choose “I lost my phone”, and give it this ' +
+    'sheet.',
+  'sheet.elsewhere':
+    'If that site is gone, the sheet also works in another DCANN wallet that you trust, and with “dcann wallet recover”.',
   'passkey.title': 'Protect it with a passkey',
   'passkey.lead': 'From now on, you open your passport the way you unlock this device.',
   'passkey.how': 'A passkey uses your fingerprint, face or PIN in the place of a password.',
