@@ -118,12 +118,12 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   };
   const toWallet = async (app) => {
     await p.page.goto(app.url);
-    await p.page.getByRole('button', { name: 'Used last time' }).click();
     await shows(p, 'Sign in to Tea Shop');
   };
   const [node, proxy, apache, python] = apps;
 
   await p.page.goto(node.url);
+  await p.page.getByText('Another wallet').click();
   await p.page.getByLabel('Address of your wallet').fill('http://wallet.example');
   await press(p, 'Continue');
   await complains(p, 'not a wallet\'s address');
@@ -150,9 +150,10 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   await p.page.goto(p.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`)).url());
   await shows(p, 'This sign-in cannot go on');
   await check(p.page, 'connector-stopped');
-  await p.page.goto(node.url);
-  await check(p.page, 'connector-returning');
   await toWallet(node);
   await press(p, 'Cancel');
   await arrives(node, 'access_denied');
+  await p.page.goto(node.url);
+  await p.page.getByRole('button', { name: 'Used last time' }).waitFor();
+  await check(p.page, 'connector-returning');
 });

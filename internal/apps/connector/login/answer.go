@@ -62,6 +62,7 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 		return err
 	}
 	p.signedIn.Add(1)
+	p.jar.set(w, cookieWorked, "1", walletMemory)
 	return p.back(w, l, url.Values{"code": {sealed}})
 }
 

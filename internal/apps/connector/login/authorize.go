@@ -61,6 +61,13 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 		return p.turnBack(w, r, l, err)
 	}
 	p.begun.Add(1)
+	if p.jar.get(r, cookieWorked) != "" {
+		p.jar.set(w, cookieWorked, "", -time.Second)
+		wallet, ok := p.config.walletURL(p.jar.get(r, cookieWallet))
+		if ok && !slices.Contains(asked.Prompt, oidc.PromptSelectAccount) {
+			return p.toWallet(w, r, keys, l, wallet, "&returning=1")
+		}
+	}
 	return p.showWallets(w, r, l, nil)
 }
 
@@ -172,6 +179,11 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	if !ok {
 		return p.showWallets(w, r, l, &typed)
 	}
+	return p.toWallet(w, r, keys, l, wallet, "")
+}
+
+// toWallet redirects to the request's link, with hint at its end.
+func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet, l *login, wallet, hint string) error {
 	state, err := keys.seal(asState, l.ID)
 	if err != nil {
 		return err
@@ -181,5 +193,5 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 		return p.turnBack(w, r, l, err)
 	}
 	p.jar.set(w, cookieWallet, wallet, walletMemory)
-	return redirect(w, request.Link(wallet))
+	return redirect(w, request.Link(wallet)+hint)
 }

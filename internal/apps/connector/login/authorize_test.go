@@ -143,3 +143,22 @@ func TestScopesMakeOnePermission(t *testing.T) {
 		}
 	}
 }
+
+func TestAReturningCustomerSkipsThePage(t *testing.T) {
+	s := newScene(t)
+	b, her := s.browser(), s.Passport()
+	signIn := func() { s.atApplication(b.send(yes(her, b.begin("openid"), nil), nil)) }
+	signIn()
+	to := b.authorize().Header.Get("Location")
+	if !strings.HasPrefix(to, wallet+"#request=") || !strings.HasSuffix(to, "&returning=1") {
+		t.Fatalf("her second login leads to %q", to)
+	}
+	if back := s.atApplication(b.send(yes(her, rogue.Must(grant.ParseLink(to)), nil), nil)); back.Get("code") == "" {
+		t.Fatal(back)
+	}
+	s.says(b.authorize("prompt", "select_account"), 200, "Used last time")
+
+	signIn()
+	b.authorize() // her wallet is gone, so this login never ends
+	s.says(b.authorize(), 200, "Used last time")
+}

@@ -12,6 +12,10 @@ const (
 	cookieLogin  = "dcann-login-" // and its id: a sealed login
 	cookieWallet = "dcann-wallet" // the address that she chose last
 
+	// cookieWorked says that her last login has succeeded. Each login deletes it as it begins. So she can choose again after
+	// a no, and if her wallet is gone.
+	cookieWorked = "dcann-worked"
+
 	walletMemory = 365 * 24 * time.Hour
 
 	// maxCookies bounds the bytes of a browser's logins. Browsers drop a cookie above 4 KiB, and proxies refuse a header

@@ -184,7 +184,7 @@ func (b *browser) choose(page reply, address string) reply {
 // begin returns the request with which the browser comes to her wallet.
 func (b *browser) begin(scope string) *grant.Request {
 	b.Helper()
-	return rogue.Must(grant.ParseLink(b.choose(b.authorize("scope", scope), wallet).Header.Get("Location")))
+	return rogue.Must(grant.ParseLink(b.choose(b.authorize("scope", scope, "prompt", "select_account"), wallet).Header.Get("Location")))
 }
 
 func yes(p gatetest.Passport, r *grant.Request, g *grant.Grant) string {

@@ -3,9 +3,9 @@ package login
 // texts are the page's words by language.
 var texts = map[string]map[string]string{
 	"en": {
-		"title": "Sign in with your passport",
-		"intro": "Choose your wallet. It shows who asks for what, before you agree. If you have no passport yet, you " +
-			"can make one there.",
+		"title":    "Sign in with your passport",
+		"intro":    "Choose your wallet. No passport yet? You get one there.",
+		"other":    "Another wallet",
 		"last":     "Used last time",
 		"address":  "Address of your wallet",
 		"continue": "Continue",
@@ -19,9 +19,9 @@ var texts = map[string]map[string]string{
 		"toTheSite": "Signing in to",
 	},
 	"de": {
-		"title": "Mit Ihrem Pass anmelden",
-		"intro": "Wählen Sie Ihre Wallet. Sie zeigt Ihnen, wer was möchte, bevor Sie zustimmen. " +
-			"Wenn Sie noch keinen Pass haben, können Sie dort einen anlegen.",
+		"title":    "Mit Ihrem Pass anmelden",
+		"intro":    "Wählen Sie Ihre Wallet. Noch keinen Pass? Dort bekommen Sie einen.",
+		"other":    "Andere Wallet",
 		"last":     "Zuletzt benutzt",
 		"address":  "Adresse Ihrer Wallet",
 		"continue": "Weiter",
