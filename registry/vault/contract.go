@@ -52,6 +52,12 @@ type Metadata struct {
 	DetailTypes   []string    `json:"authorization_details_types_supported"`
 	Provider      registry.ID `json:"dcann_provider"`
 	Features      []Feature   `json:"dcann_features,omitempty"` // earlier gates list none
+
+	// What the vault offers a new customer. It is the provider's own word, and earlier gates say none of it.
+	Space       int64  `json:"dcann_space,omitzero"` // bytes for a passport; 0 if the gate does not limit them
+	Price       string `json:"dcann_price,omitzero"` // "free", or such as "2.50 EUR/month" or "20 EUR/year"
+	Terms       string `json:"op_tos_uri,omitzero"`
+	Invitations bool   `json:"dcann_invitations"` // a new customer needs one
 }
 
 // Feature is something that not every gate can do.

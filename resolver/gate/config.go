@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
@@ -54,6 +55,10 @@ type Config struct {
 
 	// Invitations lets only passports with an invitation get their first place.
 	Invitations bool
+
+	// Price and Terms stand in the gate's metadata, and wallets show them to people who choose a vault. Price is "free",
+	// or such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate collects no money.
+	Price, Terms string
 
 	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations when they ask.
 	NoNotices bool
@@ -133,6 +138,9 @@ func (c *Config) complete() error {
 	case c.Outage < fresh || c.Outage > maxOutage:
 		return fmt.Errorf("outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
 	}
+	if err := CheckOffer(c.Price, c.Terms); err != nil {
+		return err
+	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -151,6 +159,22 @@ func (c *Config) complete() error {
 		r.Now = time.Now
 	}
 	return c.Limits.complete()
+}
+
+var (
+	priceForm = regexp.MustCompile(`^(free|\d{1,7}(\.\d{1,2})? [A-Z]{3}/(month|year))?$`)
+	termsForm = regexp.MustCompile(`^(https://[a-z0-9][a-z0-9.:-]*([/?#][!#-;=?-\[\]-~]{0,255})?)?$`)
+)
+
+// CheckOffer checks the forms of Config.Price and Config.Terms. Both may be empty.
+func CheckOffer(price, terms string) error {
+	switch {
+	case !priceForm.MatchString(price):
+		return fmt.Errorf(`price is %q: expected free, or such as "2.50 EUR/month" or "20 EUR/year"`, price)
+	case !termsForm.MatchString(terms):
+		return fmt.Errorf("terms is %q: expected a URL such as https://vault.example/terms", terms)
+	}
+	return nil
 }
 
 func (l *Limits) complete() error {

@@ -168,7 +168,7 @@ func (g *Gate) assemble() {
 	g.router = &router{
 		provider: g.provider,
 		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
-			news: g.news, places: g.places, now: now, features: g.features(), format: g.format},
+			news: g.news, places: g.places, now: now, features: g.features(), format: g.format, config: &g.config},
 		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files, moves: moves},
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, 2),

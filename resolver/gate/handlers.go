@@ -28,6 +28,7 @@ type handlers struct {
 	now      func() time.Time
 	features []vault.Feature
 	format   *storeFormat
+	config   *Config
 }
 
 func (h *handlers) metadata(c *call) error {
@@ -40,11 +41,16 @@ func (h *handlers) metadata(c *call) error {
 	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // while the store is down, no deposit works anyway
 		features = append(slices.Clip(features), vault.FeatureShapes, vault.FeatureSubscribe)
 	}
+	space := h.config.Limits.Bytes
+	if h.config.Upstream != nil {
+		space = 0
+	}
 	return c.json(http.StatusOK, vault.Metadata{
 		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
 		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
 		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
 		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: features,
+		Space: space, Price: h.config.Price, Terms: h.config.Terms, Invitations: h.config.Invitations,
 	})
 }
 

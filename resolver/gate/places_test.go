@@ -285,6 +285,18 @@ func TestInvitations(t *testing.T) {
 	s.is(vault.InvitationNeeded, second(s.Passport().At(s.vault).Place(ctx, "a", code)))
 }
 
+func TestTheFormsOfPriceAndTerms(t *testing.T) {
+	for _, c := range []struct{ price, terms, fault string }{
+		{"", "", ""}, {"free", "https://vault.example", ""}, {"2.50 EUR/month", "https://vault.example/terms?v=2", ""},
+		{"20 CHF/year", "", ""}, {"2,50 EUR/month", "", "price"}, {"2.50 EUR", "", "price"},
+		{"", "http://vault.example/", "terms"}, {"", "https://me@vault.example/", "terms"}, {"", "https://vault.example/a b", "terms"},
+	} {
+		if err := gate.CheckOffer(c.price, c.terms); (err == nil) != (c.fault == "") || !strings.Contains(fmt.Sprint(err), c.fault) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 func TestWhatTheProviderDoes(t *testing.T) {
 	t.Parallel()
 	s, ctx := newScene(t, nil), t.Context()

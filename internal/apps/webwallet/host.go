@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/node/resolving"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -23,6 +24,9 @@ const LocalName = "dcann-wallet.localhost"
 
 // Host answers the requests of browsers. It is safe for concurrent use.
 type Host struct {
+	// SuggestedVault is the provider that the page suggests to new holders, while it is accredited. Set it before serving.
+	SuggestedVault registry.ID
+
 	name      string
 	resolver  *resolving.Server
 	files     map[string]*File // by path

@@ -26,6 +26,8 @@ type provider struct {
 	Country  registry.Country `json:"country"`
 	Domain   string           `json:"domain,omitzero"`
 	Endpoint string           `json:"endpoint,omitzero"`
+
+	Suggested bool `json:"suggested,omitzero"` // by the host's settings
 }
 
 // providerLists has the newest list of each country.
@@ -76,15 +78,15 @@ func (p *providerLists) of(c resolving.Country) *providerList {
 }
 
 func (h *Host) listProviders(w http.ResponseWriter, r *http.Request) error {
-	return h.listAll(w, r, "providers", &h.providers)
+	return h.listAll(w, r, "providers", &h.providers, h.SuggestedVault)
 }
 
 func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
-	return h.listAll(w, r, "attestors", &h.attestors)
+	return h.listAll(w, r, "attestors", &h.attestors, "")
 }
 
 // listAll answers with the lists of all countries under member, and names the countries whose list is not whole.
-func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists) error {
+func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
 	countries := h.resolver.Countries(r.Context())
 	lists := make([]*providerList, len(countries))
 	for i, c := range countries {
@@ -98,6 +100,9 @@ func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, fr
 		if l.failed {
 			unreachable = append(unreachable, countries[i].Code)
 		}
+	}
+	for i := range providers {
+		providers[i].Suggested = providers[i].ID == suggested
 	}
 	slices.SortFunc(providers, func(a, b provider) int {
 		return cmp.Or(strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), cmp.Compare(a.ID, b.ID))

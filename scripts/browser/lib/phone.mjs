@@ -104,10 +104,9 @@ export class Phone {
 
 /**
  * Returns a new phone with an empty page. Its passkeys belong to that page: another tab of the context has none.
- * @param {{prf?: boolean, synced?: boolean} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys
- *   derive secrets; synced: whether they say that they are backed up
+ * @param {{prf?: boolean} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys derive secrets
  */
-export async function phone({ prf = true, synced = false, ...options } = {}) {
+export async function phone({ prf = true, ...options } = {}) {
   browser ??= launch();
   const context = await (await browser).newContext({ viewport: phoneSize, locale: 'en-GB', reducedMotion: 'reduce', ...options });
   context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || patience);
@@ -118,7 +117,6 @@ export async function phone({ prf = true, synced = false, ...options } = {}) {
   ({ authenticatorId: made.authenticatorId } = await made.cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
     protocol: 'ctap2', ctap2Version: 'ctap2_1', transport: 'internal', hasResidentKey: true, hasUserVerification: true,
     isUserVerified: true, automaticPresenceSimulation: true, hasPrf: prf,
-    defaultBackupEligibility: synced, defaultBackupState: synced,
   } }));
   return made;
 }

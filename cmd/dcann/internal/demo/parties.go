@@ -128,7 +128,7 @@ func (s *grantStory) startVaults(ctx context.Context) error {
 		}
 		s.fleet.others = append(s.fleet.others, s.newProcess(v.id, "gate", "--provider", s.vars[v.id], "--http", free[i],
 			"--sign-key", "sign-1="+s.path(v.id+"-sign.pem"), "--data", s.path(v.id), "--ready-file", s.path(v.id+".ready"),
-			"--refresh", "1s", "--min-free", minFree))
+			"--refresh", "1s", "--min-free", minFree, "--price", "free"))
 	}
 	return start(ctx, s.fleet.others...)
 }
@@ -216,7 +216,10 @@ func (s *grantStory) walletURL() string { return "http://" + localhost(s.vars["w
 
 // startSites starts the wallet's host or a resolver for its explorer, unless they run.
 func (s *grantStory) startSites(ctx context.Context, names ...string) error {
-	commands := map[string][]string{"wallet": {"wallet", "serve", "--offers-refresh", "2s"}, "explorer": {"resolver"}}
+	commands := map[string][]string{
+		"wallet":   {"wallet", "serve", "--offers-refresh", "2s", "--suggest-vault", s.vars["vault"]},
+		"explorer": {"resolver"},
+	}
 	for _, name := range names {
 		if slices.ContainsFunc(s.fleet.others, func(p *process) bool { return p.name == name }) {
 			continue

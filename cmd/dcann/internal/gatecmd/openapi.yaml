@@ -370,6 +370,10 @@ components:
         authorization_details_types_supported: {$ref: "#/components/schemas/Texts"}
         dcann_provider: {$ref: "#/components/schemas/ID"}
         dcann_features: {$ref: "#/components/schemas/Texts"}
+        dcann_space: {type: integer, description: Bytes for a passport. Absent if the gate does not limit them}
+        dcann_price: {type: string, description: 'free, or such as "2.50 EUR/month" or "20 EUR/year"'}
+        op_tos_uri: {type: string, format: uri, description: The provider's terms for customers}
+        dcann_invitations: {type: boolean, description: Whether a new customer needs an invitation}
     Token:
       type: object
       required: [access_token, token_type, expires_in]

@@ -69,7 +69,8 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		Provider: env.Signer.ID, Key: env.Signer.Key, KeyID: env.Signer.KeyID,
 		Rows: stores.rows, Blobs: stores.blobs, Upstream: stores.upstream, Revocations: r.revocationsPath(env.Settings),
 		Trust: env.Registries.Trust, Resolver: env.Registries.Options, Outage: r.outage,
-		Invitations: r.invitations, Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
+		Invitations: r.invitations, Price: r.price, Terms: r.terms,
+		Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
 		TrustedProxies: env.Service.TrustedProxies, LimitLoopback: env.Service.LimitLoopback,
 		Log: env.Log, OnAnswer: m.count,
 		HasRoom: func() bool {

@@ -23,6 +23,8 @@ type role struct {
 	limits      gate.Limits
 	revocations string
 	invitations bool
+	price       string
+	terms       string
 	noNotices   bool
 	minFree     uint64
 	outage      time.Duration
@@ -37,6 +39,8 @@ func (r *role) Add(s *server.Settings) {
 	f.StringVar(&r.revocations, "revocations", "",
 		"the journal, which gets each revocation, deletion and block; put it on another disk (default DATA/"+revocationsFile+")")
 	f.BoolVar(&r.invitations, "invitations", false, "take new customers only with a code from dcann gate invite")
+	f.StringVar(&r.price, "price", "", `what wallets show as your price: free, or such as "2.50 EUR/month" or "20 EUR/year"`)
+	f.StringVar(&r.terms, "terms", "", "https URL of your terms for customers, which wallets link to")
 	f.BoolVar(&r.noNotices, "no-notices", false, "never call companies: they learn of revocations and changes only when they ask")
 	process.Mark(f, process.IsPath, "revocations")
 }
@@ -59,6 +63,9 @@ func (r *role) addLimits(f *pflag.FlagSet) {
 }
 
 func (r *role) Check(s *server.Settings) error {
+	if err := gate.CheckOffer(r.price, r.terms); err != nil {
+		return cli.Usagef("%v", err)
+	}
 	return cmp.Or(checkLimits(s.Flags), r.stores.check(), server.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }
 

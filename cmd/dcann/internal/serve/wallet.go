@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
+	"github.com/dcann/dcann/registry"
 )
 
 // Wallet is the server of dcann wallet serve.
@@ -32,6 +33,7 @@ var Wallet = server.Kind{Name: "wallet", Title: "DCANN, wallet for browsers", Wo
 type walletRole struct {
 	resolverRole
 	name          string
+	suggestVault  string
 	offersRefresh time.Duration
 }
 
@@ -39,6 +41,8 @@ func (r *walletRole) Add(s *server.Settings) {
 	r.resolverRole.Add(s)
 	s.Flags.StringVar(&r.name, "host-name", webwallet.LocalName,
 		"name in the wallet's URL; passkeys belong to it: never change it")
+	s.Flags.StringVar(&r.suggestVault, "suggest-vault", "",
+		"identifier of the provider whose vault the page suggests to new holders; default: they choose from the list")
 	s.Flags.DurationVar(&r.offersRefresh, "offers-refresh", offers.DefaultRefresh,
 		"how often each company is asked for its offers: 1s to 24h; 0: never")
 }
@@ -52,6 +56,11 @@ func (r *walletRole) Check(s *server.Settings) error {
 	}
 	if d := r.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
 		return cli.Usagef("offers-refresh is %s: expected 1s to 24h, or 0 for no offers", d)
+	}
+	if r.suggestVault = strings.TrimSpace(r.suggestVault); r.suggestVault != "" {
+		if _, err := registry.ParseID(r.suggestVault); err != nil {
+			return cli.Usagef("suggest-vault is %q: expected a provider's identifier, which begins with did:dcann:", r.suggestVault)
+		}
 	}
 	if r.name = strings.ToLower(strings.TrimSpace(r.name)); !domainName.MatchString(r.name) {
 		return cli.Usagef("host-name is %q: expected a domain name such as wallet.example, without scheme or port", r.name)
@@ -91,6 +100,7 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 	if err != nil {
 		return nil, errors.Join(err, resolver.Close())
 	}
+	host.SuggestedVault = registry.ID(r.suggestVault)
 	parts, address := partsOf(resolver), r.url(env.Listener.URL())
 	parts.Public, parts.Describe = host, func(ready *server.Readiness) { ready.Wallet = address }
 	parts.Run = server.Runs(func(ctx context.Context) {

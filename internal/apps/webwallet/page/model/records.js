@@ -2,7 +2,7 @@
 import { parseName, parseRecords, shapes } from '../../../../../registry/client/js/shapes.js'
 import { gateOf } from './parties.js'
 import { Problem } from './problem.js'
-import { addStrand, filesOf, strandOf } from './vaults.js'
+import { addStrands, filesOf, strandOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from './session.js' */
@@ -38,18 +38,24 @@ export async function findStrand(session, shape) {
   return own ?? (await listFiles(session, shape, hidden))[0]?.strand
 }
 
+/** @typedef {{ provider?: string, invitation?: string }} Home of new strands; by default usualVault */
+
+/** As ensureStrands, for one shape. @param {Session} session @param {string} shape @param {Home} [home] */
+export const ensureStrand = async (session, shape, home) => (await ensureStrands(session, [shape], home))[0]
+
 /**
- * As findStrand, and makes the strand if there is none. It can be repeated.
- * @param {Session} session @param {string} shape
- * @param {{ provider?: string, invitation?: string }} [vault] by default usualVault
+ * As findStrand for each shape, and makes the missing strands with one operation. Those come last. It can be repeated.
+ * @param {Session} session @param {string[]} wanted shapes @param {Home} [home]
  */
-export async function ensureStrand(session, shape, { provider = usualVault(session), invitation } = {}) {
-  const found = await findStrand(session, shape)
-  if (found) return found
-  if (!provider) throw new Problem('error.form.vault')
-  let id = `records-${shape}`
-  for (let n = 2; strandOf(session, id); n++) id = `records-${shape}-${n}`
-  return addStrand(session, { id, provider, visibility: 'granted', class: [shapes[shape].class] }, invitation)
+export async function ensureStrands(session, wanted, { provider = usualVault(session), invitation } = {}) {
+  const found = await Promise.all(wanted.map((shape) => findStrand(session, shape)))
+  const missing = wanted.filter((_, i) => !found[i]).map((shape) => {
+    if (!provider) throw new Problem('error.form.vault')
+    let id = `records-${shape}`
+    for (let n = 2; strandOf(session, id); n++) id = `records-${shape}-${n}`
+    return { id, provider, visibility: /** @type {const} */ ('granted'), class: [shapes[shape].class] }
+  })
+  return [...found.filter((strand) => strand !== undefined), ...(missing[0] ? await addStrands(session, missing, invitation) : [])]
 }
 
 /** The files in a folder of a strand. @param {Session} session @param {Strand} strand @param {string} folder without a slash */

@@ -1,5 +1,5 @@
 // Her strands and their places at vaults. The screens call a strand a folder.
-import { disclose, Files, isOpen, readDisclosure } from '../../../../../registry/client/js/index.js'
+import { disclose, Files, Gate, isOpen, readDisclosure } from '../../../../../registry/client/js/index.js'
 import { activeGateOf, atEachVault, gateOf, nameOf } from './parties.js'
 import { belongsTo, grantsAt, linkStrandId, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
@@ -9,12 +9,37 @@ import { Problem } from './problem.js'
 /** @import { GateSession } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
-/**
- * The accredited vaults of all countries, by name.
- * @param {Session} session
- * @returns {Promise<{ id: string, name: string, country: string, domain?: string }[]>}
- */
-export const activeVaults = async (session) => (await session.host.file('providers.json')).providers ?? []
+/** @typedef {{ id: string, name: string, country: string, domain?: string, endpoint?: string, suggested?: boolean }} Vault */
+/** @typedef {Awaited<ReturnType<typeof readOffer>>} VaultOffer */
+
+/** The accredited vaults of all countries, by name. @param {Pick<Session, 'host'>} session @returns {Promise<Vault[]>} */
+export const activeVaults = async ({ host }) => (await host.file('providers.json')).providers ?? []
+
+/** @type {WeakMap<Vault, Promise<VaultOffer>>} */
+const offers = new WeakMap()
+
+/** What a vault's gate says that it offers. It is asked once, unless that fails. @param {Vault} vault */
+export function offerOf(vault) {
+  const offer = offers.get(vault) ?? readOffer(vault)
+  offers.set(vault, offer)
+  offer.catch(() => offers.delete(vault))
+  return offer
+}
+
+/** A member of the wrong form counts as not said. @param {Vault} vault */
+async function readOffer({ id, endpoint = '' }) {
+  const gate = new Gate(id, endpoint, { patience: 15_000 })
+  const { dcann_provider: provider, dcann_space: space, dcann_price: price, op_tos_uri: terms, ...said } = await gate.metadata()
+  if (provider !== id) throw new Problem('error.gate.unavailable')
+  const [, amount, currency, per] = /^(\d{1,7}(?:\.\d\d?)?) ([A-Z]{3})\/(month|year)$/.exec(price) ?? []
+  return {
+    gate,
+    space: Number.isSafeInteger(space) && space > 0 ? Number(space) : undefined,
+    price: price === 'free' ? /** @type {const} */ ('free') : amount ? { amount: Number(amount), currency, per } : undefined,
+    terms: /^https:\/\//.test(terms) && URL.canParse(terms) ? String(terms) : undefined,
+    invitations: said.dcann_invitations === true,
+  }
+}
 
 /** The strand in force with this id. @param {Session} session @param {string} id */
 export const strandOf = (session, id) => session.strands.find((d) => d.strand.id === id)?.strand
@@ -34,26 +59,33 @@ function tidy({ id, provider, path, visibility, class: classes, tags }) {
 /** @type {(a: Strand, b: Strand) => boolean} */
 export const same = (a, b) => JSON.stringify(tidy(a)) === JSON.stringify(tidy(b))
 
+/** As addStrands, for one. @param {Session} session @param {Omit<Strand, 'path'>} wanted @param {string} [invitation] */
+export const addStrand = async (session, wanted, invitation) => (await addStrands(session, [wanted], invitation))[0]
+
 /**
- * Gets a place from a provider, and adds its strand to the passport. It can be repeated.
+ * Gets places from a provider, and adds their strands to the passport with one operation. It can be repeated.
  * @param {Session} session
- * @param {Omit<Strand, 'path'>} wanted
+ * @param {Omit<Strand, 'path'>[]} all
  * @param {string} [invitation]
  */
-export async function addStrand(session, wanted, invitation) {
+export async function addStrands(session, all, invitation) {
   const checkFree = (/** @type {Strand | undefined} */ old) => {
-    if ((old && !same(old, { ...wanted, path: old.path })) || session.record.keys.some((key) => key.id === wanted.id))
-      throw new Problem('error.folder.taken')
+    const taken = old && !all.some((wanted) => same(old, { ...wanted, path: old.path }))
+    if (taken || session.record.keys.some((key) => all.some(({ id }) => id === key.id))) throw new Problem('error.folder.taken')
   }
-  checkFree(strandOf(session, wanted.id))
-  const gate = await activeGateOf(session, wanted.provider)
-  const { path, disclosure } = await gate.place(wanted.id, invitation ? { invitation } : {})
-  const strand = { ...wanted, path }
-  // A place that she took out of her passport while its vault was silent still has its grants.
-  if (!strandOf(session, wanted.id) && (disclosure || session.known.some((d) => samePlace(d.strand, strand))))
-    await revokeGrantsOf(session, strand)
-  await setStrands(session, [strand], checkFree)
-  return strand
+  for (const { id } of all) checkFree(strandOf(session, id))
+  const strands = []
+  for (const wanted of all) {
+    const gate = await activeGateOf(session, wanted.provider)
+    const { path, disclosure } = await gate.place(wanted.id, invitation ? { invitation } : {})
+    const strand = { ...wanted, path }
+    // A place that she took out of her passport while its vault was silent still has its grants.
+    if (!strandOf(session, wanted.id) && (disclosure || session.known.some((d) => samePlace(d.strand, strand))))
+      await revokeGrantsOf(session, strand)
+    strands.push(strand)
+  }
+  await setStrands(session, strands, checkFree)
+  return strands
 }
 
 /**

@@ -8,7 +8,7 @@ import { card, field, page, points, section, select } from '../ui/parts.js'
 import { go } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { days, terms } from '../ui/words.js'
-import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { linkChoices } from './link-choices.js'
 import { isFault } from './request.js'
 

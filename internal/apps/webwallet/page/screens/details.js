@@ -8,7 +8,7 @@ import { card, field, note, notice, page } from '../ui/parts.js'
 import { folderRows, skipped } from '../ui/records.js'
 import { go } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** What a browser may fill in. @type {Record<string, string>} */
 const autocomplete = {

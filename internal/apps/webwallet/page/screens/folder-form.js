@@ -2,16 +2,17 @@
 import { covers, isOpen } from '../../../../../registry/client/js/index.js'
 import { grantsAt, linkStrandId } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
-import { activeVaults, addStrand, editStrand } from '../model/vaults.js'
+import { addStrand, editStrand } from '../model/vaults.js'
 import { form } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { choices, field, notice, page } from '../ui/parts.js'
+import { choices, field, page } from '../ui/parts.js'
 import { go } from '../ui/router.js'
-import { countryName, locale, t } from '../ui/text.js'
-import { dotted, folderName, kindName, labelOf } from '../ui/words.js'
+import { locale, t } from '../ui/text.js'
+import { folderName, kindName, labelOf } from '../ui/words.js'
 import { grantsOf } from './data.js'
 import { named } from './folder.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
@@ -80,32 +81,3 @@ async function agreesToStop(session, strand) {
     status === 'live' && (!covers(content, strand.class) || (isOpen(content) && strand.visibility !== 'public'))).length
   return count === 0 || confirm({ title: t('form.stops.title'), body: t('form.stops', { count }), yes: t('form.save') })
 }
-
-/**
- * The accredited vaults to choose from, and a field for an invitation. Her own comes first.
- * @param {Session} session
- * @param {string} legend
- * @param {string} [except]
- */
-export async function vaultChoice(session, legend, except) {
-  const own = [session.store.get('vault'), ...session.strands.map((d) => d.strand.provider)]
-  const rank = (/** @type {{ id: string }} */ { id }) => (own.includes(id) ? own.indexOf(id) : own.length)
-  const vaults = (await activeVaults(session)).filter(({ id }) => id !== except).sort((a, b) => rank(a) - rank(b))
-  if (vaults.length === 0) return notice('warning', t('error.form.noVault'))
-  return [
-    choices({ legend, name: 'vault' }, vaults.map(({ id, name, country, domain }, i) => ({
-      value: id, label: name, detail: dotted(countryName(country), domain), checked: i === 0 && (own.includes(id) || !vaults[1]),
-    }))),
-    h('details', null, h('summary', null, t('form.invited')),
-      field({ label: t('form.invitation') }, h('input', { name: 'invitation', autocomplete: 'off', autocapitalize: 'none' }))),
-  ]
-}
-
-/** @param {FormData} data of a form with vaultChoice */
-export function chosenVault(data) {
-  if (!data.has('vault')) throw new Problem('error.form.vault')
-  return String(data.get('vault'))
-}
-
-/** @param {FormData} data of a form with vaultChoice */
-export const invitationIn = (data) => String(data.get('invitation') ?? '').replace(/[\s"'“”„]/g, '')

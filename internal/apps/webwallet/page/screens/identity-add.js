@@ -10,7 +10,7 @@ import { card, choices, facts, field, list, note, notice, page, row } from '../u
 import { go } from '../ui/router.js'
 import { countryName, t } from '../ui/text.js'
 import { dotted, listOf } from '../ui/words.js'
-import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { routeOf } from './identities.js'
 
 /** @import { LinkKind } from '../../../../../registry/client/js/claims.js' */

@@ -9,7 +9,7 @@ import { monthName, recordRow, sourceName } from '../ui/records.js'
 import { redraw, show } from '../ui/router.js'
 import { hasText, t } from '../ui/text.js'
 import { dotted, listOf } from '../ui/words.js'
-import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Answers, Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Import } from '../model/import.js' */

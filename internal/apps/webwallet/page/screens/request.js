@@ -15,7 +15,7 @@ import { redraw, show } from '../ui/router.js'
 import { hasText, t } from '../ui/text.js'
 import { days, dotted, folderName, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
 import { companyRow, loginScreen } from './company-login.js'
-import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { shapeChoices, wholeChoices } from './record-choices.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */

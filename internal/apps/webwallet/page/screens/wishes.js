@@ -8,7 +8,7 @@ import { h } from '../ui/dom.js'
 import { empty, field, list, note, page, row, section, select } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { date, locale, t } from '../ui/text.js'
-import { chosenVault, invitationIn, vaultChoice } from './folder-form.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Wish } from '../../../../../registry/client/js/matching.js' */
 /** @import { Session } from '../model/session.js' */
