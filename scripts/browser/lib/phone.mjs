@@ -104,9 +104,10 @@ export class Phone {
 
 /**
  * Returns a new phone with an empty page. Its passkeys belong to that page: another tab of the context has none.
- * @param {{prf?: boolean} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys derive secrets
+ * @param {{prf?: boolean, synced?: boolean} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys
+ *   derive secrets; synced: whether they say that they are backed up
  */
-export async function phone({ prf = true, ...options } = {}) {
+export async function phone({ prf = true, synced = false, ...options } = {}) {
   browser ??= launch();
   const context = await (await browser).newContext({ viewport: phoneSize, locale: 'en-GB', reducedMotion: 'reduce', ...options });
   context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || patience);
@@ -117,6 +118,7 @@ export async function phone({ prf = true, ...options } = {}) {
   ({ authenticatorId: made.authenticatorId } = await made.cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
     protocol: 'ctap2', ctap2Version: 'ctap2_1', transport: 'internal', hasResidentKey: true, hasUserVerification: true,
     isUserVerified: true, automaticPresenceSimulation: true, hasPrf: prf,
+    defaultBackupEligibility: synced, defaultBackupState: synced,
   } }));
   return made;
 }

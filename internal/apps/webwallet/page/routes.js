@@ -62,6 +62,7 @@ export const routes = [
   // Her passport.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },
   { hash: /^#\/begin$/, access: 'public', load: () => import('./screens/begin.js') },
+  { hash: /^#\/add-sheet$/, tab: 'safety', load: () => import('./screens/add-sheet.js') },
   { hash: /^#\/first-vault$/, load: () => import('./screens/first-vault.js') },
   { hash: /^#\/(recover|add-device)$/, access: 'public', load: () => import('./screens/recover.js') },
   { hash: /^#\/safety$/, tab: 'safety', access: 'any-state', load: () => import('./screens/safety.js') },

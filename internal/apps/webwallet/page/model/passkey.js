@@ -12,48 +12,75 @@ import { Problem } from './problem.js'
  * @property {string} id the passport
  * @property {ArrayBuffer} credential
  * @property {boolean} inBrowser the passkey has no PRF, so the keys are in IndexedDB
+ * @property {boolean} backedUp the keys outlast this device: the passkey has a PRF, and says that it is backed up
  * @property {Key} rotation
  * @property {Key} grant
  * @property {Key} auth
  * @property {CryptoKey} decoys
  */
 
+/**
+ * @typedef {object} Unproved a passkey that was made, and not used yet
+ * @property {string} id the passport
+ * @property {ArrayBuffer} credential
+ * @property {string} [expected] the rotation key of the secret that it has given, if any
+ */
+
 // No server checks these signatures. The proof is the key that only the passkey can give.
 const random = () => crypto.getRandomValues(new Uint8Array(32))
 const extensions = () => ({ prf: { eval: { first: prfInput() } } })
 
-/** @param {Promise<Credential | null>} asked */
-async function answer(asked) {
+/** @type {() => Promise<boolean>} */
+let askForTap = async () => false
+
+/**
+ * Safari opens a prompt only right after a tap, and only one for each tap.
+ * @param {() => Promise<boolean>} ask has her tap a button, and says whether she wants to go on
+ */
+export const whenTapNeeded = (ask) => void (askForTap = ask)
+
+/**
+ * Runs one prompt. A browser that wants a tap gives the error of a cancelled prompt, but at once.
+ * @param {() => Promise<Credential | null>} prompt
+ * @param {boolean} [tapped] whether a tap has come since the last prompt, and still counts
+ * @returns {Promise<{ credential: PublicKeyCredential, secret: Uint8Array<ArrayBuffer> }>} secret is empty without a PRF
+ */
+async function ceremony(prompt, tapped = navigator.userActivation?.isActive) {
+  const began = performance.now()
   try {
-    const credential = /** @type {PublicKeyCredential} */ (await asked)
-    return { credential, prf: credential.getClientExtensionResults().prf }
+    const credential = /** @type {PublicKeyCredential} */ (await prompt())
+    // 1Password gives a plain array of numbers.
+    const secret = new Uint8Array(/** @type {ArrayBuffer} */ (credential.getClientExtensionResults().prf?.results?.first ?? []))
+    return { credential, secret }
   } catch (cause) {
     const declined = cause instanceof DOMException && ['NotAllowedError', 'AbortError'].includes(cause.name)
+    if (declined && !tapped && performance.now() - began < 2000 && (await askForTap())) return ceremony(prompt, true)
     throw new Problem(declined ? 'error.passkey.declined' : 'error.passkey.failed', {}, { cause })
   }
 }
 
 /** @param {ArrayBuffer} [id] of the one passkey that may answer */
-const get = (id) =>
-  answer(
-    navigator.credentials.get({
-      publicKey: {
-        challenge: random(),
-        userVerification: 'required',
-        allowCredentials: id ? [{ type: 'public-key', id }] : [],
-        extensions: extensions(),
-      },
-    }),
-  )
+const get = (id) => () =>
+  navigator.credentials.get({
+    publicKey: {
+      challenge: random(),
+      userVerification: 'required',
+      allowCredentials: id ? [{ type: 'public-key', id }] : [],
+      extensions: extensions(),
+    },
+  })
+
+/** Others could guess the keys of a short or blank secret. @param {Uint8Array} secret */
+const isUsable = (secret) => secret.length >= 32 && secret.some((byte) => byte !== 0)
 
 /**
- * Makes a passkey for a passport.
+ * Makes a passkey for a passport. Only provePasskey gives its keys.
  * @param {string} id
  * @param {string} name by which the browser lists it
- * @returns {Promise<Device>}
+ * @returns {Promise<Unproved>}
  */
-export async function createPasskey(id, name) {
-  const { credential, prf } = await answer(
+export async function makePasskey(id, name) {
+  const { credential, secret } = await ceremony(() =>
     navigator.credentials.create({
       publicKey: {
         rp: { name },
@@ -63,16 +90,43 @@ export async function createPasskey(id, name) {
         authenticatorSelection: { residentKey: 'required', requireResidentKey: true, userVerification: 'required' },
         extensions: extensions(),
       },
-    }),
-  )
-  // Some authenticators evaluate the PRF only when they are asked again.
-  const secret = prf?.results?.first ?? (prf?.enabled ? (await get(credential.rawId)).prf?.results?.first : undefined)
-  const keys = await deriveDeviceKeys(secret ?? random())
-  if (!secret) {
-    await inDatabase('readwrite', (store) => store.put(keys, nameOf(credential.rawId)))
+    }))
+  const key = isUsable(secret) ? await fromCryptoKeys((await deriveDeviceKeys(secret)).rotation) : undefined
+  return { id, credential: credential.rawId, expected: key?.multikey }
+}
+
+/**
+ * Uses a new passkey for the first time, and refuses one that now gives another secret. Some passkeys give a secret only
+ * now, whatever they said when they were made. For one that gives none, this browser makes the keys and stores them.
+ * @param {Unproved} made
+ * @returns {Promise<Device>}
+ */
+export async function provePasskey({ id, credential, expected }) {
+  const answer = await ceremony(get(credential), false)
+  const stored = await storedKeys(credential)
+  if (stored) return device(id, answer.credential, stored, true)
+  if (!isUsable(answer.secret)) {
+    const keys = await deriveDeviceKeys(random())
+    await inDatabase('readwrite', (store) => store.put(keys, nameOf(credential)))
     navigator.storage?.persist?.().catch(() => {})
+    return device(id, answer.credential, keys, true)
   }
-  return device(id, credential.rawId, keys, !secret)
+  const proved = await device(id, answer.credential, await deriveDeviceKeys(answer.secret), false)
+  if (expected && proved.rotation.multikey !== expected) throw new Problem('error.passkey.unsteady')
+  return proved
+}
+
+/**
+ * Makes and proves a passkey for a passport that has a sheet.
+ * @param {string} id
+ * @param {string} name as for makePasskey
+ */
+export async function createPasskey(id, name) {
+  const made = await makePasskey(id, name)
+  return provePasskey(made).catch(async (error) => {
+    await forgetPasskey(made)
+    throw error
+  })
 }
 
 /**
@@ -81,15 +135,15 @@ export async function createPasskey(id, name) {
  * @returns {Promise<Device>}
  */
 export async function usePasskey(only) {
-  const { credential, prf } = await get(only?.credential)
+  const { credential, secret } = await ceremony(get(only?.credential))
   const { userHandle: handle } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
   const id = only?.id ?? passportOfHandle(new Uint8Array(handle ?? new ArrayBuffer(0)))
   if (!id) throw new Problem('error.passkey.foreign')
   // Stored keys come first: a passkey may have learned the PRF since it was made.
-  const stored = await inDatabase('readonly', (store) => store.get(nameOf(credential.rawId))).catch(() => undefined)
-  if (stored) return device(id, credential.rawId, stored, true)
-  if (!prf?.results?.first) throw new Problem('error.passkey.noKeys')
-  return device(id, credential.rawId, await deriveDeviceKeys(prf.results.first), false)
+  const stored = await storedKeys(credential.rawId)
+  if (stored) return device(id, credential, stored, true)
+  if (secret.length === 0) throw new Problem('error.passkey.noKeys')
+  return device(id, credential, await deriveDeviceKeys(secret), false)
 }
 
 /**
@@ -107,15 +161,20 @@ export async function forgetPasskey({ credential }) {
 /** @param {ArrayBuffer} credential */
 const nameOf = (credential) => toBase64(new Uint8Array(credential))
 
+/** @param {ArrayBuffer} credential @returns {Promise<DeviceKeys | undefined>} */
+const storedKeys = (credential) => inDatabase('readonly', (store) => store.get(nameOf(credential))).catch(() => undefined)
+
 /**
  * @param {string} id
- * @param {ArrayBuffer} credential
+ * @param {PublicKeyCredential} credential the answer of a get
  * @param {DeviceKeys} keys
  * @param {boolean} inBrowser
  */
 async function device(id, credential, keys, inBrowser) {
   const [rotation, grant, auth] = await Promise.all([keys.rotation, keys.grant, keys.auth].map(fromCryptoKeys))
-  return { id, credential, inBrowser, rotation, grant, auth, decoys: keys.decoys }
+  const { authenticatorData } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
+  const backedUp = !inBrowser && (new Uint8Array(authenticatorData)[32] & 0x10) !== 0 // the flag BS of WebAuthn, section 6.1
+  return { id, credential: credential.rawId, inBrowser, backedUp, rotation, grant, auth, decoys: keys.decoys }
 }
 
 /**
@@ -124,7 +183,7 @@ async function device(id, credential, keys, inBrowser) {
  * @param {(store: IDBObjectStore) => IDBRequest} act
  * @returns {Promise<any>}
  */
-const inDatabase = (mode, act) =>
+export const inDatabase = (mode, act) =>
   new Promise((resolve, reject) => {
     const fail = () => reject(new Problem('error.passkey.noStorage'))
     const opening = indexedDB.open('dcann-wallet', 1)

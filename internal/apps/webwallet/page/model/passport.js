@@ -57,6 +57,19 @@ export async function readPassport(host, id) {
 }
 
 /**
+ * The key of the recovery sheet. A passport that one passkey holds alone has none.
+ * @param {Change['record']} record
+ */
+export const sheetOf = ({ rotation, keys }) => (rotation.length > 1 || keys.length === 0 ? rotation[0] : undefined)
+
+/**
+ * Whether a change is that by which a throw-away key gave a new passport to her passkey.
+ * @param {Change} change
+ */
+export const isHandover = ({ seq, signer, base, record }) =>
+  seq === 1 && base.keys.length === 0 && !record.rotation.includes(signer)
+
+/**
  * The time in ms until which a change can be undone.
  * @param {Passport} passport
  * @param {Change} change

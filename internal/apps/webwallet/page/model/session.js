@@ -1,7 +1,7 @@
 // A passport that she has opened on this device.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
 import { usePasskey } from './passkey.js'
-import { commit, finalAt, provedRecord, readPassport, refused, resend } from './passport.js'
+import { commit, finalAt, provedRecord, readPassport, refused, resend, sheetOf } from './passport.js'
 import { Problem, isOutage } from './problem.js'
 import { Steps, Store } from './store.js'
 
@@ -28,6 +28,9 @@ export class Session {
   /** The registry has shown her strands for the present head, so those of her other devices are known. */
   strandsListed = false
 
+  /** The passport was made in this visit. */
+  isNew = false
+
   #askComplete
   #shown = new Set() // the digests in that answer
   #complete = false // she has said that the registry shows all her strands
@@ -44,11 +47,12 @@ export class Session {
     await resend(host, device.id).catch(() => {})
     await session.refresh().catch((error) => {
       if (error.key === 'error.erased') session.store.clear()
-      throw error
+      throw refused(error, 'not-found') ? new Problem('error.passkey.unfinished', {}, { cause: error }) : error
     })
-    const { changes, record } = session.passport
+    const { changes, record, seq } = session.passport
     const records = [record, ...changes.map((change) => change.record)]
-    if (!records.some(({ rotation }) => rotation.includes(device.rotation.multikey))) throw new Problem('error.passkey.unlisted')
+    if (!records.some(({ rotation }) => rotation.includes(device.rotation.multikey)))
+      throw new Problem(seq === 0 && record.keys.length === 0 ? 'error.passkey.unfinished' : 'error.passkey.unlisted')
     const settings = new Store('settings')
     settings.set('passport', device.id)
     if (settings.get('begun') === device.id) settings.remove('begun')
@@ -73,6 +77,11 @@ export class Session {
   /** The record in force. */
   get record() {
     return this.passport.record
+  }
+
+  /** Whether a key is stronger than this passkey. */
+  get hasSheet() {
+    return (sheetOf(this.record) ?? this.device.rotation.multikey) !== this.device.rotation.multikey
   }
 
   /** The strands in force, by name. */

@@ -1,4 +1,5 @@
 // A new passport: country, sheet, words typed back, passkey. first-vault.js is the last step.
+// new-passport.js is the way without a sheet.
 import { Problem } from '../model/problem.js'
 import { createPassport, listDevice } from '../model/recovery.js'
 import { Store } from '../model/store.js'
@@ -7,6 +8,7 @@ import { h } from '../ui/dom.js'
 import { card, choices, field, note, notice, page, points, select } from '../ui/parts.js'
 import { enter, show } from '../ui/router.js'
 import { countryName, locale, t } from '../ui/text.js'
+import { newPassport } from './new-passport.js'
 import { keepSheet } from './sheet.js'
 import { localWarning, newPasskey, openSession } from './sign-in.js'
 
@@ -20,10 +22,10 @@ const settings = new Store('settings')
 const steps = 5
 
 /** @param {import('../ui/router.js').Context} context */
-export default ({ host }) => (begun ? sheetStep(host, begun) : countryStep(host))
+export default (context) => (begun ? sheetStep(context.host, begun) : countryStep(context))
 
-/** @param {Host} host */
-function countryStep(host) {
+/** @param {import('../ui/router.js').Context} context */
+function countryStep({ host, signal }) {
   const options = host.countries
     .map(({ code, operator }) =>
       ({ value: code, label: countryName(code), detail: operator && t('begin.operator', { operator }) }))
@@ -32,14 +34,22 @@ function countryStep(host) {
   const region = navigator.language.split('-').at(-1)?.toLowerCase()
   const guess = options.length === 1 ? options[0].value : options.find((o) => o.value === region)?.value
   const legend = t('begin.country')
+  const chosen = () => {
+    const country = new FormData(screen.querySelector('form') ?? undefined).get('country')
+    if (!country) throw new Problem('error.chooseCountry')
+    return String(country)
+  }
+  const skip = button(t('addSheet.skip'), async (say) => {
+    const { session } = await newPassport({ host, signal }, chosen(), say)
+    await enter(session, '#/first-vault')
+  }, { kind: 'quiet' })
 
-  return page({ title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, steps] },
+  const screen = page({ title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, steps] },
     settings.get('begun') &&
       notice('warning', t('begin.earlier'), ' ', h('a', { href: '#/add-device' }, t('begin.earlier.link'))),
-    form(t('continue'), async (data, say) => {
-      if (!data.get('country')) throw new Problem('error.chooseCountry')
+    form({ text: t('continue'), beside: [skip] }, async (_, say) => {
       say(t('begin.creating'))
-      begun = await createPassport(host, String(data.get('country')))
+      begun = await createPassport(host, chosen())
       settings.set('begun', begun.id)
       if (location.hash === '#/begin') show(sheetStep(host, begun))
     },
@@ -47,6 +57,7 @@ function countryStep(host) {
       ? field({ label: legend }, select([{ value: '', label: '' }, ...options], { name: 'country', value: guess }))
       : choices({ legend, name: 'country' }, options.map((o) => ({ ...o, checked: o.value === guess }))),
     note(t('begin.country.note'))))
+  return screen
 }
 
 /** @type {(host: Host, made: Begun) => HTMLElement} */

@@ -9,6 +9,7 @@ import { badge, empty, list, notice, page, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
 import { dotted, folderName, kindName, listOf, shapeOf } from '../ui/words.js'
+import { askForSheet, noSheetNotice } from './add-sheet.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Permit } from '../model/permissions.js' */
@@ -16,6 +17,8 @@ import { dotted, folderName, kindName, listOf, shapeOf } from '../ui/words.js'
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function data({ session, signal }) {
+  const ask = askForSheet(session)
+  if (ask) return ask
   const strands = session.strands.map((d) => d.strand)
   const details = strands.filter(isDetail)
   // The three strands of name and addresses share one row.
@@ -47,6 +50,7 @@ export default async function data({ session, signal }) {
   })
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
   return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
+    noSheetNotice(session),
     losses,
     warnings,
     unended,

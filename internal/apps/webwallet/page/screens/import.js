@@ -9,9 +9,10 @@ import { explain } from '../ui/errors.js'
 import { paged } from '../ui/lists.js'
 import { card, facts, field, note, notice, page, row, section } from '../ui/parts.js'
 import { sourceName } from '../ui/records.js'
-import { redraw, show, whenShown } from '../ui/router.js'
+import { go, redraw, show, whenShown } from '../ui/router.js'
 import { dateTime, hasText, t } from '../ui/text.js'
-import { dotted } from '../ui/words.js'
+import { dotted, shapeOf } from '../ui/words.js'
+import { needSheet } from './add-sheet.js'
 import { previewScreen } from './import-preview.js'
 import { questionScreen } from './import-questions.js'
 
@@ -60,6 +61,12 @@ export default function importScreen({ session, signal, params: [wanted] }) {
     replace(earlier, await earlierImports(session).catch((error) => notice('warning', t('import.unlisted'), ' ', explain(error))))
     earlier.hidden = !earlier.firstChild
   })
+  const imported = session.strands.some((d) => !['name', 'email', 'address', undefined].includes(shapeOf(d.strand.id)))
+  const first = imported && !unfinished && needSheet({ session }, 'import', () => go(next || '#/data'))
+  if (first) {
+    first.append(earlier) // she needs no sheet to take an import back
+    return first
+  }
   return page({ title: t('import.title'), lead: t('import.lead'), back: next || '#/data' },
     unfinished && notice('info', t('import.unfinished')),
     form({ text: t('import.read'), beside: [stop.button] }, begin,

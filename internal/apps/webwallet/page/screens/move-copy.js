@@ -12,6 +12,7 @@ import { card, choices, field, notice, page, points } from '../ui/parts.js'
 import { show } from '../ui/router.js'
 import { span, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
+import { needSheet } from './add-sheet.js'
 import { endingNotice } from './copy.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { amount, findingsNotices, fromChoice, grantChoice, namesOf, progressTo, someOf } from './move-parts.js'
@@ -24,7 +25,7 @@ import { amount, findingsNotices, fromChoice, grantChoice, namesOf, progressTo, 
  * @param {import('../ui/router.js').Context} context */
 export default async function moveCopy({ session, params: [again], signal }) {
   const head = { title: t('moveCopy.title'), back: '#/move-vault' }
-  return page({ ...head, lead: t('moveCopy.lead') }, form(t('continue'), async (data, say) => {
+  return needSheet({ session }, 'move') ?? page({ ...head, lead: t('moveCopy.lead') }, form(t('continue'), async (data, say) => {
     const file = data.get('copy')
     if (!(file instanceof File) || !file.name) throw new Problem('error.copy.none')
     const copy = await readCopy(file, session.id, (at, of) => say(t('moveCopy.checking', { at, of })))

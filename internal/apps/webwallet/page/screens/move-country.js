@@ -7,6 +7,7 @@ import { confirm, toast } from '../ui/dialog.js'
 import { card, choices, notice, page, points } from '../ui/parts.js'
 import { go, proceed, redraw, requestWaits } from '../ui/router.js'
 import { countryName, span, t } from '../ui/text.js'
+import { needSheet } from './add-sheet.js'
 
 /** @import { Session } from '../model/session.js' */
 
@@ -39,7 +40,7 @@ function beginPage(session) {
   const head = { title: t('move.title'), lead: t('move.lead', { country: countryName(passport.country) }), back: '#/safety' }
   if (others.length === 0 || movesLeft(session) === 0)
     return page(head, notice('info', t(others.length === 0 ? 'move.nowhere' : 'move.noMore')))
-  return page(head,
+  return needSheet({ session }, 'move', () => go('#/safety')) ?? page(head,
     card(points([
       ['check', t('move.keeps')],
       ['clock', t('move.wait', { wait })],

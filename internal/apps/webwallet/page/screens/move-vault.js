@@ -11,6 +11,7 @@ import { card, choices, empty, list, note, notice, page, points, row } from '../
 import { go, redraw, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { folderName } from '../ui/words.js'
+import { needSheet } from './add-sheet.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { amount, findingsNotices, fromChoice, grantChoice, namesOf, progressTo, someOf } from './move-parts.js'
 
@@ -40,6 +41,8 @@ export default async function moveVault({ session, signal }) {
       }, await vaultChoice(session, t('moveVault.to'), from)),
       below)
   if (own.length === 0) return page(head, empty('vault', h('p', null, t('moveVault.none'))), below)
+  const first = needSheet({ session }, 'move')
+  if (first) return first
   if (own.length === 1) return whereTo(own[0])
   return page(head, above,
     form(t('continue'), async (data) => show(await whereTo(String(data.get('from')))), await fromChoice(session, strands)), below)

@@ -1,13 +1,15 @@
 // Safety: warnings, devices, and the ways to recover, move and leave.
 import { undoable } from '../../../../../registry/client/js/index.js'
 import { devices } from '../model/history.js'
-import { finalAt } from '../model/passport.js'
+import { finalAt, sheetOf } from '../model/passport.js'
 import { actions, button, isBusy, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { badge, card, facts, list, note, notice, page, row, section } from '../ui/parts.js'
 import { go, redraw } from '../ui/router.js'
 import { countryName, dateTime, span, t } from '../ui/text.js'
+import { dotted } from '../ui/words.js'
+import { noSheetNotice } from './add-sheet.js'
 import { whatChanged, whenAndBy } from './changes.js'
 import { localWarning } from './sign-in.js'
 
@@ -25,12 +27,13 @@ export default async function safety({ session, host, signal }) {
   const alarming = state === 'removed' && news.length === 0 && removal ? [removal] : news
 
   return page({ title: t('tab.safety') },
-    state === 'removed' || news.length > 0 ? alarm(session, alarming) : !session.offline && notice('good', t('safety.fine')),
+    state === 'removed' || news.length > 0 ? alarm(session, alarming)
+      : noSheetNotice(session) || (!session.offline && notice('good', t('safety.fine'))),
     state !== 'removed' && deviceList(session),
     state !== 'removed' && session.strands.length > 0 && lastCopy(session),
     section(t('safety.wrong'),
       list(
-        row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
+        session.hasSheet && row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
         row({ icon: 'clock', title: t('history.title'), detail: t('safety.history.detail'), href: '#/history' })),
       note(t('safety.watch')),
       h('details', null,
@@ -52,7 +55,8 @@ export default async function safety({ session, host, signal }) {
 function alarm(session, changes) {
   const { passport } = session
   const now = session.now() * 1000
-  const sheet = (changes[0]?.base ?? passport.record).rotation[0]
+  const sheetThen = sheetOf(changes[0]?.base ?? passport.record)
+  const sheet = sheetThen ?? sheetOf(passport.record) ?? ''
   const first = undoable(passport, sheet, now - passport.recoveryWindowSeconds * 1000).find((c) => changes.includes(c))
   const removed = session.state === 'removed'
   const mine = async () => {
@@ -66,9 +70,9 @@ function alarm(session, changes) {
       h('li', null, h('strong', null, whatChanged(c, session.known)), h('br'), whenAndBy(c, session.device.rotation.multikey)))),
     h('p', null, first
       ? t('safety.left', { left: span(finalAt(passport, first) - now), time: new Date(finalAt(passport, first)) })
-      : t('safety.final')),
+      : t(sheetThen ? 'safety.final' : 'safety.final.noSheet')),
     actions(
-      link(t('safety.notMine'), '#/recover', { kind: 'danger' }),
+      link(t('safety.notMine'), session.hasSheet || removed ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
       removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), mine)))
 }
 
@@ -95,9 +99,13 @@ function deviceList(session) {
     const end = session.state === 'active' && button(t('safety.remove'), (say) => remove(session, device, say), { label })
     return row({ icon: 'phone', title: t('safety.otherDevice'), detail, end })
   })
+  const listed = session.passport.changes.find((c) => c.record.rotation.includes(session.record.rotation[0]))
+  const sheetAdded = listed && t('safety.added', { time: new Date(listed.time) })
   return section(t('safety.devices'),
     list(rows,
-      row({ icon: 'sheet', title: t('safety.sheet'), detail: t('safety.sheet.detail') }),
+      session.hasSheet
+        ? row({ icon: 'sheet', title: t('safety.sheet'), detail: dotted(t('safety.sheet.detail'), sheetAdded) })
+        : row({ icon: 'sheet', title: t('safety.sheet'), detail: t('safety.sheet.none'), href: '#/add-sheet' }),
       h('li', null, h('div', { class: 'row' }, button(t('safety.add'), explainAdding, { kind: 'quiet', icon: 'plus' })))),
     session.device.inBrowser && notice('warning', t('passkey.inBrowser.note')))
 }

@@ -1,5 +1,5 @@
 // What the screens share that end with an open passport.
-import { createPasskey, forgetPasskey } from '../model/passkey.js'
+import { createPasskey, forgetPasskey, whenTapNeeded } from '../model/passkey.js'
 import { Session } from '../model/session.js'
 import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
@@ -26,15 +26,22 @@ const askComplete = (strands) =>
  */
 export const openSession = (host, device) => Session.open(host, device, askComplete)
 
+whenTapNeeded(() => confirm({ title: t('passkey.tap'), body: t('passkey.tap.body'), yes: t('passkey.tap.yes') }))
+
+/** The name by which the browser lists a passkey. @param {string} id the passport */
+export const passkeyName = (id) => t('passkey.name', { end: id.slice(-4), date: date(Date.now()) })
+
+/** Tells her what it means that her passkey cannot give keys, and says whether she goes on. */
+export const acceptsKeysInBrowser = () =>
+  confirm({ title: t('passkey.inBrowser'), body: t('passkey.inBrowser.note'), yes: t('passkey.inBrowser.yes') })
+
 /**
- * Makes a passkey. If it cannot give keys, she is told what that means, and the result is undefined if she declines.
+ * Makes a passkey for a passport that has a sheet. The result is undefined if she declines keys in the browser.
  * @param {string} id the passport
  */
 export async function newPasskey(id) {
-  const device = await createPasskey(id, t('passkey.name', { end: id.slice(-4), date: date(Date.now()) }))
-  if (!device.inBrowser) return device
-  const question = { title: t('passkey.inBrowser'), body: t('passkey.inBrowser.note'), yes: t('passkey.inBrowser.yes') }
-  if (await confirm(question)) return device
+  const device = await createPasskey(id, passkeyName(id))
+  if (!device.inBrowser || (await acceptsKeysInBrowser())) return device
   await forgetPasskey(device)
   return undefined
 }

@@ -114,6 +114,9 @@ export default {
     'Dieser Passkey kann Ihre Schlüssel nicht tragen; deshalb bewahrt dieser Browser sie auf. Werden seine Daten gelöscht, ' +
     'was manche Browser nach einer Woche ohne Besuch tun, brauchen Sie Ihr Notfallblatt.',
   'passkey.inBrowser.yes': 'In diesem Browser aufbewahren',
+  'passkey.tap': 'Noch einmal tippen',
+  'passkey.tap.body': 'Ihr Browser fragt erst nach Ihrem Passkey, wenn Sie tippen.',
+  'passkey.tap.yes': 'Passkey verwenden',
   'error.chooseCountry': 'Wählen Sie zuerst ein Land.',
   'error.noCountry': 'Diese Wallet kennt gerade kein Land, das Pässe ausstellt. Versuchen Sie es später noch einmal.',
   'error.noTestCountry':
@@ -373,18 +376,24 @@ export default {
     'Ihr Pass ist zwischen zwei Ländern. Öffnen Sie ihn auf einem Ihrer Geräte und schließen Sie zuerst den Umzug ab.',
   'error.deactivated': 'Ihr Pass ist stillgelegt. In den ersten Tagen danach kann Ihr Notfallblatt ihn zurückholen.',
   'error.passkey.declined':
-    'Ihr Passkey wurde nicht bestätigt, also ist nichts geschehen. Versuchen Sie es noch einmal; hat dieses Gerät keinen, ' +
-    'nutzen Sie Ihr Notfallblatt.',
+    'Ihr Passkey wurde nicht bestätigt, also ist nichts geschehen. Sie können es noch einmal versuchen.',
   'error.passkey.failed':
     'Dieses Gerät konnte keinen Passkey nutzen. Schalten Sie die Bildschirmsperre ein und versuchen Sie es noch einmal, oder ' +
     'nehmen Sie ein anderes Gerät.',
   'error.passkey.foreign': 'Dieser Passkey gehört zu keinem Datenpass. Versuchen Sie es noch einmal mit einem anderen.',
   'error.passkey.noKeys':
     'Ihr Passkey gibt hier keine Schlüssel her, und dieser Browser hat keine gespeichert. Ihr Pass ist sicher: Fügen Sie ' +
-    'dieses Gerät mit Ihrem Notfallblatt hinzu.',
+    'dieses Gerät mit Ihrem Notfallblatt hinzu. Haben Sie noch keines, erstellen Sie es dort, wo Sie den Pass bekommen haben.',
   'error.passkey.unlisted':
     'Dieser Passkey liefert Schlüssel, die Ihr Pass nicht kennt; auf manchen anderen Geräten kommt das vor. Ihr Pass ist ' +
-    'sicher: Fügen Sie dieses Gerät mit Ihrem Notfallblatt hinzu.',
+    'sicher: Fügen Sie dieses Gerät mit Ihrem Notfallblatt hinzu. Haben Sie noch keines, erstellen Sie es dort, wo Sie den ' +
+    'Pass bekommen haben.',
+  'error.passkey.unsteady':
+    'Dieser Passkey hat beim ersten Gebrauch andere Schlüssel geliefert und würde Sie aussperren. Er hat Ihren Pass nicht ' +
+    'bekommen. Versuchen Sie es noch einmal, und speichern Sie den Passkey an einem anderen Ort.',
+  'error.passkey.unfinished':
+    'Zu diesem Passkey wurde kein fertiger Pass gefunden. Falls Sie beim Erstellen abgebrochen haben, beginnen Sie neu. Sonst ' +
+    'wählen Sie einen anderen Passkey.',
   'error.passkey.noStorage':
     'Dieser Browser lässt die Wallet Ihre Schlüssel nicht speichern. Verlassen Sie den privaten Modus oder erlauben Sie Daten ' +
     'für diese Website und versuchen Sie es noch einmal.',

@@ -109,6 +109,9 @@ export default {
     'This passkey cannot carry your keys, so this browser keeps them. If its data is cleared, which some browsers do after a ' +
     'week without a visit, you need your recovery sheet to get back in.',
   'passkey.inBrowser.yes': 'Keep them in this browser',
+  'passkey.tap': 'One more tap',
+  'passkey.tap.body': 'Your browser asks for your passkey only after a tap.',
+  'passkey.tap.yes': 'Use your passkey',
   'error.chooseCountry': 'Choose a country first.',
   'error.noCountry': 'This wallet knows no country that issues passports right now. Try again later.',
   'error.noTestCountry':
@@ -345,16 +348,21 @@ export default {
     'Your passport is moving to another country, and cannot be changed until it has arrived. Try again after the move.',
   'error.between': 'Your passport is between two countries. Open it on one of your devices, and finish the move first.',
   'error.deactivated': 'Your passport is closed. For a few days after that, your recovery sheet can bring it back.',
-  'error.passkey.declined':
-    'Your passkey was not confirmed, so nothing was done. Try again; if this device has none, use your recovery sheet.',
+  'error.passkey.declined': 'Your passkey was not confirmed, so nothing was done. You can try again.',
   'error.passkey.failed': 'This device could not use a passkey. Switch on its screen lock and try again, or use another device.',
   'error.passkey.foreign': 'That passkey does not belong to a data passport. Try again and choose another.',
   'error.passkey.noKeys':
     'Your passkey does not give its keys here, and this browser has none stored. Your passport is safe: add this device with ' +
-    'your recovery sheet.',
+    'your recovery sheet. If you have none yet, make it where you got your passport.',
   'error.passkey.unlisted':
     'This passkey gives keys that your passport does not know, as happens on some other devices. Your passport is safe: add ' +
-    'this device with your recovery sheet.',
+    'this device with your recovery sheet. If you have none yet, make it where you got your passport.',
+  'error.passkey.unsteady':
+    'This passkey gave different keys at its first use, so it would lock you out. It was not given your passport. Try again, ' +
+    'and save the passkey in another place.',
+  'error.passkey.unfinished':
+    'No finished passport was found for this passkey. If you stopped while getting one, begin again. Otherwise choose another ' +
+    'passkey.',
   'error.passkey.noStorage':
     'This browser does not let the wallet store your keys. Leave private browsing, or allow data for this site, and try again.',
   'error.full.rotation':

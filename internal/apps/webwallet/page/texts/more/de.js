@@ -187,6 +187,38 @@ export default {
     '„{file}“ wird entpackt viel größer als ein Export. Wenn Sie der Datei trauen, entpacken Sie sie und wählen Sie die ' +
     'Dateien daraus.',
 
+  // A passport without a sheet
+  'addSheet.title': 'Notfallblatt hinzufügen',
+  'addSheet.lead.visit': 'Das dauert zwei Minuten. Sie brauchen einen Drucker oder einen Stift.',
+  'addSheet.lead.company':
+    'Sie brauchen es, bevor Sie mit einem zweiten Unternehmen teilen. Das dauert zwei Minuten, mit Drucker oder Stift.',
+  'addSheet.lead.import': 'Sie brauchen es, bevor Sie mehr importieren. Das dauert zwei Minuten, mit Drucker oder Stift.',
+  'addSheet.lead.move': 'Sie brauchen es vor einem Umzug. Das dauert zwei Minuten, mit Drucker oder Stift.',
+  'addSheet.lose': 'Ohne das Blatt verlieren Sie Pass und Daten, wenn Ihr Passkey verloren geht oder {address} schließt.',
+  'addSheet.theft': 'Ohne das Blatt kann Ihnen den Pass für immer nehmen, wer Ihren Passkey hat oder {address} kontrolliert.',
+  'addSheet.stays': 'Ihre Daten und Erlaubnisse bleiben, wie sie sind.',
+  'addSheet.go': 'Mein Blatt erstellen',
+  'addSheet.later': 'Nicht jetzt',
+  'addSheet.adding': 'Das Blatt wird in Ihren Pass eingetragen …',
+  'addSheet.done': 'Ihr Notfallblatt gilt',
+  'addSheet.done.earlier': 'Nur das Blatt, das Sie eben geprüft haben, gilt. Vernichten Sie das früher gezeigte.',
+  'addSheet.notice':
+    'Sie haben noch kein Notfallblatt. Geht Ihr Passkey verloren oder schließt diese Wallet, ist Ihr Pass verloren. Wer eines ' +
+    'von beiden in die Hand bekommt, kann ihn für immer an sich nehmen.',
+  'addSheet.now':
+    'Ihr Passkey hat keine Sicherung. Geht dieses Gerät verloren, holt nur dieses Blatt Ihren Pass zurück. Drucken Sie es aus ' +
+    'oder schreiben Sie es ab: Es wird nie wieder gezeigt.',
+  'addSheet.skip': 'Ohne Notfallblatt beginnen',
+  'safety.sheet.none': 'Sie haben noch keines',
+  'safety.final.noSheet':
+    'Ihr Pass hatte damals kein Notfallblatt, deshalb lässt sich das nicht rückgängig machen. Ein Blatt, das Sie selbst ' +
+    'hinzufügen, kann noch alle anderen Geräte aussperren. Hat jemand anderes eines hinzugefügt, gehört der Pass dieser ' +
+    'Person: Sichern und löschen Sie Ihre Daten, und holen Sie sich einen neuen Pass.',
+  'error.addSheet.another':
+    'Ihr Pass hat inzwischen ein anderes Blatt bekommen, vielleicht in einem anderen Tab. Bewahren Sie jenes auf. Dieses hier ' +
+    'gilt nicht.',
+  'error.begin.stopped': 'Ihr Pass ist nicht fertig; nichts wurde gespeichert oder geteilt. Sie können es noch einmal versuchen.',
+
   // Permissions
   'permissions.lead': 'Wem Sie ja gesagt haben. Ein Widerruf wirkt sofort und ist endgültig.',
   'permissions.none': 'Kein Unternehmen hat eine Freigabe. Wenn eines fragt und Sie ja sagen, steht es hier.',

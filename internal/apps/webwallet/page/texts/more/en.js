@@ -169,6 +169,35 @@ export default {
   'error.import.zip_ratio':
     '“{file}” unpacks to far more than an export would. If you trust it, unpack it, and choose the files from it.',
 
+  // A passport without a sheet
+  'addSheet.title': 'Add your recovery sheet',
+  'addSheet.lead.visit': 'It takes two minutes, and a printer or a pen.',
+  'addSheet.lead.company': 'You need it before you share with a second company. It takes two minutes, and a printer or a pen.',
+  'addSheet.lead.import': 'You need it before you import more. It takes two minutes, and a printer or a pen.',
+  'addSheet.lead.move': 'You need it before you move. It takes two minutes, and a printer or a pen.',
+  'addSheet.lose': 'Without it, you lose your passport and your data if you lose your passkey, or if {address} closes.',
+  'addSheet.theft': 'Without it, whoever gets your passkey or controls {address} can take your passport for good.',
+  'addSheet.stays': 'Your data and your permissions stay as they are.',
+  'addSheet.go': 'Make my sheet',
+  'addSheet.later': 'Not now',
+  'addSheet.adding': 'Adding the sheet to your passport…',
+  'addSheet.done': 'Your recovery sheet is in force',
+  'addSheet.done.earlier': 'Only the sheet that you have just checked works. Destroy the one that you were shown earlier.',
+  'addSheet.notice':
+    'You have no recovery sheet yet. If you lose your passkey or this wallet closes, your passport is lost. Whoever gets ' +
+    'hold of either can take it for good.',
+  'addSheet.now':
+    'Your passkey has no backup, so only this sheet gets your passport back if this device is lost. Print it, or copy it by ' +
+    'hand: it is never shown again.',
+  'addSheet.skip': 'Start without a recovery sheet',
+  'safety.sheet.none': 'You have none yet',
+  'safety.final.noSheet':
+    'Your passport had no recovery sheet then, so this cannot be undone. A sheet that you add yourself can still lock all ' +
+    'other devices out. If somebody else has added one, they own the passport: save your data, delete it, and get a new passport.',
+  'error.addSheet.another':
+    'Your passport has got another sheet in the meantime, perhaps in another tab. Keep that one. This one does not work.',
+  'error.begin.stopped': 'Your passport is not finished, and nothing was stored or shared. You can try again.',
+
   // Permissions
   'permissions.lead': 'Whom you have said yes to. Taking a permission back works at once, and cannot be undone.',
   'permissions.none': 'No company has a permission. When one asks and you say yes, it shows here.',
