@@ -6,15 +6,15 @@
 #   no mode    measure one node
 #   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
-#   --table    measure the first table of docs/performance.md, by turns with an earlier release. ROW is hot,
-#              random, creates, batch or restart; the default is all of them
+#   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
+#              resolves, creates, gate, batch or restart; the default is all of them
 #   --size     measure costs at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --profile  write profiles of a leader and a follower to DIR/*.pprof; give -k DIR
-#   -n  passports in the large registry (default 1000000; with --table and --size 10000000). With
+#   -n  passports in the large registry (default 1000000; with --size 10000000). With
 #       --cluster, a single node is filled with them, and two others then join it; 0 leaves this part out
 #   -s  passports in the small registry (default 100000). With --cluster, it is the registry of the three nodes
 #       (default 20000; 0 leaves this part out), as with --profile (default 100000); with --table, the one that is
-#       read (default 400000); with --size, the smallest (default 10000)
+#       read (default 100000); with --size, the smallest (default 10000)
 #   -d  seconds that each measurement takes (default 10; with --table and --size 3)
 #   -r  rounds (default 5; with --size 3); each figure is the median of them
 #   -l  with --cluster: how often the leader is killed (default 5)
@@ -37,7 +37,7 @@ kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse='' given=
 case ${1:-} in
   --cluster) kind=three; shift ;;
   --log) kind=log; shift ;;
-  --table) kind=table n=10000000 duration=3; shift ;;
+  --table) kind=table duration=3; shift ;;
   --size) kind=size n=10000000 duration=3 rounds=3; shift ;;
   --profile) kind=profile; shift ;;
 esac
@@ -212,9 +212,9 @@ table() {
 
 # --- a single node ---
 
-start_node() { # DATA [DCANN]
+start_node() { # DATA
   rm -f "$base/ready.json"
-  "${2:-$bin/dcann}" serve --dev --country xz --data "$1" --http "${http:-127.0.0.1:0}" --ready-file "$base/ready.json" >"$base/node.log" 2>&1 &
+  "$bin/dcann" serve --dev --country xz --data "$1" --http "${http:-127.0.0.1:0}" --ready-file "$base/ready.json" >"$base/node.log" 2>&1 &
   node_pid=$!
 }
 

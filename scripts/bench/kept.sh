@@ -17,7 +17,7 @@ serve_copy() {
   await_node
 }
 
-# filled NAME COUNT [DCANN]: sets kept to a registry whose passports were made over HTTP
+# filled NAME COUNT: sets kept to a registry whose passports were made over HTTP
 filled() {
   kept=$base/$1-$2
   shift
@@ -25,7 +25,7 @@ filled() {
   say "making $1 passports over HTTP"
   rm -rf "$kept.partial"
   mkdir "$kept.partial"
-  start_node "$kept.partial/data" "${2:-}"
+  start_node "$kept.partial/data"
   await_node
   bench fill -n "$1" --ids "$kept.partial/ids" --accreditation-key "$kept.partial/data/accreditation.pem" \
     --accept "$((10000 < $1 ? 10000 : $1))" >"$kept.partial/filled"

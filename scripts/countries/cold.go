@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"strconv"
@@ -12,29 +11,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// compareCold measures a cold batch with two binaries, in alternating rounds. Each has ten countries and a resolver
-// of its own. An empty name stands for a build of this tree.
-func compareCold(ctx context.Context, binary, other string, passports, rounds int) error {
-	return withNetwork(ctx, false, binary, func(ours *network) {
-		ours.must(withNetwork(ours.ctx, false, other, func(theirs *network) {
-			size := min(passports, wire.MaxResolve)
-			ourIDs, theirIDs := ours.tenCountries(size), theirs.tenCountries(size)
-			var took, used [3][]float64 // ours, theirs, and the ratio
-			for range rounds {
-				ourTime, ourWork := ours.coldBatch(ourIDs)
-				theirTime, theirWork := theirs.coldBatch(theirIDs)
-				for i, x := range []float64{ourTime, theirTime, ourTime / theirTime} {
-					took[i] = append(took[i], x)
-				}
-				for i, x := range []float64{ourWork, theirWork, ourWork / theirWork} {
-					used[i] = append(used[i], x)
-				}
-			}
-			const row = "| %s of %d at a resolver | %.2f s | %.2f s | %.2f |\n"
-			fmt.Printf(row, "a cold batch", size, median(took[0]), median(took[1]), median(took[2]))
-			fmt.Printf(row, "processor time, with the nodes', of a cold batch", size, median(used[0]), median(used[1]), median(used[2]))
-		}))
-	})
+// coldBatches prints the medians of the time and the processor time of a cold batch.
+func coldBatches(n *network, passports, rounds int) {
+	ids := n.tenCountries(min(passports, wire.MaxResolve))
+	took, used := make([]float64, rounds), make([]float64, rounds)
+	for i := range rounds {
+		took[i], used[i] = n.coldBatch(ids)
+	}
+	fmt.Printf("%.2f %.2f\n", median(took), median(used))
 }
 
 // coldBatch starts the resolver again with an empty directory, and sends it a batch. It returns the time until the

@@ -3,7 +3,7 @@
 //
 //	go run ./scripts/countries -d 15m       as root: chaos in network namespaces
 //	go run ./scripts/countries -bench       the figures of the resolver, on loopback
-//	go run ./scripts/countries -against OLD a cold batch here and with the binary OLD: both medians, and their ratio
+//	go run ./scripts/countries -cold 5      five cold batches: the medians of their time and processor time, in seconds
 //
 // In the chaos run, three countries of three nodes each witness each other. People change their passports and
 // move them, while cables are cut, processes are killed, and one country lies. Each answer of the resolver is
@@ -28,18 +28,17 @@ func main() {
 	length := flag.Duration("d", 2*time.Minute, "how long the events go on; each kind happens at least once")
 	seed := flag.Uint64("seed", uint64(time.Now().UnixNano()), "decides the order of the events")
 	measure := flag.Bool("bench", false, "measure instead")
-	passports := flag.Int("n", 10_000, "with -bench or -against: passports in all ten countries")
+	passports := flag.Int("n", 10_000, "with -bench or -cold: passports in all ten countries")
 	round := flag.Duration("round", 2*time.Second, "with -bench: how long each of five rounds of a comparison lasts")
 	binary := flag.String("binary", "", "the dcann to run (default: a build of this tree)")
-	against := flag.String("against", "", "measure only a cold batch, and compare it with that of this other dcann")
-	rounds := flag.Int("rounds", 5, "with -against: how many batches each gets")
+	cold := flag.Int("cold", 0, "measure only so many cold batches")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var err error
 	switch {
-	case *against != "":
-		err = compareCold(ctx, *binary, *against, max(*passports, 10), max(*rounds, 1))
+	case *cold > 0:
+		err = withNetwork(ctx, false, *binary, func(n *network) { coldBatches(n, max(*passports, 10), *cold) })
 	case *measure:
 		err = withNetwork(ctx, false, *binary, func(n *network) { bench(n, *passports, *round) })
 	default:
