@@ -116,7 +116,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 			return err
 		}
 		slog.SetDefault(log) // some libraries use it, and would block on stderr
-		defer runtime.KeepAlive(heapBallast())
+		defer runtime.KeepAlive(process.Ballast(64 << 20))
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c

@@ -37,6 +37,9 @@ type Kind struct {
 	Grace  time.Duration // the default of --shutdown-grace
 	Quiet  bool          // only logs and followers call, so it takes few connections
 
+	// Ballast is how many bytes of garbage it may make between two collections, beyond Go's own choice.
+	Ballast int
+
 	// Needs are settings of which each of its files has one. They tell it from a kind with the same settings.
 	Needs []string
 

@@ -40,12 +40,20 @@ const (
 // Store is a storage.Blobs.
 type Store struct {
 	root    *os.Root
-	folders map[string]*os.Root // held open, which saves two system calls for each read
+	folders map[string]folder
 }
+
+// folder is held open, which saves two system calls for each read.
+type folder struct {
+	*os.Root
+	file *os.File
+}
+
+var errNotRegular = errors.New("it is not a regular file")
 
 // Open opens the directory, creates it if need be, and removes what crashed uploads have left.
 func Open(dir string) (*Store, error) {
-	s := &Store{folders: map[string]*os.Root{}}
+	s := &Store{folders: map[string]folder{}}
 	if err := s.open(dir); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, markFull(err)), s.Close())
 	}
@@ -110,11 +118,15 @@ func (s *Store) openFolder(name string) error {
 	if !info.IsDir() {
 		return fmt.Errorf("%q in it must be a directory, and not a link to one", name)
 	}
-	folder, err := s.root.OpenRoot(name)
+	root, err := s.root.OpenRoot(name)
 	if err != nil {
 		return err
 	}
-	s.folders[name] = folder
+	file, err := root.Open(".")
+	if err != nil {
+		return errors.Join(err, root.Close())
+	}
+	s.folders[name] = folder{root, file}
 	return nil
 }
 
@@ -209,7 +221,7 @@ func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) 
 	if err := storage.CheckName(name); err != nil {
 		return nil, err
 	}
-	f, err := openRegular(s.folders[name[:1]], name)
+	f, err := s.folders[name[:1]].openRegular(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = storage.ErrNotFound
 	}
@@ -217,19 +229,6 @@ func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) 
 		return nil, fmt.Errorf("open blob %s: %w", name, err)
 	}
 	return f, nil
-}
-
-// openRegular refuses also the links that os.Root would follow, those to another blob.
-func openRegular(folder *os.Root, name string) (*os.File, error) {
-	info, err := folder.Lstat(name)
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, errors.New("it is not a regular file")
-	}
-	// With O_NONBLOCK, package os spares itself four calls of fcntl. It means nothing to a regular file.
-	return folder.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
 // Delete removes the blob for good. Readers that have it open read on.
@@ -251,7 +250,7 @@ func (s *Store) Delete(_ context.Context, name string) error {
 // Close releases the directory.
 func (s *Store) Close() (err error) {
 	for _, folder := range s.folders {
-		err = errors.Join(err, folder.Close())
+		err = errors.Join(err, folder.file.Close(), folder.Close())
 	}
 	if s.root != nil {
 		err = errors.Join(err, s.root.Close())

@@ -16,3 +16,15 @@ func syncDir(d *os.File, err error) error {
 	}
 	return d.Close()
 }
+
+// openRegular refuses also the links that os.Root would follow, those to another blob.
+func (d folder) openRegular(name string) (*os.File, error) {
+	info, err := d.Lstat(name)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, errNotRegular
+	}
+	return d.Open(name)
+}

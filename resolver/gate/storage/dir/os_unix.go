@@ -6,6 +6,8 @@ import (
 	"errors"
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // tryLock takes a lock that ends when f is closed or the process dies.
@@ -28,4 +30,26 @@ func syncDir(d *os.File, err error) error {
 		return err
 	}
 	return errors.Join(d.Sync(), d.Close())
+}
+
+// openRegular refuses also the links that os.Root would follow, those to another blob. It looks the name up once.
+func (d folder) openRegular(name string) (*os.File, error) {
+	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // a pipe would block
+	fd, err := -1, error(unix.EINTR)
+	for err == unix.EINTR {
+		fd, err = unix.Openat(int(d.file.Fd()), name, flags, 0)
+	}
+	if err == unix.ELOOP {
+		return nil, errNotRegular
+	} else if err != nil {
+		return nil, err
+	}
+	var info unix.Stat_t
+	if err = unix.Fstat(fd, &info); err == nil && info.Mode&unix.S_IFMT != unix.S_IFREG {
+		err = errNotRegular
+	}
+	if err != nil {
+		return nil, errors.Join(err, unix.Close(fd))
+	}
+	return os.NewFile(uintptr(fd), name), nil
 }
