@@ -1,5 +1,4 @@
-# How to run several nodes on this machine. Read by the scripts beside it. They run the program in the variable
-# dcann, if that is set.
+# How to run several nodes on this machine. Read by the scripts beside it.
 
 declare -A address=() web=() socket=() taken=()
 
@@ -26,7 +25,7 @@ urls() { local name list=(); for name in "$@"; do list+=("http://${web[$name]}")
 # start_member DIR NAME [flag …]
 start_member() {
   rm -f "$base/$2.ready"
-  "${dcann:-$bin/dcann}" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" "${@:3}" >>"$base/$2.log" 2>&1 &
+  "$bin/dcann" serve --config "$1/$2/node.yaml" --ready-file "$base/$2.ready" "${@:3}" >>"$base/$2.log" 2>&1 &
   pids[$2]=$!
 }
 
@@ -74,7 +73,7 @@ found() {
     plan "$name" "$1/$name/data"
     nodes+=(--node "$(planned "$name")")
   done
-  "${dcann:-$bin/dcann}" cluster init --dir "$1" --country xz "${nodes[@]}" >/dev/null
+  "$bin/dcann" cluster init --dir "$1" --country xz "${nodes[@]}" >/dev/null
   for name in "${@:3}"; do start_member "$1" "$name"; done
   for name in "${@:3}"; do await_member "$name"; done
   whole_cluster "${@:3}"
