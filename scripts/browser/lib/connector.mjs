@@ -14,8 +14,9 @@ const classes = { profile: 'Name', email: 'EmailAddress', address: 'PhysicalAddr
  * @param {(keyof typeof classes)[]} options.scopes each application may ask for all of them
  * @param {{id: string, redirectURIs: string[], webhook?: string}[]} options.applications
  * @param {string[]} [options.actions] of every scope
+ * @param {string} [options.wallet] another URL of the world's wallet
  */
-export async function startConnector(name, { scopes, applications, actions = ['read'] }) {
+export async function startConnector(name, { scopes, applications, actions = ['read'], wallet = world.wallet.url }) {
   const [port, apiPort] = await freePorts(2);
   const issuer = `http://localhost:${port}`;
   const company = await register(name,
@@ -25,7 +26,7 @@ export async function startConnector(name, { scopes, applications, actions = ['r
   const file = join(world.dir, `connector-${port}.yaml`);
   writeFileSync(file, JSON.stringify({
     company: company.id, 'sign-key': company.key, url: issuer, http: `127.0.0.1:${port}`, api: `127.0.0.1:${apiPort}`,
-    data: `connector-${port}`, refresh: '1s', wallets: { 'Test Wallet': `${world.wallet.url}/` },
+    data: `connector-${port}`, refresh: '1s', wallets: { 'Test Wallet': `${wallet}/` },
     'scope-defaults': { purpose: 'ServiceProvision', life: 'P90D', retention: 'P30D', action: actions },
     scopes: Object.fromEntries(scopes.map((scope) => [scope, scope === 'purchases' ? { shape: 'purchase', months: 12 } : {}])),
     applications: Object.fromEntries(applications.map(({ id, redirectURIs, webhook }) => [id, {

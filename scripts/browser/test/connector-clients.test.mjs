@@ -10,7 +10,7 @@ import * as client from 'openid-client';
 import { startConnector } from '../lib/connector.mjs';
 import { check, phone, test, world } from '../lib/index.mjs';
 import { freePorts, repository, Server } from '../lib/world.mjs';
-import { begin, complains, press, shows } from './steps-passport.mjs';
+import { complains, press, shows } from './steps-passport.mjs';
 
 const manual = readFileSync(join(repository, 'docs/connector.md'), 'utf8');
 
@@ -111,7 +111,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   t.after(() => connector.stop());
   for (const app of apps) await app.start(t, Object.assign(app, { issuer: connector.issuer, secret: connector.secrets[app.id] }));
 
-  const p = await phone();
+  const p = await phone({ synced: true });
   const arrives = async (app, text) => {
     await p.page.waitForURL(`${app.url}/**`);
     assert.equal((await p.page.locator('body').innerText()).trim(), text, app.id);
@@ -130,14 +130,14 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   await check(p.page, 'connector-wallets');
   await p.page.getByLabel('Address of your wallet').fill(world.wallet.url);
   await press(p, 'Continue');
-  await shows(p, 'Sign in to Tea Shop');
-  const { id } = await begin(p);
-  await p.page.getByRole('link', { name: 'Fill it in' }).first().click();
+  await shows(p, 'Tea Shop asks for your data');
   await p.page.locator('[name=name]').fill('Ada Example');
   await p.page.locator('[name=email]').fill('ada@example.org');
   await p.page.locator('[name=locality]').fill('Bonn');
-  await press(p, 'Save');
+  await p.page.getByLabel('Vault One').check();
   await press(p, 'Yes, allow');
+  await p.page.waitForURL(`${node.url}/**`);
+  const [id] = (await p.page.locator('body').innerText()).match(/did:\S+/) ?? [];
   await arrives(node, `${id} ada@example.org false Ada Example Bonn`);
 
   for (const [app, text] of [[proxy, `${id} ada@example.org`], [apache, `${id} ada@example.org Ada Example`],

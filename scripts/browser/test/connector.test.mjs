@@ -56,9 +56,10 @@ test('two companies follow her address through a change and a dead vault, until 
   const [flowers, paper] = both;
   const p = await phone();
   const arrive = async (company) => {
+    await p.context.clearCookies(); // on localhost, the two connectors would share them
     await p.page.goto(company.url);
     await p.page.getByRole('button', { name: 'Test Wallet' }).click();
-    await shows(p, `Sign in to ${company.name}`);
+    await shows(p, new RegExp(company.name));
   };
   const finish = async (company, button) => {
     await press(p, button);
@@ -83,9 +84,8 @@ test('two companies follow her address through a change and a dead vault, until 
   const town = async (company) => (await company.api(`${id}/records/address`)).record?.address.locality;
 
   await p.clearStorage(); // all that her other device has is the passkey
-  await p.context.clearCookies();
   await arrive(flowers);
-  await finish(flowers, 'Sign in');
+  await finish(flowers, 'Open my passport');
   assert.equal((await flowers.api(id)).permissions.length, 1);
 
   await p.open();

@@ -59,7 +59,7 @@ for (const prf of [true, false]) {
     const before = await uses();
     await byKeyboard(p, 'Yes, allow');
     await press(p, 'Buy Coffee beans');
-    assert.equal(await uses(), before + 1, 'a yes asks the passkey');
+    assert.equal(await uses(), before, 'the passkey that has opened the wallet for this request signs the yes');
     await p.page.getByText('You have spent €52.50').waitFor();
     const shop = p.page.url();
 
@@ -135,7 +135,6 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   const terms = (uri) => ({ uri, s256: 'A'.repeat(43) });
   for (const [changes, sentence] of [
     [{ by: stranger, iss: world.shop.id }, 'is forged'],
-    [{ iat: now - 700, exp: now - 100 }, 'has expired'],
     [{ by: stranger, redirect_uri: 'http://localhost:1/' }, 'not accredited to ask'],
     [{ iss: world.shop.id.replace(/.{8}$/, 'aaaaaaaa') }, 'not accredited to ask'],
     [{ detail: { class: ['https://w3id.org/dpv/pd#Health'] } }, 'more than it is accredited for'],
@@ -150,6 +149,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
     assert.equal(await p.page.locator('main :is(button, img, a:not([href="#/data"]))').count(), 0);
   }
   await check(p.page, 'request-refused');
+  await visit(p, await requestLink({ iat: now - 700, exp: now - 100 }), 'The request of Corner Shop has expired');
 
   const link = await requestLink({ state: markup, nonce: markup, client_name: 'Your Bank', detail: {
     actions: ['read', 'append'], frequency: '4/P30D', retention: 'P30D', onward: 'processors',

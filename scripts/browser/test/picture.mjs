@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { phone, test } from '../lib/index.mjs';
 import { followDemo } from './steps-demo.mjs';
 
-const captions = { 'demo-request': 'A company asks', 'demo-shop': 'It reads from her vault', 'demo-looked': 'She sees who looked' };
+const captions = { 'demo-request': 'One yes makes her passport', 'demo-shop': 'The shop uses her vault', 'demo-looked': 'She sees who looked' };
 
 const style = `body { display: flex; gap: 28px; width: max-content; margin: 0; padding: 28px 28px 0; background: #e9edf2 }
   figure { margin: 0 } img { display: block; border: 6px solid #1d2430; border-radius: 26px }

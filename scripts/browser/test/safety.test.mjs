@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { check, phone, test, until, world } from '../lib/index.mjs';
 import {
-  answer, begin, comeBack, complains, follow, press, shows, signedIn, typeSheet, visit,
+  answer, begin, comeBack, complains, follow, otherWays, press, shows, signedIn, typeSheet, visit,
 } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
@@ -21,7 +21,7 @@ async function connectShop(p, signIn) {
   await p.context.clearCookies();
   await p.page.goto(world.shop.url);
   await follow(p, 'Connect your passport');
-  await p.page.getByText('A company is asking you for data').waitFor();
+  await otherWays(p);
   const result = await signIn();
   await press(p, 'Yes, allow');
   await shows(p, 'Your purchases');

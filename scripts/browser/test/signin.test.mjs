@@ -22,7 +22,7 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
     link = await dcann(`request --key ${club.key} --sign-in --redirect-uri http://${domain}/back`
       + ` --wallet-url ${world.wallet.url}/${flags} ${club.id}`);
     await p.page.goto(link);
-    await shows(p, 'Sign in to Book Club');
+    await shows(p, /Book Club/);
   };
   /** Presses a button, which must use the passkey once, and returns what the company has verified. */
   const finish = async (button) => {
@@ -54,7 +54,7 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
 
   await p.clearStorage(); // all that her other device has is the passkey
   await arrive(asks('email'));
-  assert.equal((await finish('Sign in')).name, first.name);
+  assert.equal((await finish('Open my passport')).name, first.name);
 
   await arrive();
   assert.deepEqual(await finish('Sign in'), { passport: id });

@@ -1,18 +1,18 @@
 // What a newcomer does with the links that dcann demo prints.
 import { phone, startDemo } from '../lib/index.mjs';
-import { begin, follow, press, shows } from './steps-passport.mjs';
+import { follow, press, shows } from './steps-passport.mjs';
 
 /** @param {(page: import('playwright-core').Page, name: string) => Promise<unknown>} see is called at the main screens */
 export async function followDemo(see, options = {}) {
   const { links, stop } = await startDemo();
   try {
-    const p = await phone(options);
+    const p = await phone({ synced: true, ...options });
     const { page } = p;
     await page.goto(links.shop);
     await follow(p, 'Connect your passport');
     await page.waitForURL(`${links.wallet}#*`);
-    await begin({ page, open() {} }); // she is at the demo's wallet already
     await shows(p, 'Corner Shop asks for your data');
+    await page.getByText('Vault One · Free').waitFor();
     await see(page, 'demo-request');
     await press(p, 'Yes, allow');
 

@@ -82,12 +82,13 @@ export async function sentBack(p) {
 }
 
 /**
- * The first folder of a grant, as the shop reaches it.
+ * The first folder of a grant, as its company reaches it.
  * @param {string} grant
  * @param {Organisation & {url: string}} [vault]
+ * @param {Organisation} [company]
  */
-export async function filesUnder(grant, vault = world.vault) {
+export async function filesUnder(grant, vault = world.vault, company = world.shop) {
   const gate = await Gate.discover({ id: vault.id, record: { endpoints: [{ url: `${vault.url}/` }] } });
-  const session = new GateSession(gate, await signerOf(world.shop), `grant:${grant}`);
+  const session = new GateSession(gate, await signerOf(company), `grant:${grant}`);
   return new Files(session, gate.pathOf((await session.token()).authorization_details[0].locations[0]));
 }

@@ -56,8 +56,13 @@ export async function typeWordsBack(p, words, id = lastRead.get(p)?.id ?? '') {
   await press(p, 'Continue');
 }
 
+/** Waits for a locked wallet. At a company's request, it unfolds the ways to a passport. @param {Phone} p */
+export const otherWays = (p) => p.page.locator('main:not([inert]) a[href="#/begin"]').first().evaluate((link) => {
+  for (let folded; (folded = link.closest('details:not([open])'));) folded.open = true;
+});
+
 /**
- * Gets a passport. The wallet is opened unless the phone shows it already, as after a company's link.
+ * Gets a passport with its sheet. The wallet is opened unless the phone shows it already, as after a company's link.
  * @param {Phone} p
  * @param {{country?: string, vault?: string, prf?: boolean, checked?: boolean}} [options] prf as for the phone; with
  *   checked, each screen is checked
@@ -65,7 +70,7 @@ export async function typeWordsBack(p, words, id = lastRead.get(p)?.id ?? '') {
 export async function begin(p, { country = 'xz', vault = 'Vault One', prf = true, checked = false } = {}) {
   const see = async (/** @type {string} */ name) => checked && check(p.page, name);
   if (!p.page.url().includes('dcann-wallet')) await p.open();
-  await p.page.getByRole('link', { name: 'Get a passport' }).waitFor();
+  await otherWays(p);
   await see('welcome');
   await follow(p, 'Get a passport');
   await p.page.getByLabel(`Test country ${country.toUpperCase()}`).check();

@@ -2,10 +2,10 @@
 import { covers, isOpen } from '../../../../../registry/client/js/index.js'
 import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { checkLink, inLinkWords, linkStrand } from './links.js'
-import { activeGateOf, currentParty } from './parties.js'
+import { activeGateOf, currentParty, gateOf } from './parties.js'
 import { allGrants, day, give, grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
-import { editStrand, revokeGrantsOf, samePlace } from './vaults.js'
+import { addStrand, editStrand, revokeGrantsOf, samePlace, strandOf } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { LinkChoice } from '../../../../../registry/client/js/request.js' */
@@ -22,6 +22,30 @@ export async function checkRequest(session, request) {
 /** The strands that a request may get. @param {Session} session @param {GrantRequest} request */
 export const fitting = (session, request) =>
   session.strands.map((d) => d.strand).filter((s) => covers(request.permission, s.class))
+
+/**
+ * An empty strand for the first kind of data that a request names. An earlier try may have made it.
+ * @param {Session} session @param {GrantRequest} request
+ * @param {string} name its id, unless that is taken
+ * @param {{ provider: string, invitation: string }} home
+ */
+export async function emptyStrand(session, request, name, { provider, invitation }) {
+  const [kind] = request.permission.class
+  // A folder that she has taken out of her passport still has its files, and the vault would return it for the same id.
+  const { places } = await (await gateOf(session, provider)).holder()
+  const known = session.known.map((d) => d.strand).filter((strand) => strand.provider === provider)
+  const used = [...known, ...places.filter((place) => place.disclosure)]
+  for (let id = name, n = 2; ; id = `${name}-${n++}`) {
+    const old = strandOf(session, id)
+    if (!old && used.some((place) => place.id === id)) continue
+    if (!old || (old.provider === provider && old.visibility === 'granted' && !old.tags && old.class?.join() === kind))
+      return addStrand(session, { id, provider, class: [kind], visibility: 'granted' }, invitation)
+  }
+}
+
+/** Whether she has given a permission to another company than this. @param {Session} session @param {string} company */
+export const hasOtherCompany = async (session, company) =>
+  (await allGrants(session)).grants.some(({ ended, content }) => !ended && !isOpen(content) && content.grantee.id !== company)
 
 // The browser notes at which vault a yes was begun, under a part of the request's signature.
 const noteOf = (/** @type {GrantRequest} */ request) => request.text.slice(-22)

@@ -6,6 +6,7 @@ import { allGrants, belongsTo, describe } from './permissions.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
+/** @import { Device } from './passkey.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /** Whether a grant has a strand with data that is asked for. A wider grant may lack it.
@@ -42,4 +43,27 @@ export async function withoutConsent(session, request) {
 export async function signedIn(session, request, signer, grant) {
   await checkRequest(session, request)
   return request.signedIn(await signSignIn(signer, request, { grant, now: session.now() }))
+}
+
+const keyKept = 2 * 60_000
+
+/** @type {WeakMap<Session, { request: string, device: Device, until: number }>} */
+const kept = new WeakMap()
+
+/** Lets the use of her passkey that has opened a session for a request also sign her yes to it, once and for a short time.
+ * @param {Session} session @param {GrantRequest} request @param {Device} device */
+export function keepKey(session, request, device) {
+  kept.set(session, { request: request.text, device, until: Date.now() + keyKept })
+  setTimeout(() => kept.delete(session), keyKept)
+}
+
+/** Whether keepKey holds for a request. Timers stand still while a phone sleeps.
+ * @param {Session} session @param {GrantRequest} request */
+export const hasKey = (session, request) => kept.get(session)?.request === request.text && Date.now() < (kept.get(session)?.until ?? 0)
+
+/** Signs her answer to a request. It asks the passkey unless keepKey holds. @param {Session} session @param {GrantRequest} request */
+export function signerFor(session, request) {
+  const device = hasKey(session, request) ? kept.get(session)?.device : undefined
+  kept.delete(session)
+  return session.grantSigner(device)
 }

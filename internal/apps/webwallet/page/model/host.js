@@ -33,7 +33,12 @@ export class Host {
     this.countries = (countries ?? []).filter((country) => country.test || !this.testOnly)
     /** Only record works: the answers are proved. */
     this.resolver = new Registry(origin)
+    /** Stands in for a session where only public records are read. */
+    this.visitor = /** @type {import('./session.js').Session} */ (/** @type {unknown} */ ({ host: this, now: this.now }))
   }
+
+  /** The host's time in seconds. The clock of her device may be wrong. */
+  now = () => (Date.now() + this.#ahead) / 1000
 
   /**
    * A node of a country's registry.

@@ -102,3 +102,24 @@ export class Steps {
     this.#store.set('steps', { ...this.#all(), [name]: undefined })
   }
 }
+
+/** What she has entered for one company's request. It outlasts a reload, and ends with the tab. */
+export const tabDraft = {
+  /** @param {string} company @returns {Record<string, any> | undefined} */
+  get(company) {
+    try {
+      return JSON.parse(sessionStorage.getItem('draft') ?? '')[company]
+    } catch {
+      return undefined
+    }
+  },
+  /** @param {string} company @param {object} [entries] */
+  set(company, entries) {
+    try {
+      sessionStorage.setItem('draft', JSON.stringify({ [company]: entries }))
+    } catch {
+      // The browser allows no storage.
+    }
+  },
+  clear: () => tabDraft.set(''),
+}

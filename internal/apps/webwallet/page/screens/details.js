@@ -17,8 +17,16 @@ const autocomplete = {
 }
 
 /** A text as typed or pasted, without control codes and surplus space. @param {unknown} text */
-const tidy = (text) => String(text).normalize().replace(/\p{Bidi_Control}/gu, '').split(/[\r\n]+/)
+export const tidy = (text) => String(text).normalize().replace(/\p{Bidi_Control}/gu, '').split(/[\r\n]+/)
   .map((line) => line.replace(/[\s\p{Cc}]+/gu, ' ').trim()).filter(Boolean).join('\n')
+
+/** @param {string} name of a member @param {string} [value] */
+export function detailField(name, value) {
+  const attributes = { name, autocomplete: autocomplete[name] }
+  return field({ label: t(`details.${name}`) }, ['street_address', 'formatted'].includes(name)
+    ? h('textarea', { ...attributes, rows: 2 }, value)
+    : h('input', { ...attributes, type: name === 'email' ? 'email' : 'text', value }))
+}
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function details({ session, params: [from] }) {
@@ -29,12 +37,6 @@ export default async function details({ session, params: [from] }) {
   const asksVault = session.strands.length === 0
   // Another program may have written the address as one text. She must be able to keep that true.
   const names = Object.values(fields).flat().filter((name) => name !== 'formatted' || seen.formatted)
-  const input = (/** @type {string} */ name) => {
-    const attributes = { name, autocomplete: autocomplete[name] }
-    return field({ label: t(`details.${name}`) }, ['street_address', 'formatted'].includes(name)
-      ? h('textarea', { ...attributes, rows: 2 }, seen[name])
-      : h('input', { ...attributes, type: name === 'email' ? 'email' : 'text', value: seen[name] }))
-  }
   const save = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
     const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
     say(t('details.saving'))
@@ -45,7 +47,7 @@ export default async function details({ session, params: [from] }) {
   return page({ title: t('details.title'), lead: t('details.lead'), back },
     skipped(bad),
     !kept && notice('warning', t('details.final')),
-    form(t('form.save'), save, card(names.map(input)), asksVault && (await vaultChoice(session, t('form.vault')))),
+    form(t('form.save'), save, card(names.map((name) => detailField(name, seen[name]))), asksVault && (await vaultChoice(session, t('form.vault')))),
     note(t('details.note')),
     folderRows(strands))
 }

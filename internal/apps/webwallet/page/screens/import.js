@@ -45,16 +45,7 @@ export default function importScreen({ session, signal, params: [wanted] }) {
     const files = /** @type {File[]} */ (data.getAll('files')).filter((file) => file.name)
     if (files.length === 0) throw new Problem('error.import.noFile')
     const flow = flowOf(session, files, next, signal)
-    await stop.run(async (running) => {
-      const found = await flow.read(running, say)
-      const all = found.parts.flatMap(({ questions }) => questions ?? [])
-      const guessed = all.filter(({ key, answers }) => answers.columns && !flow.remembered[key]?.columns)
-      // A guess of the columns counts as her answer while she looks at it. It is remembered only when she goes on.
-      for (const { key, answers: { columns } } of guessed) flow.answers[key] = { columns }
-      if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(running, say))
-      else if (guessed.length > 0 || all.some(({ open }) => open.length > 0)) flow.ask(found)
-      else await flow.preview(found, running, say)
-    })
+    await stop.run((running) => readFirst(flow, running, say))
   }
   const earlier = h('div', { class: 'stack', hidden: true })
   whenShown(signal, async () => {
@@ -79,8 +70,20 @@ export default function importScreen({ session, signal, params: [wanted] }) {
     earlier)
 }
 
+/** Reads her files, and goes on to the questions or the preview. @param {Flow} flow @param {AbortSignal} running @param {Say} say */
+export async function readFirst(flow, running, say) {
+  const found = await flow.read(running, say)
+  const all = found.parts.flatMap(({ questions }) => questions ?? [])
+  const guessed = all.filter(({ key, answers }) => answers.columns && !flow.remembered[key]?.columns)
+  // A guess of the columns counts as her answer while she looks at it. It is remembered only when she goes on.
+  for (const { key, answers: { columns } } of guessed) flow.answers[key] = { columns }
+  if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(running, say))
+  else if (guessed.length > 0 || all.some(({ open }) => open.length > 0)) flow.ask(found)
+  else await flow.preview(found, running, say)
+}
+
 /** @param {Session} session @param {File[]} files @param {string} next @param {AbortSignal} signal */
-function flowOf(session, files, next, signal) {
+export function flowOf(session, files, next, signal) {
   /** @type {Flow} */
   const flow = {
     session, signal, next,

@@ -28,23 +28,27 @@ function getLink(shape) {
   return actions(link(text, `#/${route}/${encodeURIComponent(location.hash)}`, { icon: 'plus' }))
 }
 
+/** The form's field since. @param {Permission} permission @param {string[]} hers months with records @param {number} now */
+export function monthChoice({ since: earliest = '' }, hers, now) {
+  const later = [...new Set([...hers, new Date(now * 1000).toISOString().slice(0, 7)])].filter((month) => month > earliest).sort()
+  const months = [earliest, ...later].map((value) => ({ value, label: value ? monthName(value) : t('request.since.all') }))
+  return field({ label: t('request.since'), hint: t('request.since.hint') }, select(months, { name: 'since' }))
+}
+
 /**
  * For a request with shapes. The form's field since has her first month.
  * @param {Session} session @param {Permission} permission @param {ShapedFile[]} files @param {AbortSignal} signal
  * @returns {RecordChoices}
  */
 export function shapeChoices(session, permission, files, signal) {
-  const { shapes: asked = [], since: earliest = '' } = permission
+  const { shapes: asked = [] } = permission
   if (!permission.actions.includes('read')) return { element: undefined, update() {} }
   const count = counter(session)
   const parts = asked.map(() => slowPart(signal))
-  const now = new Date(session.now() * 1000).toISOString().slice(0, 7)
-  const later = [...new Set([...files.map((file) => file.month ?? ''), now])].filter((month) => month > earliest).sort()
-  const months = [earliest, ...later].map((value) => ({ value, label: value ? monthName(value) : t('request.since.all') }))
   return {
     element: [
       asked.some((shape) => shapes[shape]?.dated !== false) &&
-        field({ label: t('request.since'), hint: t('request.since.hint') }, select(months, { name: 'since' })),
+        monthChoice(permission, files.map((file) => file.month ?? ''), session.now()),
       section(t('request.goes'),
         asked.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, parts[i].element))),
         note(t('request.goes.note'))),

@@ -1,22 +1,23 @@
 // A company's request. Nothing of it is shown, and she is sent nowhere, unless it has passed every check.
 import { GrantRequest, Refusal } from '../../../../../registry/client/js/index.js'
-import { checkRequest, earlierYes, fitting, sayYes } from '../model/answer.js'
-import { signedIn, withoutConsent } from '../model/company-login.js'
-import { gateOf, nameOf } from '../model/parties.js'
+import { checkRequest, earlierYes, emptyStrand, fitting, hasOtherCompany, sayYes } from '../model/answer.js'
+import { hasKey, signedIn, signerFor, withoutConsent } from '../model/company-login.js'
+import { nameOf, party } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
-import { ensureStrand } from '../model/records.js'
+import { ensureStrands } from '../model/records.js'
 import { demandShapes, demandSubscribe, holdings } from '../model/shared-records.js'
-import { addStrand, strandOf } from '../model/vaults.js'
+import { tabDraft } from '../model/store.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { choices, field, note, notice, page, select } from '../ui/parts.js'
-import { redraw, show } from '../ui/router.js'
+import { leaveFor, redraw, show } from '../ui/router.js'
 import { hasText, t } from '../ui/text.js'
 import { days, dotted, folderName, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
+import { needSheet } from './add-sheet.js'
 import { companyRow, loginScreen } from './company-login.js'
-import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { shapeChoices, wholeChoices } from './record-choices.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { Session } from '../model/session.js' */
@@ -24,40 +25,69 @@ import { shapeChoices, wholeChoices } from './record-choices.js'
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function question({ session, host, signal }) {
-  const vocabulary = host.file('vocabulary.json')
+  tabDraft.clear()
   let request, company
   try {
     request = GrantRequest.fromLink(location.hash)
     company = await checkRequest(session, request)
   } catch (error) {
-    if (!isFault(error)) throw error
-    return page({ title: t('request.refused') },
-      h('div', { role: 'alert' }, notice('danger', t(`error.request.${error.reason}`))),
-      note(t('request.refused.note')),
-      actions(link(t('request.home'), '#/data', { kind: 'primary' })))
+    return refusedScreen(session, error, request, link(t('request.home'), '#/data'))
   }
   const { name } = company.record
   const found = await withoutConsent(session, request)
   if (found) return loginScreen(request, company, found.grant, () => signIn(session, request, found.grant))
   const earlier = !request.signIn && (await earlierYes(session, request))
   if (earlier) return answered(request, name, earlier)
-  return page({ title: t('request.title', { company: name }), lead: linksAsked(request) },
+  const [above, answer] = await Promise.all([undefined, answerForm(session, request, name, signal)])
+  return consentPage(host, request, company, { above, answer })
+}
+
+/**
+ * Why a request is not shown. Only an expired one names its company: its signature has been checked by then.
+ * @param {Session} session @param {unknown} error of fromLink or checkRequest
+ * @param {GrantRequest | undefined} request @param {Child} home leads into her wallet
+ */
+export async function refusedScreen(session, error, request, home) {
+  const why = h('div', { role: 'alert' }, notice('danger', isFault(error) ? t(`error.request.${error.reason}`) : explain(error)))
+  if (!isFault(error)) return page({ title: t('failed') }, why, actions(button(t('again'), redraw, { kind: 'primary' }), home))
+  const { name: company, domain } = (error.reason === 'expired' && request && (await party(session, request.company)).record) || {}
+  if (!domain) return page({ title: t('request.refused') }, why, note(t('request.refused.note')), actions(home))
+  const site = `${domain.startsWith('localhost:') ? 'http' : 'https'}://${domain}/`
+  return page({ title: t('request.expired', { company }), lead: t('request.expired.lead', { domain }) },
+    actions(button(t('request.return', { company }), () => leaveFor(site), { kind: 'primary' }), home))
+}
+
+/**
+ * Who asks for what. Its element of the class decision stays in view.
+ * @param {import('../model/host.js').Host} host @param {GrantRequest} request
+ * @param {import('./company-login.js').Company} company
+ * @param {{ lead?: Child, above: Child, answer: Child }} parts above stands before the terms
+ */
+export async function consentPage(host, request, company, { lead = linksAsked(request), above, answer }) {
+  const { name } = company.record
+  const { classes } = await host.file('vocabulary.json')
+  const screen = page({ title: t(request.signInAlone ? 'login.title' : 'request.title', { company: name }), lead },
     companyRow(company),
-    terms(request.permission, {
-      company: name, classes: (await vocabulary).classes, howLong: t('request.long', { days: days(request.days) }),
-    }),
-    await answerForm(session, request, name, signal))
+    above,
+    !request.signInAlone &&
+      terms(request.permission, { company: name, classes, howLong: t('request.long', { days: days(request.days) }) }),
+    answer)
+  screen.classList.add('asking')
+  return screen
 }
 
 /** @param {Session} session @param {GrantRequest} request @param {Grant} [grant] */
 async function signIn(session, request, grant) {
-  const signer = await session.grantSigner()
-  location.replace(await signedIn(session, request, signer, grant).catch(inWords))
+  const signer = await signerFor(session, request)
+  leaveFor(await signedIn(session, request, signer, grant).catch(inWords))
 }
 
-/** Throws the error again, as a Problem if the request is at fault. @param {unknown} error @returns {never} */
-function inWords(error) {
-  throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
+/** Throws the error again, as a Problem if the request is at fault. One that has expired on her screen gets its own screen.
+ * @param {unknown} error @returns {never} */
+export function inWords(error) {
+  if (!isFault(error)) throw error
+  if (error.reason === 'expired' && !location.hash.startsWith('#/offers')) redraw()
+  throw new Problem(`error.request.${error.reason === 'too-large' ? 'tooMuch' : error.reason}`)
 }
 
 /** A line that names the identity links that are asked for. @param {GrantRequest} request */
@@ -67,47 +97,74 @@ export const linksAsked = ({ links }) =>
 /** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
 export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
 
+/** Says no, unless an earlier try has said yes. @param {Session} session @param {GrantRequest} request @param {string} company */
+export async function decline(session, request, company) {
+  const earlier = !request.signIn && (await earlierYes(session, request))
+  if (earlier) show(answered(request, company, earlier))
+  else leaveFor(request.denied())
+}
+
+/**
+ * Gives the grant, and sends her back to the company.
+ * @param {Session} session @param {GrantRequest} request @param {string} company
+ * @param {Pick<Parameters<typeof sayYes>[2], 'signer' | 'strands' | 'links'> & { data: FormData }} choice data has days and since
+ */
+export async function answerYes(session, request, company, { data, ...choice }) {
+  const { grant, earlier } = request.signInAlone ? {}
+    : await sayYes(session, request, { ...choice, since: String(data.get('since') ?? ''), days: Number(data.get('days')) }).catch(inWords)
+  if (request.signIn || !grant) leaveFor(await signedIn(session, request, choice.signer, grant).catch(inWords))
+  else if (earlier) show(answered(request, company, grant))
+  else leaveFor(request.approved(grant))
+}
+
+/** @param {GrantRequest} request @param {string} [value] */
+export function daysChoice(request, value) {
+  const lives = [request.days, ...[365, 180, 90, 30, 7, 1].filter((count) => count < request.days)]
+  return field({ label: t('request.days') },
+    select(lives.map((count) => ({ value: String(count), label: days(count) })), { name: 'days', value }))
+}
+
+/**
+ * A form that ends with Yes and No, which look alike. Progress and errors stand with them.
+ * @param {GrantRequest} request @param {Parameters<typeof form>[1]} yes @param {() => unknown} no @param {Child[]} children
+ */
+export function decisionForm(request, yes, no, ...children) {
+  const [yesText, noText] = request.signInAlone ? [t('login.yes'), t('cancel')] : [t('request.yes'), t('request.no')]
+  const element = form({ text: yesText, beside: [button(noText, no, { kind: 'primary' })] }, yes, children)
+  element.classList.add('answer')
+  element.append(h('div', { class: 'decision' }, element.lastElementChild))
+  return element
+}
+
 /** @param {Session} session @param {GrantRequest} request @param {string} company @param {AbortSignal} signal */
 export async function answerForm(session, request, company, signal) {
   const links = request.links.length > 0 ? await (await import('./link-choices.js')).linkChoices(session, request) : undefined
-  const no = async () => {
-    const earlier = !request.signIn && (await earlierYes(session, request))
-    if (earlier) show(answered(request, company, earlier))
-    else location.replace(request.denied())
-  }
-  const decline = button(t('request.no'), no, { kind: 'primary' })
+  const no = () => decline(session, request, company)
   /** @type {(why: Child, remedy: Child) => HTMLElement} */
-  const onlyNo = (why, remedy) =>
-    h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), why, actions(remedy, decline))
+  const onlyNo = (why, remedy) => h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), why,
+    h('div', { class: 'decision' }, actions(remedy, button(t('request.no'), no, { kind: 'primary' }))))
   if (links?.missing) return onlyNo(links.element, links.missing)
   const folders = request.permission.class.length > 0 ? await folderChoices(session, request, signal) : undefined
   if (folders?.impossible) return onlyNo(folders.impossible, button(t('again'), redraw))
+  const isSecond = !session.hasSheet && (await hasOtherCompany(session, request.company))
   const yes = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
+    const sheetFirst = isSecond && needSheet({ session }, 'company', redraw)
+    if (sheetFirst) return show(sheetFirst)
     const makeStrands = await folders?.chosen(data)
-    const signer = await session.grantSigner()
+    const signer = await signerFor(session, request)
     say(t('request.sending'))
-    try {
-      const strands = (await makeStrands?.()) ?? []
-      const since = String(data.get('since') ?? '')
-      const choice = { signer, strands, since, days: Number(data.get('days')), links: links?.chosen(data) }
-      const { grant, earlier } = await sayYes(session, request, choice)
-      if (request.signIn) location.replace(await signedIn(session, request, signer, grant))
-      else if (earlier) show(answered(request, company, grant))
-      else location.replace(request.approved(grant))
-    } catch (error) {
-      if (isFault(error) && error.reason === 'too-large') throw new Problem('error.request.tooMuch')
-      inWords(error)
-    }
+    const strands = (await makeStrands?.()) ?? []
+    return answerYes(session, request, company, { signer, strands, data, links: links?.chosen(data) })
   }
-  const lives = [request.days, ...[365, 180, 90, 30, 7, 1].filter((count) => count < request.days)]
-  const element = form({ text: t('request.yes'), beside: [decline] }, yes,
-    h('h2', null, t('request.answer')),
+  const element = decisionForm(request, yes, no,
+    !folders?.settled && h('h2', null, t('request.answer')),
     links?.element,
     folders?.element,
-    field({ label: t('request.days') },
-      select(lives.map((count) => ({ value: String(count), label: days(count) })), { name: 'days' })),
-    note(t(request.signIn ? 'login.note' : 'request.note')))
-  element.classList.add('answer')
+    folders?.settled
+      ? h('details', null, h('summary', null, t('request.less')), h('div', { class: 'stack' }, folders.settled, daysChoice(request)))
+      : daysChoice(request),
+    // The screen that has opened her wallet for a sign-in has said that.
+    !(request.signIn && hasKey(session, request)) && note(t(request.signIn ? 'login.note' : 'request.note')))
   element.addEventListener('change', ({ target }) =>
     ['folder', 'since'].includes(/** @type {HTMLInputElement} */ (target).name) && folders?.update(new FormData(element)))
   folders?.update(new FormData(element))
@@ -116,7 +173,7 @@ export async function answerForm(session, request, company, signal) {
 
 /**
  * The part of an answer that says which folders go out. If none can, impossible says why. chosen checks the form's data, and
- * returns a function that makes the missing strands and returns all.
+ * returns a function that makes the missing strands and returns all. settled has the folders if she need not look at them.
  * @param {Session} session @param {GrantRequest} request @param {AbortSignal} signal
  */
 async function folderChoices(session, request, signal) {
@@ -136,9 +193,11 @@ async function folderChoices(session, request, signal) {
       detail: dotted(listOf((strand.class ?? []).map(kindName)), vaults[i]),
     })))
     : [notice('info', t('request.newFolder')), await vaultChoice(session, t('request.vault'))]
+  const settled = held && strands.length > 0 && strands.every(({ provider }) => provider === strands[0].provider) && folders
   return {
+    settled,
     impossible: strands.length + homeless.length === 0 && warnings.length > 0 && warnings,
-    element: [warnings, strands.length > 0 ? [folders, records.element] : [records.element, folders]],
+    element: [warnings, strands.length > 0 ? [!settled && folders, records.element] : [records.element, folders]],
     update: (/** @type {FormData} */ data) => records.update(ticked(data), String(data.get('since') ?? '')),
     async chosen(/** @type {FormData} */ data) {
       const chosen = ticked(data)
@@ -147,41 +206,22 @@ async function folderChoices(session, request, signal) {
       if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.request.twoVaults')
       if (held) await demandShapes(session, provider)
       if (request.permission.actions.includes('subscribe')) await demandSubscribe(session, provider)
-      const invitation = invitationIn(data)
+      const home = { provider, invitation: invitationIn(data) }
       return async () => {
-        for (const shape of homeless) chosen.push(await ensureStrand(session, shape, { provider, invitation }))
+        chosen.push(...(await ensureStrands(session, homeless, home)))
         if (chosen.some((strand) => strand.provider !== provider)) throw new Problem('error.folder.changed')
-        return chosen.length > 0 ? [...new Set(chosen)] : [await newFolder(session, request, provider, invitation)]
+        return chosen.length > 0 ? [...new Set(chosen)] : [await emptyStrand(session, request, folderFor(request), home)]
       }
     },
   }
 }
 
-/**
- * An empty folder for the first kind of data that a request names. An earlier try may have made it.
- * @param {Session} session
- * @param {GrantRequest} request
- * @param {string} provider
- * @param {string} invitation
- */
-async function newFolder(session, request, provider, invitation) {
-  const [kind] = request.permission.class
-  const name = labelOf(kindName(kind)).slice(0, 29).replace(/^(?![a-z])/, 'data')
-  // A folder that she has taken out of her passport still has its files, and the vault would return it for the same id.
-  const { places } = await (await gateOf(session, provider)).holder()
-  const known = session.known.map((d) => d.strand).filter((strand) => strand.provider === provider)
-  const used = [...known, ...places.filter((place) => place.disclosure)]
-  for (let id = name, n = 2; ; id = `${name}-${n++}`) {
-    const old = strandOf(session, id)
-    if (!old && used.some((place) => place.id === id)) continue
-    if (!old || (old.provider === provider && old.visibility === 'granted' && !old.tags && old.class?.join() === kind))
-      return addStrand(session, { id, provider, class: [kind], visibility: 'granted' }, invitation)
-  }
-}
+/** The id of a new folder for the first kind of data that a request names. @param {GrantRequest} request */
+export const folderFor = ({ permission }) => labelOf(kindName(permission.class[0])).slice(0, 29).replace(/^(?![a-z])/, 'data')
 
 /** @param {GrantRequest} request @param {string} company @param {Grant} grant */
 const answered = (request, company, grant) =>
   page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
     actions(
-      button(t('request.return', { company }), () => location.replace(request.approved(grant)), { kind: 'primary' }),
+      button(t('request.return', { company }), () => leaveFor(request.approved(grant)), { kind: 'primary' }),
       link(t('request.see'), `#/permissions/${grant.name}`)))

@@ -10,7 +10,8 @@ import { t } from '../ui/text.js'
 import { localWarning, openSession } from './sign-in.js'
 
 /** @param {import('../ui/router.js').Context} context */
-export default async function welcome({ host }) {
+export default async function welcome(context) {
+  const { host } = context
   const known = Boolean(new Store('settings').get('passport'))
   const begin = link(t('welcome.begin'), '#/begin', { kind: known ? 'secondary' : 'primary' })
   const open = button(t('welcome.open'), async (say) => {
@@ -22,17 +23,13 @@ export default async function welcome({ host }) {
   const ways = list(
     row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
     row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' }))
-  const login = requestWaits() && (await (await import('./company-login.js')).lockedLoginScreen(host, {
-    beside: !known && link(t('welcome.begin'), '#/begin'), below: [ways, localWarning(host)],
-  }))
-  if (login) return login
+  if (requestWaits())
+    return (await import('./company-login.js')).lockedScreen(context, [ways, actions(link(t('first.sheet'), '#/begin'))])
 
   const [title, lead] = known ? [t('welcome.back'), t('welcome.back.lead')] : [t('welcome.title'), t('welcome.lead')]
   const screen = page({ title, lead },
-    requestWaits() && notice('info', t('welcome.request')),
     loginWaits() && notice('info', t('welcome.login')),
-    !known && !requestWaits() &&
-      card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),
+    !known && card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),
     actions(known ? [open, begin] : [begin, open]),
     ways,
     localWarning(host))

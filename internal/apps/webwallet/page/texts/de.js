@@ -43,9 +43,7 @@ export default {
   'welcome.begin': 'Pass anlegen',
   'welcome.open': 'Meinen Pass öffnen',
   'welcome.opening': 'Ihr Pass wird geöffnet …',
-  'welcome.request':
-    'Ein Unternehmen bittet Sie um Daten. Öffnen Sie Ihren Pass oder legen Sie einen an, um die Anfrage zu sehen. Ohne Ihr Ja ' +
-    'wird nichts geteilt.',
+  'welcome.request': 'Öffnen Sie Ihren Pass, um die Anfrage zu sehen. Ohne Ihr Ja wird nichts geteilt.',
   'welcome.add': 'Meinen Pass auch auf diesem Gerät nutzen',
   'welcome.lost': 'Mein Telefon ist verloren oder gestohlen',
   'welcome.sheet': 'Mit Ihrem Notfallblatt',
@@ -588,8 +586,8 @@ export default {
   'login.title': 'Bei {company} anmelden',
   'login.alone': 'Das Unternehmen erhält dadurch keine Ihrer Dateien.',
   'login.covered': 'Was das Unternehmen erbittet, haben Sie schon erlaubt. Die Anmeldung ändert daran nichts.',
-  'login.maybe': 'Bittet das Unternehmen um Daten, die Sie noch nicht freigegeben haben, sehen Sie das zuerst.',
-  'login.same': 'Das Unternehmen erfährt Ihre Passnummer. Alle Unternehmen sehen dieselbe und können Sie daran wiedererkennen.',
+  'login.maybe': 'Alles Neue braucht Ihr Ja.',
+  'login.same': 'Das Unternehmen erfährt Ihre Passnummer. Alle Unternehmen sehen dieselbe.',
   'login.yes': 'Anmelden',
   'login.note':
     'Ein Ja meldet Sie auch an, und das Unternehmen erfährt Ihre Passnummer. Alle Unternehmen sehen dieselbe. ' +
@@ -630,14 +628,14 @@ export default {
   // Records in a request and in a permission
   'terms.shapes.since': '{records} seit {month}',
   'terms.shapes.all': '{records} aus allen Jahren',
-  'terms.shapes.only': 'Nur diese Einträge und keine Ihrer anderen Dateien.',
+  'terms.shapes.only': 'Keine Ihrer anderen Dateien.',
   'terms.shapes.in': 'Sie dürfen in Ordnern dieser Arten liegen:',
   'terms.shape.unknown': 'Einträge namens „{shape}“',
   'request.since': 'Erster freigegebener Monat',
   'request.since.hint': 'Sie können einen späteren Monat wählen als verlangt.',
   'request.since.all': 'Alle Jahre',
   'request.goes': 'Was das Unternehmen bekäme',
-  'request.goes.note': 'Solange die Freigabe gilt, bekommt es auch solche Einträge, die Sie später hinzufügen.',
+  'request.goes.note': 'Es bekommt auch, was Sie später hinzufügen.',
   'request.goes.since': '{counted} seit {month}',
   'request.goes.all': '{counted}, aus allen Jahren',
   'request.goes.none': 'Sie haben dazu noch nichts.',

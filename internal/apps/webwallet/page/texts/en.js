@@ -41,8 +41,7 @@ export default {
   'welcome.begin': 'Get a passport',
   'welcome.open': 'Open my passport',
   'welcome.opening': 'Opening your passport…',
-  'welcome.request':
-    'A company is asking you for data. Open your passport, or get one, to see what it asks. Nothing is shared until you say yes.',
+  'welcome.request': 'Open your passport to see what they ask for. Nothing is shared until you say yes.',
   'welcome.add': 'Use my passport on this device too',
   'welcome.lost': 'I lost my phone, or it was stolen',
   'welcome.sheet': 'With your recovery sheet',
@@ -546,8 +545,8 @@ export default {
   'login.title': 'Sign in to {company}',
   'login.alone': 'They get none of your files by this.',
   'login.covered': 'You have allowed what they ask for. Signing in changes nothing in that.',
-  'login.maybe': 'If they ask for data that you have not allowed yet, you see that first.',
-  'login.same': 'They learn your passport number. All companies see the same one, so they can tell that you are one person.',
+  'login.maybe': 'Anything new needs your yes.',
+  'login.same': 'They learn your passport number. All companies see the same one.',
   'login.yes': 'Sign in',
   'login.note':
     'A yes also signs you in, and tells the company your passport number. All companies see the same one. ' +
@@ -588,14 +587,14 @@ export default {
   // Records in a request and in a permission
   'terms.shapes.since': '{records} since {month}',
   'terms.shapes.all': '{records} of all years',
-  'terms.shapes.only': 'Only these records, and none of your other files.',
+  'terms.shapes.only': 'None of your other files.',
   'terms.shapes.in': 'They may lie in folders of these kinds:',
   'terms.shape.unknown': 'Records called “{shape}”',
   'request.since': 'First month to share',
   'request.since.hint': 'You can choose a later month than they ask for.',
   'request.since.all': 'All years',
   'request.goes': 'What they would get',
-  'request.goes.note': 'While the permission lasts, they also get such records that you add later.',
+  'request.goes.note': 'They also get what you add later.',
   'request.goes.since': '{counted} since {month}',
   'request.goes.all': '{counted}, from all years',
   'request.goes.none': 'You have nothing to give yet.',

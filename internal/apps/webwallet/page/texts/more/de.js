@@ -2,6 +2,35 @@
 
 /** @type {import('../../ui/text.js').Texts} */
 export default {
+  // The first yes
+  'first.lead': '{what}. Zweck: {purpose}.',
+  'first.have': 'Schon einen Pass?',
+  'first.note': 'Ein Ja legt Ihren Datenpass an. Sie öffnen ihn so, wie Sie dieses Gerät entsperren.',
+  'first.country': 'Ihr Pass: {country}.',
+  'first.vault': 'Ihre Daten liegen bei {vault}.',
+  'first.suggested': 'Ihre Daten liegen bei {vault}, wie diese Wallet vorschlägt.',
+  'first.change': 'Ändern',
+  'first.sheet': 'Pass mit Notfallblatt anlegen',
+  'first.links': 'Dafür brauchen Sie einen Pass und dann eine Bestätigung Ihrer Identität. Danach geht es hier weiter.',
+  'first.whole': 'Das Unternehmen kann alle Jahre lesen, und was Sie später hinzufügen.',
+  'first.export': '{what}: ein Export (freiwillig)',
+  'first.export.hint': 'Die Datei selbst bleibt auf diesem Gerät.',
+  'first.export.none': 'Dieser Export enthält keine {what}. Nichts davon wird gespeichert.',
+  'first.export.kept': 'Ihr Tresor verwahrt alle Monate für Sie, auch die nicht freigegebenen.',
+  'first.step.passport': 'Ihr Pass wird angelegt …',
+  'first.step.vault': 'Ihr Tresor wird eingerichtet …',
+  'first.step.data': 'Ihre Daten werden gespeichert …',
+  'first.step.answer': 'Ihr Ja wird gesendet …',
+  'login.other': 'Andere Wege',
+  'request.less': 'Weniger freigeben',
+  'request.expired': 'Die Anfrage von {company} ist abgelaufen',
+  'request.expired.lead': 'Gehen Sie zurück zu {domain} und beginnen Sie dort neu.',
+  'error.first.empty': 'Füllen Sie aus, worum das Unternehmen bittet, oder lehnen Sie ab.',
+  'error.first.reading': 'Ihr Export wird noch gelesen. Versuchen Sie es gleich noch einmal.',
+  'error.first.unfit': '{vault} kann diese Anfrage nicht durchsetzen. Wählen Sie einen anderen Tresor.',
+  'error.first.invitation': '{vault} verlangt eine Einladung. Geben Sie den Code ein oder wählen Sie einen anderen Tresor.',
+  'error.first.elsewhere': 'Ihre Daten liegen schon bei {vault}. Wählen Sie wieder diesen Tresor; Sie können später wechseln.',
+
   // What a vault offers
   'vaults.suggested': 'Von dieser Wallet vorgeschlagen',
   'vaults.space': '{size} Platz',

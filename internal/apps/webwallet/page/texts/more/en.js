@@ -2,6 +2,35 @@
 
 /** @type {import('../../ui/text.js').Texts} */
 export default {
+  // The first yes
+  'first.lead': '{what}. Purpose: {purpose}.',
+  'first.have': 'Have a passport?',
+  'first.note': 'A yes makes you a data passport, which you open the way you unlock this device.',
+  'first.country': 'Your passport: {country}.',
+  'first.vault': 'Your data is kept at {vault}.',
+  'first.suggested': 'Your data is kept at {vault}, which this wallet suggests.',
+  'first.change': 'Change',
+  'first.sheet': 'Get a passport with its recovery sheet',
+  'first.links': 'For this you need a passport, and then a confirmation of who you are. You come back here afterwards.',
+  'first.whole': 'They can read all years, and what you add later.',
+  'first.export': '{what}: an export (optional)',
+  'first.export.hint': 'The file itself stays on this device.',
+  'first.export.none': 'This export has no {what}, so nothing of it is stored.',
+  'first.export.kept': 'Your vault keeps all months for you, also those that you do not share.',
+  'first.step.passport': 'Making your passport…',
+  'first.step.vault': 'Opening your vault…',
+  'first.step.data': 'Storing your data…',
+  'first.step.answer': 'Sending your yes…',
+  'login.other': 'Other ways in',
+  'request.less': 'Share less',
+  'request.expired': 'The request of {company} has expired',
+  'request.expired.lead': 'Go back to {domain}, and start again there.',
+  'error.first.empty': 'Fill in what they ask for, or say no.',
+  'error.first.reading': 'Your export is still being read. Try again in a moment.',
+  'error.first.unfit': '{vault} cannot enforce this request. Choose another vault.',
+  'error.first.invitation': '{vault} needs an invitation. Type its code, or choose another vault.',
+  'error.first.elsewhere': 'Your data is at {vault} already. Choose that vault again: you can move later.',
+
   // What a vault offers
   'vaults.suggested': 'Suggested by this wallet',
   'vaults.space': '{size} of space',

@@ -1,0 +1,131 @@
+// The parts of a first yes that she may leave as they are: her country and vault, and an export.
+import { Problem } from '../model/problem.js'
+import { offerOf } from '../model/vaults.js'
+import { run } from '../ui/actions.js'
+import { h, replace } from '../ui/dom.js'
+import { field, note, notice, select } from '../ui/parts.js'
+import { main, show } from '../ui/router.js'
+import { countryName, locale, t } from '../ui/text.js'
+import { dotted, listOf, monthName, shapeName } from '../ui/words.js'
+import { monthChoice } from './record-choices.js'
+import { invitationField, priceOf, vaultList } from './vault-choice.js'
+
+/** @import { Part } from '../../../../../registry/client/js/import/index.js' */
+/** @import { Permission } from '../../../../../registry/client/js/permission.js' */
+/** @import { Session } from '../model/session.js' */
+
+/**
+ * One line with country and vault, which opens to the choices. The form's fields are registry, vault and invitation.
+ * @param {import('../model/host.js').Host} host
+ * @param {import('../model/vaults.js').Vault[]} vaults none if the request needs none
+ * @param {Record<string, string>} saved her earlier entries
+ * @param {import('../ui/dom.js').Child} more goes below the choices
+ */
+export function homeChoice(host, vaults, saved, more) {
+  const options = host.countries.map(({ code }) => ({ value: code, label: countryName(code) }))
+    .sort((a, b) => a.label.localeCompare(b.label, locale()))
+  const guesses = [saved.registry, new Intl.Locale(navigator.language).region?.toLowerCase(), vaults.find((v) => v.suggested)?.country]
+  const guess = guesses.find((code) => options.some(({ value }) => value === code))
+  const country = select(options, { name: 'registry', value: guess })
+  const line = h('span')
+  const element = h('details', { class: 'home' },
+    h('summary', null, line, ' ', h('span', { class: 'change' }, t('first.change'))),
+    h('div', { class: 'stack' },
+      field({ label: t('begin.country') }, country),
+      vaults.length > 0 &&
+        [vaultList(vaults, t('firstVault.legend'), [saved.vault]), note(t('firstVault.note')), invitationField(saved.invitation)],
+      more))
+  const chosen = () => vaults.find(({ id }) => id === /** @type {any} */ (element.querySelector('[name=vault]:checked'))?.value)
+  const draw = async () => {
+    const vault = chosen()
+    const write = (/** @type {string | false} */ price) => replace(line, t('first.country', { country: countryName(country.value) }),
+      vault && [' ', t(vault.suggested ? 'first.suggested' : 'first.vault', { vault: dotted(vault.name, price) })])
+    write(false)
+    const offer = vault && (await offerOf(vault).catch(() => undefined))
+    if (vault !== chosen()) return
+    if (offer?.price) write(priceOf(offer))
+    // She must look before she agrees to a price.
+    if (vaults.length > 0 && (!offer || offer.invitations || typeof offer.price === 'object')) element.open = true
+  }
+  element.addEventListener('change', draw)
+  element.open = !guess && options.length > 1
+  draw()
+  return {
+    element,
+    /** Runs a check of her choices, and shows them if it fails. @param {() => Promise<void>} task */
+    check: (task) => task().catch((error) => {
+      element.open = true
+      element.scrollIntoView()
+      throw error
+    }),
+  }
+}
+
+/**
+ * A field for an export. The browser reads it at once, and stores nothing. Questions about it come on a screen of their own.
+ * @param {import('../ui/router.js').Context} context @param {Permission} permission
+ * @param {string[]} wanted shapes. Records of others are left out
+ */
+export function exportChoice({ host, signal }, permission, wanted) {
+  /** @type {Part[] | undefined} undefined while it is read */
+  let parts = []
+  const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map() }))
+  let remembered = {}
+  const input = h('input', { type: 'file', multiple: true })
+  const found = h('div', { class: 'stack', 'aria-live': 'polite' })
+  const what = listOf(wanted.map(shapeName))
+  const read = async (/** @type {import('../ui/actions.js').Say} */ say) => {
+    const screen = /** @type {HTMLElement} */ (main.firstElementChild)
+    const { flowOf, readFirst } = await import('./import.js')
+    const flow = flowOf(visitor, [...(input.files ?? [])], '', signal)
+    flow.preview = async (all) => {
+      parts = all.parts.filter(({ shape }) => wanted.includes(shape))
+      remembered = flow.answers
+      replace(found, parts.length > 0 ? await summary(parts, permission, host.now()) : notice('warning', t('first.export.none', { what })))
+      if (!screen.isConnected) show(screen)
+    }
+    await readFirst(flow, signal, say)
+  }
+  input.addEventListener('change', () => run(input, async (say) => {
+    replace(found)
+    parts = undefined
+    try {
+      if (input.files?.length) await read(say)
+    } catch (error) {
+      input.value = ''
+      throw error
+    } finally {
+      parts ??= []
+    }
+  }))
+  return {
+    element: wanted.length > 0 && [field({ label: t('first.export', { what }), hint: t('first.export.hint') }, input), found],
+    parts() {
+      if (!parts) throw new Problem('error.first.reading')
+      return parts
+    },
+    /** A later import then reads her bank's files in the same way. @param {Session} session */
+    keep: (session) => session.store.set('import-answers', { ...session.store.get('import-answers'), ...remembered }),
+  }
+}
+
+/** @param {Part[]} parts @param {Permission} permission @param {number} now */
+async function summary(parts, permission, now) {
+  const { sample } = await import('./import-preview.js')
+  const counts = h('div')
+  const count = (/** @type {string} */ since) => replace(counts, parts.map(({ shape, months }) => {
+    const counted = t(`count.${shape}`, { count: [...months].reduce((n, [month, all]) => n + (month >= since ? all.length : 0), 0) })
+    return h('p', { class: 'value' },
+      since ? t('request.goes.since', { counted, month: monthName(since) }) : t('request.goes.all', { counted }))
+  }))
+  count(permission.since ?? '')
+  const unread = parts.reduce((n, part) => n + part.unread.length, 0)
+  const months = permission.shapes && monthChoice(permission, parts.flatMap((part) => [...part.months.keys()]), now)
+  months?.addEventListener('change', ({ target }) => count(/** @type {HTMLSelectElement} */ (target).value))
+  return [
+    h('div', null, note(t('request.goes')), counts),
+    unread > 0 && notice('warning', t('import.unread', { count: unread })),
+    h('details', null, h('summary', null, t('request.look')),
+      h('div', { class: 'stack' }, months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sample))),
+  ]
+}

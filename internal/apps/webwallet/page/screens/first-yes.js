@@ -1,0 +1,148 @@
+// A request, for a person without a passport. Her one yes makes the passport, stores what she gives, and answers.
+import { shapes } from '../../../../../registry/client/js/shapes.js'
+import { checkRequest } from '../model/answer.js'
+import { fields, withChanges } from '../model/details.js'
+import { demandFit, shapesAsked, storeFirst } from '../model/first-yes.js'
+import { usePasskey } from '../model/passkey.js'
+import { Problem } from '../model/problem.js'
+import { Store, tabDraft } from '../model/store.js'
+import { activeVaults } from '../model/vaults.js'
+import { actions, button, link } from '../ui/actions.js'
+import { h } from '../ui/dom.js'
+import { card, note, notice } from '../ui/parts.js'
+import { enter, leaveFor } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { kindName, listOf, purposeName, recordsIn } from '../ui/words.js'
+import { detailField, tidy } from './details.js'
+import { exportChoice, homeChoice } from './first-choices.js'
+import { newPassport } from './new-passport.js'
+import { answerYes, consentPage, daysChoice, decisionForm, decline, folderFor, inWords } from './request.js'
+import { localWarning, openSession } from './sign-in.js'
+import { chosenVault, invitationIn } from './vault-choice.js'
+
+/** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
+/** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Child } from '../ui/dom.js' */
+/** @import { Company } from './company-login.js' */
+
+/** The members that she is asked for. */
+const asks = { name: ['name'], email: ['email'], address: ['street_address', 'postal_code', 'locality', 'country'] }
+
+/**
+ * @param {import('../ui/router.js').Context} context without a session
+ * @param {GrantRequest} request is checked
+ * @param {Company} company
+ * @param {{ open: Child, ways: Child }} others for a person who has a passport
+ */
+export async function firstYes(context, request, company, { open, ways }) {
+  const { host } = context
+  const { permission, links, signInAlone } = request
+  const what = permission.shapes ? recordsIn(permission) : listOf(permission.class.map(kindName))
+  const lead = what && t('first.lead', { what, purpose: purposeName(permission.purpose) })
+  const top = h('div', { class: 'returning' }, note(t('first.have')), actions(open))
+  const vaults = signInAlone ? [] : await activeVaults({ host })
+  const impossible = host.countries.length === 0 ? t(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
+    : !signInAlone && vaults.length === 0 && t('error.form.noVault')
+  const no = () => {
+    tabDraft.clear()
+    leaveFor(request.denied())
+  }
+  if (impossible || links.length > 0) {
+    return consentPage(host, request, company, { above: top, answer: [
+      impossible ? notice('warning', impossible) : notice('info', t('first.links')),
+      ways,
+      h('div', { class: 'decision' }, actions(!impossible && link(t('welcome.begin'), '#/begin', { kind: 'primary' }),
+        button(t('request.no'), no, { kind: 'primary' }))),
+    ] })
+  }
+
+  const saved = tabDraft.get(company.id) ?? {}
+  const readable = permission.actions.includes('read') ? shapesAsked(request) : []
+  const names = Object.entries(asks).flatMap(([shape, members]) => (readable.includes(shape) ? members : []))
+  const picked = exportChoice(context, permission, readable.filter((shape) => shapes[shape].dated))
+  const home = homeChoice(host, vaults, saved, [!signInAlone && daysChoice(request, saved.days), ways])
+  const steps = new FirstYes(context, request, company)
+  const form = decisionForm(request, async (data, say) => {
+    const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
+    const filled = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
+    if (names.length > 0 && filled.length === 0) {
+      form.querySelector('input')?.focus()
+      throw new Problem('error.first.empty')
+    }
+    const parts = picked.parts()
+    await home.check(async () => {
+      const vault = !signInAlone && vaults.find(({ id }) => id === chosenVault(data))
+      if (vault) await demandFit(vault, request, invitationIn(data))
+    })
+    await steps.run(data, say, { typed, parts, filled: [...new Set([...filled, ...parts.map(({ shape }) => shape)])] }, picked.keep)
+  }, () => (steps.session ? decline(steps.session, request, company.record.name).finally(tabDraft.clear) : no()))
+  form.addEventListener('input', () => steps.save(new FormData(form)))
+  const given = (names.length > 0 || picked.element) && card(
+    names.map((name) => detailField(name, saved[name])), picked.element,
+    !permission.shapes && note(t('first.whole')))
+  const more = [home.element, note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
+  const screen = await consentPage(host, request, company, { lead, above: top, answer: form })
+  // Her fields come before the terms, so that they are in view with Yes.
+  form.prepend(h('div', { class: 'stack' }, given, [...screen.querySelectorAll(':scope > .section')], more))
+  return screen
+}
+
+/** The steps after her yes. A second run goes on where the first has failed, also after a reload. */
+class FirstYes {
+  /** @type {Awaited<ReturnType<typeof newPassport>> | undefined} */
+  #made
+
+  /** @param {import('../ui/router.js').Context} context @param {GrantRequest} request @param {Company} company */
+  constructor(context, request, company) {
+    this.context = context
+    this.request = request
+    this.company = company
+  }
+
+  get session() {
+    return this.#made?.session
+  }
+
+  /** Keeps her entries for a reload. @param {FormData} data @param {object} [more] */
+  save(data, more) {
+    const entries = Object.fromEntries([...data].filter(([, value]) => typeof value === 'string'))
+    tabDraft.set(this.company.id, { ...tabDraft.get(this.company.id), ...entries, ...more })
+  }
+
+  /** @param {string} country @param {Say} say */
+  async #passport(country, say) {
+    if (!new Store('settings').get('passport')) return newPassport(this.context, country, say)
+    const device = await usePasskey()
+    const session = await openSession(this.context.host, device)
+    if (device.id === tabDraft.get(this.company.id)?.passport) return { session, device }
+    await enter(session) // she has another passport, whose data must not be overwritten
+    return undefined
+  }
+
+  /**
+   * @param {FormData} data @param {Say} say
+   * @param {Pick<Parameters<typeof storeFirst>[2], 'typed' | 'parts' | 'filled'>} given
+   * @param {(session: Session) => void} onStored
+   */
+  async run(data, say, given, onStored) {
+    const { request, context: { host, signal } } = this
+    const all = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
+    const step = (/** @type {string} */ name, text = t(`first.step.${name}`)) => {
+      signal.throwIfAborted()
+      say(`${t('step', { at: all.indexOf(name) + 1, of: all.length })}: ${text}`)
+    }
+    step('passport')
+    await checkRequest(host.visitor, request).catch(inWords)
+    this.#made ??= await this.#passport(String(data.get('registry')), (text) => step('passport', text))
+    if (!this.#made) return
+    const { session, device } = this.#made
+    this.save(data, { passport: session.id })
+    const strands = request.signInAlone ? [] : await storeFirst(session, request,
+      { ...given, home: { provider: chosenVault(data), invitation: invitationIn(data) }, folder: folderFor(request) }, step)
+    onStored(session)
+    tabDraft.clear() // from here on, a reload leads to the screens of a person who has a passport
+    step('answer')
+    await answerYes(session, request, this.company.record.name, { signer: await session.grantSigner(device), strands, data })
+  }
+}

@@ -1,0 +1,58 @@
+// Firefox with a virtual authenticator, through geckodriver. Playwright drives only its own build of Firefox.
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { freePorts, Server, until } from './world.mjs';
+
+const find = (name) => spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim();
+const [binary, driver] = [find('firefox-esr') || find('firefox'), find('geckodriver')];
+
+/** Returns a browser that ends with the test, or undefined if the test is skipped. @param {import('node:test').TestContext} t */
+export async function firefox(t) {
+  if (!binary || !driver) {
+    if (process.env.CI) throw new Error('put firefox-esr and geckodriver on PATH');
+    return t.skip('SKIPPED: put firefox-esr and geckodriver on PATH');
+  }
+  const [port, socketPort] = await freePorts(2);
+  const server = new Server('geckodriver', [driver, '--port', `${port}`, '--websocket-port', `${socketPort}`],
+    () => fetch(`http://127.0.0.1:${port}/status`));
+  const nowhere = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1'); // the proxy for all but localhost
+  let base = `http://127.0.0.1:${port}/session`;
+  const call = async (path, body, method = body ? 'POST' : 'GET') => {
+    const { value } = await (await fetch(base + path, { method, body: JSON.stringify(body) })).json();
+    if (value?.error) throw new Error(`${path}: ${value.error}: ${value.message}`);
+    return value;
+  };
+  t.after(async () => {
+    await call('', undefined, 'DELETE').catch(() => {});
+    nowhere.close();
+    await server.remove();
+  });
+  await Promise.all([once(nowhere, 'listening'), server.start()]);
+  const proxy = `127.0.0.1:${nowhere.address().port}`;
+  const { sessionId } = await call('', { capabilities: { alwaysMatch: {
+    proxy: { proxyType: 'manual', httpProxy: proxy, sslProxy: proxy },
+    'moz:firefoxOptions': { args: ['-headless'], prefs: {
+      'security.webauth.webauthn_enable_softtoken': true, 'security.webauth.webauthn_enable_usbtoken': false,
+      'network.proxy.failover_direct': false, 'network.proxy.allow_bypass': false, 'network.trr.mode': 5,
+      'network.dns.disablePrefetch': true, 'intl.accept_languages': 'en-GB',
+    }, ...(!binary.endsWith('/firefox') && { binary }) },
+  } } });
+  base += `/${sessionId}`;
+  await call('/window/rect', { width: 500, height: 850 });
+  await call('/webauthn/authenticator', { protocol: 'ctap2_1', transport: 'internal', hasResidentKey: true,
+    hasUserVerification: true, isUserVerified: true, isUserConsenting: true, extensions: ['prf'],
+    defaultBackupEligibility: true, defaultBackupState: true });
+  const run = (script) => call('/execute/sync', { script, args: [] });
+  const element = (xpath) => until(xpath, async () => Object.values(await call('/element', { using: 'xpath', value: xpath }))[0])
+    .catch(async (cause) => { throw new Error(`Firefox shows:\n${await run('return document.body.innerText')}`, { cause }); });
+  return {
+    run,
+    goto: (url) => call('/url', { url }),
+    /** Waits for a text. */
+    says: (text) => element(`//body[contains(., "${text}")]`),
+    /** Presses the button or link that begins with a text. */
+    press: async (text) => call(`/element/${await element(`(//button | //a)[starts-with(normalize-space(), "${text}")]`)}/click`, {}),
+    fill: async (name, text) => call(`/element/${await element(`//*[@name="${name}"]`)}/value`, { text }),
+  };
+}

@@ -1,0 +1,55 @@
+// Counts what a task costs a person: taps, screens, passkey ceremonies, words and waiting.
+import assert from 'node:assert/strict';
+
+/** Runs in each page. It reports her taps, and each visible text once, with the title of its screen. */
+function watch() {
+  const seen = new WeakMap();
+  const look = () => {
+    const title = document.querySelector('main:not([inert]) h1')?.textContent;
+    if (!title) return;
+    const texts = [];
+    for (const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT); walker.nextNode();) {
+      const node = walker.currentNode, parent = node.parentElement;
+      const visible = parent.localName === 'option' ? parent.selected && parent.closest('select').checkVisibility()
+        : parent.checkVisibility();
+      if (!visible || seen.get(node) === title) continue;
+      seen.set(node, title);
+      texts.push(node.data);
+    }
+    if (texts.length > 0) window.metered({ screen: `${location.host} ${title}`, texts });
+  };
+  new MutationObserver(() => requestAnimationFrame(look)).observe(document, { childList: true, subtree: true, attributes: true });
+  addEventListener('click', () => { look(); window.metered({ tap: true }); }, true);
+}
+
+/** @param {import('./phone.mjs').Phone} p */
+export async function meter({ page, cdp }) {
+  let now;
+  await page.exposeFunction('metered', ({ tap, screen, texts }) => {
+    if (tap && now) now.taps++;
+    else now?.screens.set(screen, [...now.screens.get(screen) ?? [], ...texts]);
+  });
+  await page.addInitScript(watch);
+  for (const event of ['credentialAdded', 'credentialAsserted']) cdp.on(`WebAuthn.${event}`, () => now && now.ceremonies++);
+  return {
+    /** Taps a control, which must be in view without scrolling. The time until next has settled counts as waiting. */
+    async tap(control, next) {
+      const { y, height } = await control.boundingBox();
+      assert.ok(y >= 0 && y + height <= page.viewportSize().height, `${control} is not in view`);
+      const began = Date.now();
+      await control.click({ noWaitAfter: true });
+      await next();
+      now.waiting += Date.now() - began;
+    },
+    /** Returns the counts of a task, and all its text. */
+    async count(task) {
+      now = { taps: 0, ceremonies: 0, waiting: 0, screens: new Map() };
+      await task();
+      const text = [...now.screens.values()].flat().join(' ');
+      const words = text.split(/\s+/).filter((word) => /[\p{L}\d]/u.test(word)).length;
+      const counts = { ...now, screens: now.screens.size, words, text };
+      now = undefined;
+      return counts;
+    },
+  };
+}
