@@ -1,12 +1,35 @@
 package main
 
 import (
+	"encoding/json"
 	"net/url"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/registry/grant"
 )
+
+func TestSheIsToldWhatACompanyHasAlreadyAndStill(t *testing.T) {
+	t.Parallel()
+	m := newMarket(t)
+	p, _ := m.alice(m.vault("Vault"))
+	first, second := m.approve(p), m.approve(p)
+	brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
+	p.fails(cli.ExitOK, brief, "grant", "approve", "--yes", m.request())
+	p.fails(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
+
+	var ended []struct{ Remaining []grant.Name }
+	m.check(json.Unmarshal([]byte(p.must("grant", "revoke", "-o", "json", string(first.name))), &ended))
+	if len(ended) != 1 || len(ended[0].Remaining) != 2 || !slices.Contains(ended[0].Remaining, second.name) {
+		t.Errorf("got %v, expected two remaining grants with %s", ended, second.name)
+	}
+	if out := p.must("grant", "revoke", "-o", "json", "Corner Shop"); strings.Contains(out, "remaining") {
+		t.Errorf("all are revoked, and yet: %s", out)
+	}
+}
 
 func TestASignInMakesNoSecondGrant(t *testing.T) {
 	t.Parallel()

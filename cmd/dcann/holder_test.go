@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/holdercmd"
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/sheet"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
@@ -200,7 +200,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 	p.must("vault", "add", "returns", "--class", purchases)
 	both := m.approve(p)
 	p.fails(cli.ExitUsage, "also for strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
-	p.must("grant", "revoke", string(both.name[:holdercmd.ShortName]))
+	p.must("grant", "revoke", string(both.name[:holder.ShortName]))
 
 	g := m.approve(p, "--strand", "purchases")
 	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {

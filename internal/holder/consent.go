@@ -115,7 +115,7 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 		gives = append(gives, "A yes also signs you in. "+samePassport)
 	}
 	lines := slices.Concat(inWords(company+" asks", p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
-		cs.parties.shownLines(&grant.Content{Links: links}), gives)
+		cs.parties.shownLines(&grant.Content{Links: links}), gives, cs.hasAlready(ctx, r.Company, p.provider))
 	if yes, err := cs.device.Confirm(lines, "Do you grant this?"); err != nil || !yes {
 		return Answer{Link: r.Denied()}, err
 	}

@@ -32,6 +32,8 @@ type Grant struct {
 	Shows []string `json:"shows,omitempty"` // its links, in words
 	Text  string   `json:"grant"`
 
+	Remaining []grant.Name `json:"remaining,omitempty"` // after a revocation: the grants that its company still has
+
 	grant    *grant.Grant
 	key      jws.Multikey // that has signed it
 	held     string       // as lifecycle.Facts.Held

@@ -8,13 +8,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
 )
 
 // eachGrant does something with each grant that words name, and lists the results. One that fails does not keep it from
-// the others.
+// the others. Each function of then gets all results before they are listed.
 func eachGrant(ctx context.Context, s *cli.Session, p *holder.Passport, words []string,
-	do func(context.Context, *holder.Grant) ([]*holder.Grant, error)) error {
+	do func(context.Context, *holder.Grant) ([]*holder.Grant, error), then ...func([]*holder.Grant)) error {
 	found, failed := p.Grants.Find(ctx, words...)
 	var done []*holder.Grant
 	for _, g := range found {
@@ -26,6 +29,9 @@ func eachGrant(ctx context.Context, s *cli.Session, p *holder.Passport, words []
 	}
 	if done == nil {
 		return failed
+	}
+	for _, f := range then {
+		f(done)
 	}
 	return errors.Join(showGrants(s, done), failed)
 }
@@ -44,7 +50,10 @@ func newGrantRevokeCommand(s *cli.Session) *cobra.Command {
 signed receipt of that. What the company has read before, it keeps as long as it has promised.
 
 The successors that a renewal or a move has given a grant end with it. A grant that a restored
-vault has lost, and does not take again, is dropped without a receipt.`,
+vault has lost, and does not take again, is dropped without a receipt.
+
+If the company still has other grants, it lists them; in JSON, under remaining. The company's name
+ends all of them.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke "Corner Shop"`,
 		Args: cli.AtLeast("GRANT"),
@@ -58,7 +67,31 @@ vault has lost, and does not take again, is dropped without a receipt.`,
 }
 
 func runGrantRevoke(ctx context.Context, opts *grantRevokeOptions, p *holder.Passport) error {
-	return eachGrant(ctx, opts.session, p, opts.grants, p.Revocations.Revoke)
+	return eachGrant(ctx, opts.session, p, opts.grants, p.Revocations.Revoke, func(ended []*holder.Grant) {
+		remaining := map[registry.ID][]grant.Name{}
+		for _, g := range ended {
+			if _, known := remaining[g.Grantee]; !known {
+				remaining[g.Grantee] = sayRemaining(opts.session, p.Grants.HeldBy(ctx, g.Grantee))
+			}
+			g.Remaining = remaining[g.Grantee]
+		}
+	})
+}
+
+// sayRemaining tells her of the grants that one company still has, and returns their names.
+func sayRemaining(s *cli.Session, held []*holder.Grant) (names []grant.Name) {
+	if len(held) == 0 {
+		return nil
+	}
+	s.Say("%s still has %s:", held[0].Company, render.Counted(len(held), "grant", "grants"))
+	for _, line := range holder.Briefs(held) {
+		s.Say("%s", line)
+	}
+	s.Say("to end all: dcann grant revoke %s", held[0].Grantee)
+	for _, g := range held {
+		names = append(names, g.Name)
+	}
+	return names
 }
 
 type grantRenewOptions struct {

@@ -16,10 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 )
 
-// ShortName is how much of a grant's name is shown. The first four characters of all names are the same.
-const ShortName = 12
-
-func short(g *holder.Grant) string { return string(g.Name[:ShortName]) }
+func short(g *holder.Grant) string { return string(g.Name[:holder.ShortName]) }
 
 type grantListOptions struct {
 	Access

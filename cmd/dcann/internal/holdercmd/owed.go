@@ -65,7 +65,7 @@ func runOwed(ctx context.Context, opts *owedOptions, p *holder.Passport) error {
 		render.WriteTable(w, statement.Lines, "COMPANY\tPROMISE\tFROM\tDAYS\tACCESSES\tOWED\tGRANT", func(l debts.Line) []string {
 			return []string{l.Company, l.Promise.String(), l.From, strconv.FormatInt(l.Days, 10),
 				strconv.FormatInt(l.Accesses, 10),
-				l.Owed + render.After(" ", l.Promise.Currency), string(l.Grant[:ShortName])}
+				l.Owed + render.After(" ", l.Promise.Currency), string(l.Grant[:holder.ShortName])}
 		})
 		for _, t := range statement.Totals {
 			_ = cli.PrintLine(w, "%s owes you %s%s %s", t.Company, map[bool]string{false: "at least "}[t.Complete], t.Owed,

@@ -58,14 +58,14 @@ func runReceipts(ctx context.Context, opts *receiptsOptions, p *holder.Passport)
 		render.WriteTable(w, all.Receipts, "TIME\tEVENT\tWHO\tWHAT\tGRANT", func(r holder.Receipt) []string {
 			return []string{render.When(r.Time), string(r.Event), r.Company,
 				strings.Join(r.Strands, ",") + render.After("/", r.File),
-				string(r.Grant[:ShortName])}
+				string(r.Grant[:holder.ShortName])}
 		})
 		if slices.ContainsFunc(all.Receipts, func(r holder.Receipt) bool { return r.Event == grant.EventRestored }) {
 			_ = cli.PrintLine(w, "%s: %s", grant.EventRestored, render.RestoredMeans)
 		}
 		for _, o := range all.Owed {
 			_ = cli.PrintLine(w, "%s has promised you %s %s so far, for grant %s", o.Company, o.Amount, o.Currency,
-				o.Grant[:ShortName])
+				o.Grant[:holder.ShortName])
 		}
 	})
 	if faults != nil && unreached != nil { // the exit code is that of the fault
