@@ -99,6 +99,6 @@ test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts
     times.sort((a, b) => a - b);
     console.log(name.padEnd(17), times[0], times[rounds >> 1], times.at(-1));
   }
-  await measure(p, '#/permissions', 'Permissions');
+  await measure(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await says(p, `Current (${grants.toLocaleString('en')})`);
 });

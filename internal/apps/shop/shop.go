@@ -140,6 +140,7 @@ func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	page.Vault = s.vaultOf(r.Context(), v.access.Grant())
+	page.Row = s.Wallet + "#/company/" + string(v.access.Grant().Grantee.ID)
 	s.Show(w, r, page)
 	return nil
 }

@@ -116,6 +116,15 @@ func TestFilesAreServedAsListed(t *testing.T) {
 	}
 }
 
+func TestManifestAndIconsHaveTheirTypes(t *testing.T) {
+	h := newHost(t, LocalName, "xz")
+	for name, want := range map[string]string{"manifest.webmanifest": "application/manifest+json", "icon-512.png": "image/png"} {
+		if got := get(h, LocalName+pathPage+name).Header().Get("Content-Type"); got != want {
+			t.Errorf("%s has the type %q, expected %q", name, got, want)
+		}
+	}
+}
+
 func TestStaticImports(t *testing.T) {
 	got := staticImports(map[string][]byte{
 		"/page/main.js": []byte("import { a,\n  b } from './ui/a.js';\nimport '../../../c/c.js';\n// import './no.js'\n" +

@@ -109,7 +109,7 @@ export class GateSession {
 
   /** The holder's places, without her grants. @returns {Promise<Place[]>} */
   async places() {
-    const { places } = await this.json('dcann/holder?after=')
+    const { places } = await this.json('dcann/holder?after=z') // no grant's name comes after z
     return Array.isArray(places) ? places.filter((place) => isPath(place?.path)) : []
   }
 

@@ -23,7 +23,7 @@ function watchFocus() {
   if (controls[0]?.tabIndex >= 0) reached.add(stop(controls[0]));
   controls[0]?.focus();
   return {
-    count: controls.length,
+    stops: new Set(controls.map(stop)).size,
     done: () => !controls.length || reached.has(stop(controls.at(-1))),
     finish() {
       removeEventListener('keyup', note);
@@ -42,7 +42,8 @@ function watchFocus() {
  */
 export async function keyboardFaults(page) {
   const watch = await page.evaluateHandle(watchFocus);
-  const most = 4 * await watch.evaluate((w) => w.count); // a date has four stops
-  for (let i = 0; i < most && !await watch.evaluate((w) => w.done()); i++) await page.keyboard.press('Tab');
+  const stops = await watch.evaluate((w) => w.stops);
+  // The last control is at least stops - 1 presses away. A date takes four.
+  for (let i = 1; i <= 4 * stops && (i < stops || !await watch.evaluate((w) => w.done())); i++) await page.keyboard.press('Tab');
   return watch.evaluate((w) => w.finish());
 }

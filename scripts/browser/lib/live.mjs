@@ -7,7 +7,9 @@ import { extname, join } from 'node:path';
 import { repository } from './world.mjs';
 
 /** @type {Record<string, string>} */
-const mediaTypes = { '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.js': 'text/javascript', '.svg': 'image/svg+xml' };
+const mediaTypes = {
+  '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.js': 'text/javascript', '.svg': 'image/svg+xml', '.png': 'image/png',
+};
 
 /**
  * @param {string} path of a URL, which has no dot segments

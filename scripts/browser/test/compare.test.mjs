@@ -57,6 +57,9 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await shows(p, title);
   await says(p, '20,000 to under 100,000');
 
+  await visit(p, '#/data', 'My data');
+  await says(p, /^Comparison: Savings$/);
+
   // Her browser never went to the coalition with a grant: the vault's receipts tell of her.
   await joined;
   assert.match(await dcann('coalition publish --data club'), /: 301 counted$/);

@@ -7,10 +7,14 @@ import { begin, comeBack, press, shows, visit } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
-/** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant.
+let asked = 0;
+
+/** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. Each request has
+ * another limit, so that no yes ends an earlier one.
  * @param {Phone} p @param {Parameters<typeof requestLink>[0]} [changes] */
 export async function grantOne(p, changes) {
-  await visit(p, await requestLink(changes), 'Corner Shop asks for your data');
+  await visit(p, await requestLink({ ...changes, detail: { frequency: `${900 + asked++}/P1D`, ...changes?.detail } }),
+    'Corner Shop asks for your data');
   await press(p, 'Yes, allow');
   const name = (await sentBack(p)).get('grant');
   await p.open();

@@ -56,7 +56,7 @@ for (const prf of [true, false]) {
     await shows(p, 'You have moved to Vault Two');
     await see('move-vault-done');
 
-    await visit(p, '#/permissions', 'Permissions');
+    await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
     await says(p, 'Current (1)');
     await assert.rejects(filesUnder(unwanted), { reason: 'revoked' });
     await visit(p, '#/looked', 'Who looked');
@@ -153,10 +153,11 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   await p.page.route(`${world.vault.url}/dcann/grants/${interrupted}?*`, (route) => route.abort(), { times: 1 });
   await renew(interrupted);
   await complains(p, 'The vault does not answer');
-  await visit(p, '#/permissions', 'Permissions');
+  await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await says(p, 'Current (4)');
   const known = [stranded, renewed, interrupted].map((name) => `[href$=${name}]`);
   await p.page.locator(`li:has(a:not(${known})) button`).click();
+  await answer(p, 'Keep');
   await says(p, 'Current (2)');
   await assert.rejects(filesUnder(interrupted), { reason: 'revoked' });
 
@@ -170,7 +171,7 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   await press(p, 'Move now');
   await shows(p, 'You have moved to Vault Two');
   await assert.rejects(filesUnder(stranded, world.vault2), { reason: 'revoked' });
-  await visit(p, '#/permissions', 'Permissions');
+  await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await says(p, 'Current (1)');
 
   await takeOut(world.vault2);
@@ -217,8 +218,9 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
   await begin(p, { vault: 'Vault One' });
   await addFolder(p, 'Purchases');
   const [ended] = [await grantOne(p), await grantOne(p)];
-  await visit(p, '#/permissions', 'Permissions');
+  await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await p.page.locator(`li:has(a[href$=${ended}]) button`).click();
+  await answer(p, 'Keep');
   await says(p, 'Current (1)');
 
   await p.page.route(`${world.vault.url}/dcann/holder?*`, async (route) => {
@@ -231,7 +233,7 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
   await visit(p, '#/data', 'My data');
   await says(p, 'Vault One has gone back to an earlier state');
   assert.equal((await again).url(), `${world.vault.url}/dcann/grants/${ended}`);
-  await visit(p, '#/permissions', 'Permissions');
+  await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await says(p, 'Current (1)');
   await p.page.unrouteAll({ behavior: 'wait' });
 

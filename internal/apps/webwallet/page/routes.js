@@ -26,6 +26,11 @@ export const routes = [
   { hash: /^#\/request$/, tab: 'permissions', load: () => import('./screens/paste.js') },
   { hash: /^#\/permissions$/, tab: 'permissions', load: () => import('./screens/permissions.js') },
   { hash: /^#\/permissions\/(\w+)$/, tab: 'permissions', load: () => import('./screens/permission.js') },
+  {
+    hash: /^#\/company\/(anyone|did(?::|%3[Aa])dcann(?::|%3[Aa])[a-z]{2}(?::|%3[Aa])[a-z2-7]+)$/,
+    tab: 'permissions',
+    load: () => import('./screens/company.js'),
+  },
   { hash: /^#\/looked$/, tab: 'looked', load: () => import('./screens/looked.js') },
 
   // Her records.

@@ -1,6 +1,7 @@
 // Her answer to a company's request, and a folder that she opens to everyone.
 import { covers, isOpen } from '../../../../../registry/client/js/index.js'
 import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
+import { endTwins } from './companies.js'
 import { checkLink, inLinkWords, linkStrand } from './links.js'
 import { activeGateOf, currentParty, gateOf } from './parties.js'
 import { allGrants, day, give, grantsAt } from './permissions.js'
@@ -95,14 +96,14 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
     const provider = (strands[0] ?? linkStrand(session))?.provider
     if (!provider) throw new Problem('error.folder.changed')
     const earlier = await earlierYes(session, request, provider)
-    if (earlier) return { grant: earlier, earlier }
+    if (earlier) return { grant: await endTwins(session, request, earlier), earlier }
     if (!strands.every((s) => fitting(session, request).some((f) => samePlace(f, s)))) throw new Problem('error.folder.changed')
     const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
     for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
     const paths = strands.map((strand) => strand.path)
     session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
     const draft = request.approve({ provider, paths, days, since, links, epoch: company.organisation.epoch, now: gate.now() })
-    return { grant: await give(session, signer, draft) }
+    return { grant: await endTwins(session, request, await give(session, signer, draft)) }
   })
 
 /**

@@ -7,21 +7,22 @@ import { keepEnds, link, permitOf } from './permissions.js'
 /** @import { Permit } from './permissions.js' */
 /** @import { Session } from './session.js' */
 
-/** @typedef {Held & { provider: string, iat: number, exp: number, replaces?: string }} Listed Nothing in it is verified. */
+/** @typedef {Held & { provider: string, iat: number, exp: number, replaces?: string, company?: string }} Listed
+ *   Nothing in it is verified. */
 
 const atOnce = 50
 
 /** What a grant says of itself. It serves only to choose which to verify. @param {string} text */
 function peek(text) {
   try {
-    const { iat, exp, replaces } = JSON.parse(atob(text.split('.')[1].replaceAll('-', '+').replaceAll('_', '/')))
-    return { iat: Number(iat), exp: Number(exp), replaces }
+    const { iat, exp, replaces, grantee } = JSON.parse(atob(text.split('.')[1].replaceAll('-', '+').replaceAll('_', '/')))
+    return { iat: Number(iat), exp: Number(exp), replaces, company: grantee?.id }
   } catch {
     return { iat: 0, exp: 0 }
   }
 }
 
-/** Each method returns all grants that are verified by then, newest first, and a grant is always the same object. */
+/** Each method but of returns all grants that are verified by then, newest first, and a grant is always the same object. */
 export class Listing {
   #session
   #listed
@@ -77,11 +78,15 @@ export class Listing {
       this.#listed.filter((held) => status(held) === wanted).slice(0, count).map((held) => held.name)))
   }
 
-  /** Verifies all, a few at a time, so that the page keeps answering. @param {AbortSignal} signal ends that early */
-  async all(signal) {
-    for (let at = atOnce; at < this.#listed.length && !signal.aborted; at += atOnce)
-      await Promise.all(this.#listed.slice(at - atOnce, at).map((held) => this.#permit(held)))
-    return this.#verify(signal.aborted ? [] : this.#listed)
+  /** Verifies all. @param {AbortSignal} signal ends that early */
+  all(signal) {
+    return this.#verify(this.#listed, signal)
+  }
+
+  /** Verifies the grants of one company, and returns only these. @param {string} company */
+  async of(company) {
+    const verified = await this.#verify(this.#listed.filter((held) => held.company === company))
+    return verified.filter(({ content }) => content.grantee.id === company)
   }
 
   /** @param {Listed} held */
@@ -90,9 +95,10 @@ export class Listing {
     return this.#permits.get(held)
   }
 
-  /** @param {Listed[]} some */
-  async #verify(some) {
-    await Promise.all(some.map((held) => this.#permit(held)))
+  /** It takes a few at a time, so that the page keeps answering. @param {Listed[]} some @param {AbortSignal} [signal] */
+  async #verify(some, signal) {
+    for (let at = 0; at < some.length && !signal?.aborted; at += atOnce)
+      await Promise.all(some.slice(at, at + atOnce).map((held) => this.#permit(held)))
     return keepEnds(this.#session, link((await Promise.all(this.#permits.values())).filter((grant) => grant !== undefined)))
   }
 }

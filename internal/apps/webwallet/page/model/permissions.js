@@ -5,6 +5,7 @@ import {
 import { expiry, isFinal, judge, nextStep, strays } from './lifecycle.js'
 import { activeGateOf, atEachVault, gateOf, isSignedBy, party, remember } from './parties.js'
 import { Problem } from './problem.js'
+import { Store } from './store.js'
 
 /** @import { Draft, Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -62,14 +63,27 @@ export function keepEnds(session, grants) {
   if (added.length > 0)
     session.store.set('ends', Object.fromEntries([...Object.entries(noted).filter(([, { exp }]) => exp > now), ...added]))
   keepGrants(session, grants.filter(({ ended }) => !ended))
+  noteCoalitions(session, grants)
   return grants
 }
+
+/** The id of a strand with her answer ends like its coalition's. Only a grant tells such an id from one that she has typed.
+ * @param {Session} session @param {Grant[]} grants */
+function noteCoalitions(session, grants) {
+  const ends = grants.filter(({ content }) => content.terms?.uri.endsWith('/.well-known/dcann-questions'))
+    .map(({ content }) => content.grantee.id.slice(-6))
+  if (ends.length > 0) session.store.set('coalitions', [...new Set([...(session.store.get('coalitions') ?? []), ...ends])])
+}
+
+/** Whether these are the last letters of a coalition that the open passport has answered. @param {string} end */
+export const isCoalitionEnd = (end) => Boolean(new Store(new Store('settings').get('passport')).get('coalitions')?.includes(end))
 
 const mostKept = 500 // the browser's storage is small
 
 /** Keeps her newest grants in this browser. After a vault's death, she can then give them successors.
  * @param {Session} session @param {Grant[]} grants */
 function keepGrants(session, grants) {
+  if (grants.length === 0) return
   const [kept, noted] = [session.store.get('grants') ?? {}, session.store.get('ends') ?? {}]
   const added = grants.filter(({ name }) => !kept[name])
     .map(({ name, text, content: { iat, exp } }) => /** @type {const} */ ([name, { text, iat, exp }]))
@@ -184,6 +198,7 @@ export async function give(session, signer, draft) {
   const grant = await signGrant(signer, draft)
   await (await gateOf(session, draft.aud)).deposit(grant)
   keepGrants(session, [grant])
+  noteCoalitions(session, [grant])
   return grant
 }
 

@@ -25,7 +25,8 @@ export default async function data({ session, signal }) {
   const groups = [details, ...strands.filter((strand) => !isDetail(strand)).map((strand) => [strand])].filter(([some]) => some)
   const vaults = await Promise.all(groups.map((group) => Promise.all(group.map((strand) => nameOf(session, strand.provider)))))
   // Her vaults may be slow or silent, so who may read follows later.
-  const marks = groups.map((group) => h('span', { class: 'marks' }, audience(group, [])))
+  const marks = groups.map((group) => h('span', { class: 'marks' }, audience(group)))
+  const titles = groups.map(([strand]) => h('span', null, entrance(strand).title))
   const losses = h('div', { class: 'stack', role: 'status', hidden: true })
   whenShown(signal, async () => {
     const listing = await Listing.open(session)
@@ -35,7 +36,11 @@ export default async function data({ session, signal }) {
       losses.append(notice('info', t('unfinished.move-vault'), ' ', h('a', { href: '#/move-vault' }, t('continue'))))
     losses.hidden = !losses.firstChild
     const grants = await listing.all(signal)
-    if (!signal.aborted) groups.forEach((group, i) => replace(marks[i], audience(group, grants)))
+    if (!signal.aborted) groups.forEach((group, i) => {
+      const known = !listing.unreached.some(({ provider }) => group.some((strand) => strand.provider === provider))
+      replace(marks[i], audience(group, known ? grants : undefined))
+      replace(titles[i], entrance(group[0]).title) // a grant may have shown that this is her answer to a coalition
+    })
   })
   const warnings = h('div', { class: 'stack', role: 'status', hidden: true })
   if (strands.some(isLinkStrand)) whenShown(signal, async () => {
@@ -57,6 +62,7 @@ export default async function data({ session, signal }) {
     strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [
       list(groups.map((group, i) => row({
         ...entrance(group[0]),
+        title: titles[i],
         detail: [
           h('div', null, dotted(listOf(group.flatMap((s) => s.class ?? []).map(kindName)), listOf([...new Set(vaults[i])]))),
           marks[i],
@@ -89,13 +95,15 @@ function entrance(strand) {
 export const grantsOf = ({ provider, path }, grants) =>
   grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
 
-/** Badges that say who may read any of some strands, and their tags. @param {Strand[]} strands @param {Permit[]} all */
+/** Badges that say who may read any of some strands, and their tags. Nothing is called private until her grants are known.
+ * @param {Strand[]} strands @param {Permit[]} [all] */
 export function audience(strands, all) {
-  const grants = strands.flatMap((strand) => grantsOf(strand, all)).filter((grant) => grant.status === 'live')
-  const visibility = strands.some((strand) => strand.visibility === 'public') ? 'public' : 'granted'
+  const grants = strands.flatMap((strand) => grantsOf(strand, all ?? [])).filter((grant) => grant.status === 'live')
+  const listed = strands.some((strand) => strand.visibility === 'public')
   const companies = new Set(grants.filter((g) => !isOpen(g.content)).map((g) => g.content.grantee.id)).size
   return [
-    grants.some((g) => isOpen(g.content)) ? badge(t('folder.open'), 'warning') : badge(t(`folder.${visibility}`)),
+    grants.some((g) => isOpen(g.content)) ? badge(t('folder.open'), 'warning') : listed && badge(t('folder.public')),
+    all && !listed && grants.length === 0 && badge(t('folder.granted')),
     companies > 0 && badge(t('folder.shared', { count: companies }), 'info'),
     [...new Set(strands.flatMap((strand) => strand.tags ?? []))].map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
   ]

@@ -11,7 +11,7 @@ import { dotted, fileName, size } from '../ui/words.js'
 import { named } from './folder.js'
 
 const mostText = 100_000
-const mostPicture = 25 << 20
+const mostPicture = 25e6
 
 // SVG is missing: it is a document, which could run on this origin if she opened it in a tab.
 const pictures = /^image\/(png|jpeg|gif|webp|avif)$/
@@ -28,14 +28,15 @@ export default async function file({ session, params: [id, name], signal }) {
   })
   let view
   if (!content) view = notice('danger', t('error.file.damaged', { name: fileName(name) })) // she can still delete it
-  else if (pictures.test(content.type) && item.size <= mostPicture) {
+  else if (pictures.test(content.type) && item.size > mostPicture) view = noView(t('file.large', { most: size(mostPicture) }))
+  else if (pictures.test(content.type)) {
     if (item.size > mostText) content = (await place.get(name)).content.slice(0, undefined, content.type)
     const src = URL.createObjectURL(content)
     signal.addEventListener('abort', () => URL.revokeObjectURL(src))
-    view = h('img', { class: 'preview', src, alt: name, onerror: ({ target }) => target.replaceWith(noView()) })
+    view = h('img', { class: 'preview', src, alt: name, onerror: ({ target }) => target.replaceWith(noView(t('file.format'))) })
   } else {
     const text = textIn(new Uint8Array(await content.arrayBuffer()))
-    view = !text ? noView() : [
+    view = !text ? noView(t(content.type.startsWith('image/') ? 'file.format' : 'file.noView')) : [
       h('pre', { class: 'preview code', tabindex: 0, role: 'region', 'aria-label': t('file.content') }, text),
       item.size > mostText && note(t('file.cut')),
     ]
@@ -57,7 +58,7 @@ export default async function file({ session, params: [id, name], signal }) {
     note(vault ? t('deleted.final', { vault }) : t('file.delete.note')))
 }
 
-const noView = () => empty('file', h('p', null, t('file.noView')))
+const noView = (/** @type {string} */ why) => empty('file', h('p', null, why))
 
 /** The text at the beginning of a file, as programs save it: UTF-8, UTF-16 or Windows-1252. @param {Uint8Array} bytes */
 function textIn(bytes) {

@@ -16,7 +16,7 @@ import { go, redraw } from '../ui/router.js'
 import { date, t } from '../ui/text.js'
 import { dotted, fileName, folderName, kindName, listOf, size } from '../ui/words.js'
 import { audience, downloadButton, grantsOf } from './data.js'
-import { grantList } from './permissions.js'
+import { grantList } from './company.js'
 
 /** @import { Files, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
@@ -31,15 +31,15 @@ export function named(session, id) {
 /** @param {import('../ui/router.js').Context} context */
 export default async function folder({ session, params: [id], signal }) {
   const strand = named(session, id)
-  const [marks, readers] = [h('div', { class: 'marks' }, audience([strand], [])), h('div', { hidden: true })]
+  const [marks, readers] = [h('div', { class: 'marks' }, audience([strand])), h('div', { hidden: true })]
   const [vault, content] = await Promise.all([
     nameOf(session, strand.provider),
     contents(session, strand).catch((error) => trouble(session, strand, error)),
   ])
   grantsAt(session, strand.provider).then(async (all) => {
     const grants = grantsOf(strand, all)
-    if (signal.aborted || grants.length === 0) return
     replace(marks, audience([strand], grants))
+    if (signal.aborted || grants.length === 0) return
     replace(readers, section(t('folder.readers'), await grantList(session, grants)))
     readers.hidden = false
   }, () => {}) // the list of files has told of that

@@ -11,7 +11,7 @@ import { missing } from '../ui/lists.js'
 import { card, list, note, notice, page, row, section } from '../ui/parts.js'
 import { go, redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { grantList } from './permissions.js'
+import { grantList } from './company.js'
 
 /** @import { Link } from '../model/links.js' */
 /** @import { Permit } from '../model/permissions.js' */

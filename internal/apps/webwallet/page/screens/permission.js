@@ -12,7 +12,8 @@ import { card, facts, notice, page, section } from '../ui/parts.js'
 import { go, redraw } from '../ui/router.js'
 import { date, dateTime, t } from '../ui/text.js'
 import { days, ending, folderAt, granteeName, linkName, listOf, statusBadge, terms } from '../ui/words.js'
-import { owedCard, stop } from './permissions.js'
+import { stop } from './company.js'
+import { owedCard } from './owed-card.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */

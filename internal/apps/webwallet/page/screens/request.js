@@ -15,6 +15,7 @@ import { leaveFor, redraw, show } from '../ui/router.js'
 import { hasText, t } from '../ui/text.js'
 import { days, dotted, folderName, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
 import { needSheet } from './add-sheet.js'
+import { hasAlready } from './company.js'
 import { companyRow, loginScreen } from './company-login.js'
 import { shapeChoices, wholeChoices } from './record-choices.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
@@ -38,7 +39,7 @@ export default async function question({ session, host, signal }) {
   if (found) return loginScreen(request, company, found.grant, () => signIn(session, request, found.grant))
   const earlier = !request.signIn && (await earlierYes(session, request))
   if (earlier) return answered(request, name, earlier)
-  const [above, answer] = await Promise.all([undefined, answerForm(session, request, name, signal)])
+  const [above, answer] = [hasAlready(session, request, name), await answerForm(session, request, name, signal)]
   return consentPage(host, request, company, { above, answer })
 }
 

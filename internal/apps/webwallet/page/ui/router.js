@@ -161,6 +161,9 @@ export async function redraw() {
   }
   clearTimeout(slow)
   if (screen && !signal.aborted) show(screen)
+  // The screen that she wants loads while she uses her passkey.
+  const next = !session && routeOf(destination.get())
+  if (next) Promise.allSettled([next.load(), loadMoreTexts()])
 }
 
 /**

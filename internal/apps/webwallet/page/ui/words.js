@@ -1,7 +1,7 @@
 // Folders, permissions and amounts in everyday words.
-import { daysOf, frequencyOf, isOpen } from '../../../../../registry/client/js/index.js'
+import { daysOf, frequencyOf } from '../../../../../registry/client/js/index.js'
 import { shapes } from '../../../../../registry/client/js/shapes.js'
-import { linkStrandId } from '../model/permissions.js'
+import { isCoalitionEnd, linkStrandId } from '../model/permissions.js'
 import { h } from './dom.js'
 import { badge, card, note, points, section } from './parts.js'
 import { date, hasText, locale, t } from './text.js'
@@ -37,7 +37,9 @@ export function folderName(id) {
   if (id === linkStrandId) return t('links.title')
   const shape = shapeOf(id)
   if (shape) return t(`shapes.${shape}`) + id.replace(/^\D+$|\D+-/, ' ').trimEnd()
-  return String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
+  const name = String(id).replace(/^./, (c) => c.toUpperCase()).replaceAll('-', ' ')
+  const [, topic, end] = /^(.+) ([a-z2-7]{6})$/.exec(name) ?? []
+  return end && isCoalitionEnd(end) ? t('folder.answer', { topic }) : name
 }
 
 /** The name of a file. A gate names what a company adds by the time and some random letters. @param {string} name */
@@ -161,9 +163,12 @@ export function terms(p, { company, howLong, classes }) {
     note(t('terms.promised.note'))))]
 }
 
+/** @param {string} id of a grantee @param {string} name as nameOf gives it */
+export const companyName = (id, name) =>
+  id === 'anyone' ? t('grant.anyone') : name.startsWith('did:') ? t('grant.nameless', { id: name.slice(-6) }) : name
+
 /** @param {Permit} grant */
-export const granteeName = ({ content, company }) =>
-  isOpen(content) ? t('grant.anyone') : company.startsWith('did:') ? t('grant.nameless', { id: company.slice(-6) }) : company
+export const granteeName = ({ content, company }) => companyName(content.grantee.id, company)
 
 /** @param {Permit} grant */
 export function statusBadge({ status, ended }) {

@@ -1,0 +1,114 @@
+// One company: all that it may do, and how she ends one permission or all.
+import { Refusal } from '../../../../../registry/client/js/index.js'
+import { offerIdOf } from '../../../../../registry/client/js/offer.js'
+import { endAll, heldBy } from '../model/companies.js'
+import { Listing } from '../model/listing.js'
+import { nameOf } from '../model/parties.js'
+import { describe, revoke } from '../model/permissions.js'
+import { Problem } from '../model/problem.js'
+import { samePlace } from '../model/vaults.js'
+import { actions, button } from '../ui/actions.js'
+import { confirm, toast } from '../ui/dialog.js'
+import { h, replace } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
+import { allowed, allowedIn, grantRow, marksOf, summary } from '../ui/grants.js'
+import { missing, paged } from '../ui/lists.js'
+import { empty, notice, page, section } from '../ui/parts.js'
+import { redraw } from '../ui/router.js'
+import { t } from '../ui/text.js'
+import { companyName, granteeName } from '../ui/words.js'
+import { owedCard } from './owed-card.js'
+
+/** @import { Permit } from '../model/permissions.js' */
+/** @import { Session } from '../model/session.js' */
+
+/** @param {import('../ui/router.js').Context} context */
+export default async function company({ session, params: [id], signal }) {
+  const [listing, name] = await Promise.all([Listing.open(session), id === 'anyone' ? id : nameOf(session, id)])
+  const title = companyName(id, name)
+  const grants = await listing.of(id)
+  const open = grants.filter(({ ended }) => !ended)
+  const group = async (/** @type {string} */ key, /** @type {Permit[]} */ some) => some.length > 0 &&
+    section(t(key, { count: some.length }), await grantList(session, some, (grant) => allowed(session, grant)))
+  return page({ title, back: '#/permissions' },
+    missing(listing.unreached, 'permissions.unreached'),
+    open.length + listing.unreached.length === 0
+      ? empty('key', h('p', null, t('company.none', { company: title })))
+      : actions(button(t('company.revoke'), () => stopAll(session, id, title), { kind: 'danger' })),
+    await group('permissions.open', open),
+    owedCard(session, grants, signal),
+    await group('permissions.ended', grants.filter(({ ended, successors }) => ended && successors.length === 0)))
+}
+
+/**
+ * A row for each grant. Only the companies of the rows that are shown are looked up.
+ * @param {Session} session
+ * @param {Permit[]} grants
+ * @param {(grant: Permit) => string} [titleOf] by default, a row is named after its company
+ */
+export const grantList = (session, grants, titleOf) =>
+  paged(grants, async (some) => (await describe(session, some)).map((grant) => oneGrant(session, grant, titleOf)))
+
+/** @param {Session} session @param {Permit} grant @param {(grant: Permit) => string} [titleOf] */
+function oneGrant(session, grant, titleOf) {
+  const [title, detail] = titleOf ? [titleOf(grant)] : [granteeName(grant), allowed(session, grant)]
+  const end = !grant.ended && button(t('grant.revoke'), () => stop(session, grant), { label: `${t('grant.revoke')}: ${title}` })
+  return grantRow({ grant, title, href: `#/permissions/${grant.name}`, end },
+    detail && h('div', { class: 'clamp' }, detail), marksOf(grant))
+}
+
+/**
+ * A notice for a request, which says what its company has already. It is hidden until her vaults have answered.
+ * @param {Session} session
+ * @param {import('../../../../../registry/client/js/index.js').GrantRequest} request
+ * @param {string} company its name
+ */
+export function hasAlready(session, request, company) {
+  const element = h('div', { role: 'status', hidden: true })
+  heldBy(session, request.company).then(async ({ open }) => {
+    if (open.length === 0) return
+    const replaces = !request.signIn && !offerIdOf(request) // as in endTwins
+    replace(element, notice('info', h('p', null, h('strong', null, t('company.has', { company }))), await summary(session, open),
+      replaces && h('p', null, t('company.has.same'))))
+    element.hidden = false
+  }).catch(() => {}) // her answer tells of a vault that fails
+  return element
+}
+
+/** Offers to take the folders of grants out of her passport, if their vault is silent. Returns whether she did.
+ * @param {Session} session @param {Permit[]} grants @param {unknown} error */
+async function takenOut(session, grants, error) {
+  const places = session.strands.map((d) => d.strand).filter((strand) =>
+    grants.some(({ content }) => content.paths.some((path) => samePlace(strand, { provider: content.aud, path }))))
+  return error instanceof Refusal && error.temporary && places.length > 0 &&
+    (await import('./folder.js')).offerTakeOut(session, places, t('takeOut.silent'))
+}
+
+/** Revokes a grant, and says what its company still has. @param {Session} session @param {Permit} grant */
+export async function stop(session, grant) {
+  try {
+    await revoke(session, grant)
+  } catch (error) {
+    if (await takenOut(session, [grant], error)) return
+    throw error instanceof Refusal && error.temporary ? new Problem('error.grant.silent') : error
+  }
+  const [id, company] = [grant.content.grantee.id, granteeName(grant)]
+  const [{ open }] = await Promise.all([heldBy(session, id), redraw()])
+  if (open.length === 0) return toast(t('grant.revoked', { company }))
+  const title = t('company.remains', { company, count: open.length })
+  const question = { title, body: await summary(session, open), yes: t('company.revoke'), no: t('company.keep'), danger: true }
+  if (await confirm(question)) await stopAll(session, id, company)
+}
+
+/** Revokes all grants of a company. The error names each that is left.
+ * @param {Session} session @param {string} id @param {string} company its name */
+export async function stopAll(session, id, company) {
+  const { left, count, error, unreached } = await endAll(session, id)
+  if (count > 0 || !error) await redraw()
+  if (!error) return toast(t('company.revoked', { company }))
+  if (count === 0 && left.every(({ content }) => content.paths.length > 0) && (await takenOut(session, left, error))) return
+  const vaults = await Promise.all([...Map.groupBy(left, ({ content }) => content.aud)].map(async ([provider, grants]) =>
+    t('company.left', { vault: await nameOf(session, provider), what: allowedIn(session, grants).join('; ') })))
+  const unknown = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
+  throw new Problem('error.company.left', { what: [...vaults, ...unknown].join(' '), why: explain(error) })
+}

@@ -1,0 +1,96 @@
+// One row for each company, the link that leads to it, and the wallet on a home screen.
+import assert from 'node:assert/strict';
+import { check, phone, test, world } from '../lib/index.mjs';
+import { addFolder, filesUnder, requestLink, says, sentBack } from './steps-grants.mjs';
+import { grantOne } from './steps-move.mjs';
+import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
+
+const question = 'Corner Shop asks for your data';
+
+test('a company has one row; a second yes ends the first; she is told what remains, and one button ends all', async () => {
+  const p = await phone();
+  const revoked = (name, vault) => assert.rejects(filesUnder(name, vault), { reason: 'revoked' });
+  async function yes(folder, told, detail) {
+    await visit(p, await requestLink({ detail }), question);
+    if (told) await says(p, told);
+    if (told && !detail) await check(p.page, 'request-already');
+    for (const box of await p.page.locator('input[name=folder]').all()) await box.setChecked(await box.inputValue() === folder);
+    await press(p, 'Yes, allow');
+    const name = (await sentBack(p)).get('grant');
+    await p.open();
+    await comeBack(p);
+    return name;
+  }
+  await begin(p);
+  await addFolder(p, 'Purchases');
+  await says(p, /^Private$/);
+  const first = await yes('purchases');
+  const second = await yes('purchases', 'yes to Corner Shop before');
+  await revoked(first);
+  await filesUnder(second);
+  await says(p, 'Shared with 1 company');
+  assert.doesNotMatch(await p.page.locator('main').innerText(), /Private/);
+
+  const other = await grantOne(p, { detail: { actions: ['append'] } });
+  await p.page.goto(world.shop.url);
+  await follow(p, 'Connect your passport');
+  await comeBack(p);
+  await press(p, 'Yes, allow');
+  await follow(p, 'See or end what we may do');
+  await comeBack(p);
+  await shows(p, 'Corner Shop');
+  await says(p, 'Current (3)');
+  await addFolder(p, 'Returns', { vault: 'Vault Two' });
+  const paid = await yes('returns', 'May add to: Purchases',
+    { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } });
+
+  await visit(p, '#/permissions', 'Permissions');
+  await says(p, 'Current (1)');
+  for (const text of ['May read: Purchases', 'May read and add to: Purchases', 'May read: Returns', 'Paid: €0.25 once']) {
+    await says(p, text);
+  }
+  await check(p.page, 'companies');
+  await follow(p, 'Corner Shop');
+  await says(p, 'Current (4)');
+  await check(p.page, 'company');
+  await press(p, 'Take back: May add to: Purchases');
+  await p.page.getByRole('dialog', { name: 'Corner Shop still has 3 other permissions' })
+    .getByText('May read: Returns').waitFor();
+  await check(p.page, 'company-remains');
+  await revoked(other);
+
+  // One vault is silent. The grants of the other end all the same.
+  await p.page.route(`${world.vault2.url}/**`, (route) => route.abort());
+  await answer(p, 'Take all back');
+  await complains(p, /At Vault Two, this is not taken back yet: “May read: Returns”\. Anything/);
+  await check(p.page, 'company-left');
+  await revoked(second);
+  await filesUnder(paid, world.vault2);
+  await p.page.unrouteAll({ behavior: 'wait' });
+  await visit(p, '#/permissions', 'Permissions');
+  await press(p, 'Take back: Corner Shop');
+  await says(p, 'Ended (1)');
+  await revoked(paid, world.vault2);
+  await visit(p, `#/company/${encodeURIComponent(world.vault.id)}`, 'Vault One');
+  await says(p, 'has no permission');
+  await visit(p, '#/company/Call%20this%20number', 'My data');
+  await p.page.goto(world.shop.url);
+  await p.page.getByText('You have taken your permission back').waitFor();
+});
+
+test('Chromium would put the wallet on a home screen', async () => {
+  const p = await phone();
+  await p.open();
+  const { data, errors } = await p.cdp.send('Page.getAppManifest');
+  assert.deepEqual(errors, []);
+  const { installabilityErrors } = await p.cdp.send('Page.getInstallabilityErrors');
+  assert.deepEqual(installabilityErrors.map(({ errorId }) => errorId).filter((id) => id !== 'in-incognito'), []);
+  // In a private window, as here, Chromium may stop before it loads the icons.
+  const { icons } = JSON.parse(data);
+  const sizes = await p.page.evaluate((all) => Promise.all(all.map(async (icon) => {
+    const picture = Object.assign(new Image(), { src: icon.src });
+    await picture.decode();
+    return `${icon.sizes} ${picture.width}x${picture.height}`;
+  })), icons);
+  assert.deepEqual(sizes, ['192x192 192x192', '512x512 512x512']);
+});
