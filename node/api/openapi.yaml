@@ -258,6 +258,10 @@ paths:
         - $ref: "#/components/parameters/did"
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - name: earlier
+          in: query
+          description: Adds the disclosures that a recovery could bring back
+          schema: {type: boolean, default: false}
       requestBody:
         required: true
         description: A compact JWS of type dcann-ask+jwt by a rotation key in force, at most 8 KiB
@@ -2250,6 +2254,7 @@ components:
         finalAt: {$ref: "#/components/schemas/Time"}
         position: {$ref: "#/components/schemas/Count"}
         record: {$ref: "#/components/schemas/SignedRecord"}
+        earlier: {type: array, maxItems: 512, items: {type: string}, description: Disclosures that a recovery could bring back}
         strands: {type: array, minItems: 1, maxItems: 64, items: {$ref: "#/components/schemas/PrivateStrand"}}
         organisation: {$ref: "#/components/schemas/Standing"}
         accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}

@@ -9,13 +9,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// paramEarlier asks for the disclosures that a recovery could bring back, too.
+const paramEarlier = "earlier"
+
 // private answers POST /v1/records/{did}/private: a holder reads all her strands. The answer passes no cache.
 func (s *Server) private(c echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
 		return err
 	}
-	_, fresh, err := readQuery(c.Request())
+	q, fresh, err := readQuery(c.Request(), paramEarlier)
+	if err != nil {
+		return err
+	}
+	earlier, err := parseBool(q, paramEarlier, false)
 	if err != nil {
 		return err
 	}
@@ -37,6 +44,9 @@ func (s *Server) private(c echo.Context) error {
 	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
 		return at.failed(c, err)
+	}
+	if !earlier {
+		v.Earlier = nil
 	}
 	h := c.Response().Header()
 	common(h)

@@ -69,6 +69,20 @@ func TestOnlyARotationKeyInForceReadsGrantedStrands(t *testing.T) {
 	}
 }
 
+func TestTheHolderReadsWhatARecoveryCouldBringBack(t *testing.T) {
+	t.Parallel()
+	f := newServer(t, setting{})
+	alice, hidden := f.withGranted()
+	alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
+	ask := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
+	for query, shown := range map[string]bool{"": false, "?earlier=true": true} {
+		a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(ask.Compact()))
+		if bytes.Contains(a.want(t, http.StatusOK).body, []byte(hidden.Text)) != shown {
+			t.Errorf("with %q the holder gets %s", query, a.body)
+		}
+	}
+}
+
 func TestTheClientReadsGrantedStrands(t *testing.T) {
 	t.Parallel()
 	f := newServer(t, setting{})

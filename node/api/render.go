@@ -46,6 +46,10 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 		dst = append(appendName(dst, "record"), oneLine(v.RecordJSON)...)
 		dst = appendStrands(who, dst, v.Strands)
 	}
+	if who == holder && len(v.Earlier) > 0 {
+		earlier, _ := json.Marshal(v.Earlier) // strings always encode
+		dst = append(appendName(dst, "earlier"), earlier...)
+	}
 	if v.Organisation != nil {
 		dst = appendStanding(appendName(dst, "organisation"), v.Organisation)
 	}

@@ -73,6 +73,17 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 			strands[s.digest()] = s
 		}
 	}
+	kept, err := keptStrands(r, rec)
+	for _, row := range kept {
+		if row.Strand.public() {
+			strands[row.Strand.digest()] = &row.Strand
+		}
+	}
+	return strands, err
+}
+
+// keptStrands returns the disclosures of rec that are not in the record in force, also those that wait for the sweep.
+func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	prefix := rec.ref.under(spaceDisclosure)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
 	if err != nil {
@@ -80,14 +91,13 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 	}
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		row := new(keptRow)
-		if err = decodeRow(it.Value(), row); err == nil && row.Strand.public() {
-			strands[row.Strand.digest()] = &row.Strand
-		}
+		err = decodeRow(it.Value(), row)
+		kept = append(kept, row)
 	}
 	if err := errors.Join(err, plain(it.Close())); err != nil {
 		return nil, fmt.Errorf("read disclosures of %s: %w", rec.id, err)
 	}
-	return strands, nil
+	return kept, nil
 }
 
 func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest]*strandRow) (HistoryEntry, error) {

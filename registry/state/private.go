@@ -6,6 +6,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// maxEarlier limits View.Earlier: eight times all strands of a passport.
+const maxEarlier = 512
+
 // Private returns a record for its holder: with the granted strands too, and also if it is deactivated, or has
 // moved and is not purged yet. now is the node's clock. The view must be shown to nobody else, and must not be
 // cached.
@@ -33,6 +36,15 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 	for i := range rec.Strands {
 		if err := s.addStrand(v, rec, &rec.Strands[i]); err != nil {
 			return nil, err
+		}
+	}
+	kept, err := keptStrands(committed{s.db}, rec)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range kept {
+		if row.Until >= now && len(v.Earlier) < maxEarlier {
+			v.Earlier = append(v.Earlier, row.Strand.disclosure().Text)
 		}
 	}
 	return v, nil

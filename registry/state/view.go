@@ -38,6 +38,7 @@ type View struct {
 	RecordJSON   []byte            // as signed
 	Strands      []StrandView      // public strands only, except from Store.Private
 	Organisation *OrganisationView // only of an organisation
+	Earlier      []string          // only from Store.Private: the disclosures that a recovery could bring back
 
 	AccreditedUses []registry.Purpose // of an active organisation, as they are now
 

@@ -280,7 +280,7 @@ export class Registry {
     options?: RequestOptions,
   ): Promise<(Partial<Submitted> & { status: number; problem?: Problem })[]>
   record(id: string, options?: ReadOptions): Promise<ShownRecord>
-  privateStrands(id: string, country: string, key: Key, options?: ReadOptions): Promise<Disclosure[]>
+  privateStrands(id: string, country: string, key: Key, options?: ReadOptions & { earlier?: boolean }): Promise<Disclosure[]>
   bundle(id: string, options?: ReadOptions & { disclosures?: Disclosure[] }): Promise<string[]>
   published(id: string, options?: ReadOptions): Promise<string>
   records(

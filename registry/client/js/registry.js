@@ -126,15 +126,18 @@ export class Registry {
   /**
    * The disclosures of all strands that the registry stores of a passport, for a rotation key in force. Take
    * country from a verified history: a registry that claimed another could show the request there. Nothing
-   * proves that the list is complete or current, so compare the digests with a verified record.
+   * proves that the list is complete or current, so compare the digests with a verified record. With the
+   * option earlier, those that a recovery could bring back follow, if the node's release can show them.
    */
-  async privateStrands(id, country, key, options) {
+  async privateStrands(id, country, key, { earlier, ...options } = {}) {
     const info = await this.info(options)
     if (info.country !== country) throw new Error(`this is the registry of ${info.country}: expected that of ${country}`)
     const { jws } = await signText(key, 'dcann-ask+jwt', { v: 1, iss: id, aud: country, iat: this.now() })
     const ask = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: jws }
-    const { strands = [] } = await (await this.#read(`/v1/records/${id}/private`, { ...options, ...ask })).json()
-    return Promise.all(strands.map((s) => readDisclosure(s.disclosure)))
+    const read = async (query) => (await this.#read(`/v1/records/${id}/private`, { ...options, ...ask, query })).json()
+    const shown = await read({ earlier }).catch((error) => (earlier && error.kind === 'invalid' ? read() : Promise.reject(error)))
+    const texts = [...(shown.strands ?? []).map((s) => s.disclosure), ...(shown.earlier ?? [])]
+    return Promise.all(texts.map((text) => readDisclosure(text)))
   }
 
   /**

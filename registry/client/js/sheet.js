@@ -91,9 +91,10 @@ export function sheetText(sheet, notes = terminalNotes) {
  * Reads a sheet as it was saved, typed or scanned. sheetKey checks that the words belong together.
  * @param {string | Uint8Array} source
  * @param {string[]} list
+ * @param {{ mistyped?: boolean }} [options] with mistyped, the identifier may be malformed: see nearIdentifiers
  * @returns {Sheet}
  */
-export function parseSheet(source, list) {
+export function parseSheet(source, list, { mistyped } = {}) {
   if (source.length > maxSheet) throw new SheetError('too-large')
   const text = typeof source === 'string' ? source : Array.from(source, (byte) => String.fromCharCode(byte)).join('')
   if (['%PDF', 'PK\x03\x04', '{\\rtf', '\x89PNG', '\xff\xd8\xff'].some((start) => text.startsWith(start)))
@@ -106,7 +107,7 @@ export function parseSheet(source, list) {
     if (token.startsWith(mark)) {
       if (token !== mark + '1') throw new SheetError('version')
     } else if (token.startsWith('did:')) {
-      if (!isIdentifier(token)) throw new SheetError('identifier')
+      if (!mistyped && !isIdentifier(token)) throw new SheetError('identifier')
       id = token
     } else if (/^\d/.test(token)) next = Number(token)
     else if (!token.endsWith(':')) {
@@ -119,6 +120,22 @@ export function parseSheet(source, list) {
   if (!id) throw new SheetError('no-identifier')
   if (words.includes('')) throw new SheetError('missing', words.indexOf('') + 1)
   return { id, words }
+}
+
+/**
+ * The identifiers that differ from a typed one by one wrong, missing or surplus character, or by two that are swapped:
+ * at most 1,800. The digits 0, 1 and 8, which no identifier has, are first read as o, l and b.
+ * @param {string} typed in lower case
+ */
+export function nearIdentifiers(typed) {
+  if (typed.length > 70) return []
+  const text = typed.replaceAll('0', 'o').replaceAll('1', 'l').replaceAll('8', 'b')
+  const near = [...text, ''].flatMap((here, i) => {
+    const [before, after] = [text.slice(0, i), text.slice(i + 1)]
+    const others = [...'abcdefghijklmnopqrstuvwxyz234567:'].flatMap((c) => [c + after, c + here + after])
+    return [after, after.slice(0, 1) + here + after.slice(1), ...others].map((rest) => before + rest)
+  })
+  return [...new Set(near)].filter((id) => id !== typed && isIdentifier(id))
 }
 
 /**
