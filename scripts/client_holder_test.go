@@ -96,6 +96,13 @@ func TestWalletTexts(t *testing.T) {
 	script(t, "../internal/apps/webwallet/test", nil, "node", "texts.mjs")
 }
 
+// TestWalletRecovery checks how the browser reads sheets, also one of a release, and what it suggests to undo.
+func TestWalletRecovery(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	script(t, "../internal/apps/webwallet/test", nil, "node", "recovery.mjs", strings.Join(bip39.GetWordList(), " "))
+}
+
 // TestWalletOffers holds the browser's matching and statement to the vectors that the Go code has.
 func TestWalletOffers(t *testing.T) {
 	t.Parallel()

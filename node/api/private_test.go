@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -73,6 +74,7 @@ func TestTheHolderReadsWhatARecoveryCouldBringBack(t *testing.T) {
 	t.Parallel()
 	f := newServer(t, setting{})
 	alice, hidden := f.withGranted()
+	slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo it
 	alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
 	ask := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
 	for query, shown := range map[string]bool{"": false, "?earlier=true": true} {

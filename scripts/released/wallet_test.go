@@ -6,6 +6,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -33,6 +34,25 @@ func TestWalletOpens(t *testing.T) {
 		s.run("passport check %s", alice)
 		s.run("strand remove --key phone --id health %s", alice) // only the wallet knows a granted strand by its id
 		s.run("passport check %s", alice)
+	})
+}
+
+// The browser saves a sheet with other notes: in her language, and with its address.
+func TestSheetsOpenInBothDirections(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, s *site) {
+		if s.gateless {
+			t.Skip("this release had no sheets")
+		}
+		s.oneNode()
+		alice := s.run("wallet init --sheet sheet.txt")
+		text, err := os.ReadFile(s.path("sheet.txt"))
+		s.must(err)
+		s.save("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
+			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))
+		s.run("wallet recover --wallet second --yes browser.txt")
+		s.dcann = s.today
+		s.run("wallet recover --wallet third --yes sheet.txt")
+		s.prints(alice, "passport show --wallet third")
 	})
 }
 

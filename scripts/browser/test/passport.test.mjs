@@ -194,6 +194,7 @@ test('the command line takes over a passport of the browser, from the saved shee
   const { id, words } = await upToTheSheet(p);
   const [saved] = await Promise.all([p.page.waitForEvent('download'), press(p, 'Save as a file')]);
   await saved.saveAs(join(world.dir, 'of-browser.txt'));
+  assert.ok(readFileSync(join(world.dir, 'of-browser.txt'), 'utf8').includes(world.wallet.url), 'the file has no address');
   await p.page.emulateMedia({ media: 'print' });
   await p.page.setViewportSize({ width: 720, height: 1040 }); // A4
   assert.equal(await p.page.locator('body').innerText(), await p.page.locator('.sheet').innerText(), 'only the sheet is printed');
@@ -219,10 +220,10 @@ test('the browser joins a passport of the command line, from its file', async ()
   await p.open('#/add-device');
   await shows(p, 'Use your recovery sheet');
   await check(p.page, 'add-device');
-  const file = p.page.getByLabel('Or choose the file');
+  const file = p.page.getByLabel('The saved file');
   await file.setInputFiles({ name: 'sheet.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF-1.7') });
   await press(p, 'Continue');
-  await complains(p, 'cannot read pictures, PDFs or documents');
+  await complains(p, 'cannot read PDFs or documents');
   const text = readFileSync(join(world.dir, 'of-terminal.txt'), 'utf8');
   await file.setInputFiles({ name: 'sheet.txt', mimeType: 'text/plain', buffer: Buffer.from(`\ufeff${text}`, 'utf16le') });
   await press(p, 'Continue');

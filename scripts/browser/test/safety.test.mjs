@@ -1,6 +1,8 @@
 // A stolen phone, a move to another country, and leaving.
 import assert from 'node:assert/strict';
 import { check, phone, test, until, world } from '../lib/index.mjs';
+import { addFolder, says } from './steps-grants.mjs';
+import { chooseVault } from './steps-move.mjs';
 import {
   answer, begin, comeBack, complains, follow, otherWays, press, shows, signedIn, typeSheet, visit,
 } from './steps-passport.mjs';
@@ -67,8 +69,7 @@ for (const prf of [true, false]) {
     const { result: sheet, reads: hers } = await connectShop(stolen, () => begin(stolen, { prf }));
     await tablet.open('#/add-device');
     await typeSheet(tablet, sheet);
-    await tablet.page.getByLabel('All of them were mine').check();
-    await press(tablet, 'Continue');
+    await shows(tablet, 'Protect it with a passkey'); // it asks nothing about the folder that she has added
     await createPasskey(tablet, prf);
     await signedIn(tablet);
 
@@ -232,4 +233,62 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
   await shows(p, 'Your passport is closed');
   await check(p.page, 'closed');
   await undo('Bring it back');
+});
+
+test('a new phone names each change, mends the number, and says what an undo costs', async () => {
+  const [old, p] = [await phone(), await phone()];
+  const sheet = await begin(old);
+  await addFolder(old, 'Diary');
+  await chooseVault(old, 'Vault Two');
+  await press(old, 'Move now');
+  await shows(old, 'You have moved to Vault Two');
+  const titles = (/** @type {Phone} */ on) => on.page.locator('.choice .row-title').allInnerTexts();
+  const named = ['Added at Vault One: Diary', 'Moved to Vault Two: Diary', 'All of them were mine'];
+  await visit(old, '#/recover', 'Get your passport back');
+  await typeSheet(old, sheet);
+  await shows(old, 'Were these changes yours?');
+  assert.deepEqual([await titles(old), await old.page.getByText('Yours', { exact: true }).count()], [named, 2]);
+
+  await p.open();
+  await follow(p, 'Help');
+  await p.page.getByText('What if I lose my phone?').click();
+  await check(p.page, 'help');
+  await follow(p, 'I lost my phone');
+  const searches = () => p.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length;
+  const id = sheet.id.slice(0, 30) + (sheet.id[30] === 'a' ? 'b' : 'a') + sheet.id.slice(31);
+  await typeSheet(p, { id, words: `${'abandon '.repeat(23)}art`.split(' ') }); // another sheet's words
+  await complains(p, 'number is mistyped');
+  await typeSheet(p, { ...sheet, id });
+  await says(p, 'The number had a mistake');
+  await says(p, sheet.id);
+  assert.equal(searches(), 4, 'each of two tries asks each of two countries once');
+  assert.deepEqual([await titles(p), await p.page.getByText('Yours', { exact: true }).count()], [named, 0]);
+  assert.ok(await p.page.getByLabel('All of them were mine').isChecked());
+  await check(p.page, 'recover-named');
+
+  await visit(p, '#/help', 'Help');
+  await follow(p, 'Back');
+  await shows(p, 'Get your passport back');
+  await p.page.getByLabel('photo of the QR code').setInputFiles(
+    { name: 'photo.png', mimeType: 'image/png', buffer: await p.page.screenshot() });
+  await p.page.evaluate(() => delete window.BarcodeDetector);
+  await press(p, 'Continue');
+  await complains(p, 'This browser cannot read a QR code');
+  // Chromium on Linux has no BarcodeDetector. This stand-in decodes nothing: it shows only what the page does with an answer.
+  await p.page.evaluate((rawValue) => {
+    window.BarcodeDetector = class {
+      static getSupportedFormats = async () => ['qr_code'];
+      detect = async (picture) => (picture.width > 0 ? [{ rawValue: 'https://shop.example/' }, { rawValue }] : []);
+    };
+  }, `dcann-recovery-1 ${sheet.id} ${sheet.words.join(' ')}`);
+  await press(p, 'Continue');
+  await p.page.getByLabel('Moved to Vault Two').check();
+  await press(p, 'Continue');
+  await says(p, /^Diary: back at the vault before.*from Vault Two/);
+  await check(p.page, 'recover-cost');
+  await createPasskey(p, true);
+  await follow(p, 'See what was deleted');
+  await press(p, 'Bring back: Diary');
+  await p.page.getByText('“Diary” is back').waitFor();
+  await visit(p, '#/move-vault', 'Your move was undone');
 });

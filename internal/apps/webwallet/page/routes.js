@@ -74,5 +74,6 @@ export const routes = [
   { hash: /^#\/history$/, tab: 'safety', access: 'any-state', load: () => import('./screens/history.js') },
   { hash: /^#\/move-country$/, tab: 'safety', access: 'any-state', load: () => import('./screens/move-country.js') },
   { hash: /^#\/leave$/, tab: 'safety', access: 'any-state', load: () => import('./screens/leave.js') },
+  { hash: /^#\/help$/, access: 'public', load: () => import('./screens/help.js') },
   { hash: /^#\/review$/, load: () => import('./screens/review.js') },
 ]

@@ -1,7 +1,16 @@
 // What the history of a passport means to its holder.
+import { isHandover, sheetOf } from './passport.js'
 
 /** @import { Change, Disclosure } from '../../../../../registry/client/js/index.js' */
 /** @import { Passport } from './passport.js' */
+
+/**
+ * @typedef {object} Effect one thing that a change did
+ * @property {string} kind the end of a text's key, such as strand.moved
+ * @property {number} [count]
+ * @property {string[]} [names] of strands
+ * @property {string} [vault] their provider afterwards, or before if they were removed
+ */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
 const same = (a, b) => JSON.stringify(a) === JSON.stringify(b)
@@ -12,6 +21,9 @@ const without = (list, others) => list.filter((item) => !others.includes(item))
 /** @param {Change['record']} record */
 const digestsOf = (record) => ('strands' in record ? record.strands.map((s) => s['...']) : [])
 
+/** The rotation keys of a record's devices. @param {Change['record']} record */
+const devicesOf = (record) => record.rotation.slice(sheetOf(record) ? 1 : 0)
+
 /**
  * Whether a change does more than add or remove strands.
  * @param {Change} change
@@ -20,38 +32,78 @@ export const isSerious = ({ act, base, record }) =>
   act !== 'update' || !same(base.rotation, record.rotation) || !same(base.keys, record.keys)
 
 /**
- * What a change did, as keys of texts with their parameters.
+ * What a change did.
  * @param {Change} change
  * @param {Disclosure[]} known her strands, as far as they are known
- * @returns {{ key: string, count?: number, name?: string }[]}
+ * @returns {Effect[]}
  */
-export function effects({ act, base, record }, known) {
-  const found = []
-  if (act !== 'update') found.push({ key: `change.${act}` })
-  if (base.rotation[0] !== record.rotation[0]) found.push({ key: 'change.sheet' })
-  const added = without(record.rotation.slice(1), base.rotation).length
-  const removed = without(base.rotation.slice(1), record.rotation).length
-  if (added > 0) found.push({ key: 'change.device.added', count: added })
-  if (removed > 0) found.push({ key: 'change.device.removed', count: removed })
-  const devices = added + removed > 0
-  if (!devices && !(same(base.keys, record.keys) && same(base.rotation.slice(1), record.rotation.slice(1))))
-    found.push({ key: 'change.keys' })
-
-  const [before, after] = [digestsOf(base), digestsOf(record)]
-  const names = (/** @type {string[]} */ digests) => known.filter((d) => digests.includes(d.digest)).map((d) => d.strand.id)
-  const [came, went] = [names(without(after, before)), names(without(before, after))]
-  for (const name of came) found.push({ key: went.includes(name) ? 'change.strand.edited' : 'change.strand.added', name })
-  for (const name of without(went, came)) found.push({ key: 'change.strand.removed', name })
-  if (came.length + went.length === 0 && before.length > 0 && !same(before, after)) found.push({ key: 'change.strands' })
-  return found.length > 0 ? found : [{ key: 'change.nothing' }]
+export function effects(change, known) {
+  const { act, base, record } = change
+  /** @type {Effect[]} */
+  const found = act === 'update' ? [] : [{ kind: act }]
+  if (sheetOf(base) !== sheetOf(record) && !isHandover(change)) found.push({ kind: sheetOf(base) ? 'sheet' : 'sheet.added' })
+  const added = without(devicesOf(record), base.rotation).length
+  const removed = without(devicesOf(base), record.rotation).length
+  if (added > 0) found.push({ kind: 'device.added', count: added })
+  if (removed > 0) found.push({ kind: 'device.removed', count: removed })
+  if (added + removed === 0 && !(same(base.keys, record.keys) && same(devicesOf(base), devicesOf(record))))
+    found.push({ kind: 'keys' })
+  found.push(...strandEffects(base, record, known))
+  return found.length > 0 ? found : [{ kind: 'nothing' }]
 }
 
 /**
- * The rotation keys after the strongest, each with the time at which it was listed and the keys that came with it.
+ * How the strands of two records differ, with one effect for each kind and vault.
+ * @param {Change['record']} base
+ * @param {Change['record']} record
+ * @param {Disclosure[]} known
+ * @returns {Effect[]}
+ */
+export function strandEffects(base, record, known) {
+  const [before, after] = [digestsOf(base), digestsOf(record)]
+  const strands = (/** @type {string[]} */ digests) => digests.flatMap((d) => known.find((k) => k.digest === d)?.strand ?? [])
+  const [came, went] = [strands(without(after, before)), strands(without(before, after))]
+  /** @type {Map<string, Required<Effect>>} */
+  const groups = new Map()
+  /** @type {(kind: string, strand: Disclosure['strand']) => void} */
+  const add = (kind, { id, provider }) => {
+    const names = [...(groups.get(kind + provider)?.names ?? []), id].sort()
+    groups.set(kind + provider, { kind: `strand.${kind}`, names, count: names.length, vault: provider })
+  }
+  for (const strand of came) {
+    const old = went.find(({ id }) => id === strand.id)
+    const kind = !old ? 'added' : old.provider !== strand.provider ? 'moved' : old.path !== strand.path ? 'replaced' : 'edited'
+    const published = strand.visibility === 'public' && old?.visibility !== 'public'
+    if (kind !== 'edited' || !published) add(kind, strand)
+    if (published) add('published', strand)
+  }
+  for (const strand of went) if (!came.some(({ id }) => id === strand.id)) add('removed', strand)
+  return groups.size === 0 && before.length > 0 && !same(before, after) ? [{ kind: 'strands' }] : [...groups.values()]
+}
+
+/**
+ * The rotation keys that she herself has listed, each with its time: those of the set-up, her first sheet, and all that
+ * such a sheet has added. A thief with one of her devices can list keys too, and a sheet of his own, but none of these.
+ * @param {Change[]} changes
+ */
+export function ownKeys(changes) {
+  /** @type {Map<string, number>} */
+  const own = new Map()
+  const firstSheet = changes.find((c) => sheetOf(c.record) && !(changes[1] && c.seq === 0 && isHandover(changes[1])))
+  for (const change of changes) {
+    const { seq, signer, base, record, time } = change
+    if (seq === 0 || change === firstSheet || (signer === sheetOf(base) && own.has(signer)))
+      for (const key of seq === 0 ? record.rotation : without(record.rotation, base.rotation)) own.set(key, time)
+  }
+  return own
+}
+
+/**
+ * The rotation keys of her devices, each with the time at which it was listed and the keys that came with it.
  * @param {Passport} passport
  */
 export function devices({ record, changes }) {
-  return record.rotation.slice(1).map((rotation) => {
+  return devicesOf(record).map((rotation) => {
     const listed = changes.findLast(
       (c) => !c.undone && c.record.rotation.includes(rotation) && !c.base.rotation.includes(rotation))
     const keysOf = (/** @type {Change['record']} */ r) => r.keys.map((k) => k.key)

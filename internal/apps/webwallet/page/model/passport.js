@@ -85,6 +85,7 @@ export const finalAt = (passport, change) => change.time + passport.recoveryWind
 export async function send(host, country, operation) {
   const store = new Store(operation.id)
   store.set('made', [...new Set([...(store.get('made') ?? []), operation.head])].slice(-100))
+  store.set('hers', [...(store.get('hers') ?? []), operation.head].slice(-100)) // unlike made, it never goes by the signer
   store.set('outbox', { country, operation })
   try {
     const submit = () => host.registry(country).submit(operation, { signal: AbortSignal.timeout(patience) })

@@ -1,9 +1,10 @@
 // What the key of the recovery sheet does: it makes a passport, lists a device, and undoes what a thief did.
 import {
-  Draft, create, finishMove, newRecoveryKey, parseSheet, recover, sheetKey, undoable, update,
+  Draft, create, finishMove, newRecoveryKey, recover, undoable, update,
 } from '../../../../../registry/client/js/index.js'
-import { commit, readPassport, refused, send } from './passport.js'
+import { commit, readPassport, send } from './passport.js'
 import { Problem, isOutage } from './problem.js'
+import { passportOf, readSheet } from './sheet-input.js'
 import { Store } from './store.js'
 
 /** @import { Change, Key } from '../../../../../registry/client/js/index.js' */
@@ -32,24 +33,22 @@ export async function createPassport(host, country) {
 
 /**
  * Reads a sheet, and checks it against its passport. A passport between two countries is brought to the new one
- * first, because nothing can change it before.
+ * first, because nothing can change it before. With mended, the number on the sheet has a mistake.
  * @param {Host} host
  * @param {string | Uint8Array} source
  */
 export async function openSheet(host, source) {
-  const list = await host.words()
-  const sheet = parseSheet(source, list)
-  let passport = await readPassport(host, sheet.id).catch((cause) => {
-    throw refused(cause, 'not-found') ? new Problem('error.sheet.identifier', {}, { cause }) : cause
-  })
-  const key = await sheetKey(sheet, passport.changes.flatMap((change) => change.record.rotation), list)
+  const sheet = readSheet(source, await host.words())
+  const { key, passport: found } = await passportOf(host, sheet)
+  const { id } = found
+  let passport = found
   if (passport.closed && passport.to && passport.record.rotation.includes(key.multikey)) {
-    await finishMove(key, { id: sheet.id, from: passport.country, to: passport.to }, host.registry)
-    passport = await readPassport(host, sheet.id)
+    await finishMove(key, { id, from: passport.country, to: passport.to }, host.registry)
+    passport = await readPassport(host, id)
   }
   const open = undoableNow(host, passport, key)
   if (open.length === 0) baseFor(passport, key) // says now, before a passkey is made, if the sheet is of no use
-  return { key, passport, open }
+  return { key, passport, open, mended: id !== sheet.id }
 }
 
 /** @type {(host: Host, passport: Passport, key: Key) => Change[]} */

@@ -110,6 +110,8 @@ export class Session {
 
   /** @param {Change} last the newest change that she has looked at */
   acceptNews(last) {
+    const accepted = this.news.filter((c) => c.seq <= last.seq).map((c) => c.name)
+    this.store.set('hers', [...(this.store.get('hers') ?? []), ...accepted].slice(-100))
     this.store.set('seen', last.seq)
   }
 

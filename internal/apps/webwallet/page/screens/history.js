@@ -3,7 +3,7 @@ import { Problem } from '../model/problem.js'
 import { actions, button } from '../ui/actions.js'
 import { badge, list, note, page, row } from '../ui/parts.js'
 import { t } from '../ui/text.js'
-import { whatChanged, whenAndBy } from './changes.js'
+import { evidenceOf, whatChanged, whenAndBy } from './changes.js'
 
 const atOnce = 50
 
@@ -11,13 +11,14 @@ const atOnce = 50
 export default async function history({ session }) {
   await session.refresh()
   if (session.passport.changes.length === 0) throw new Problem('error.registry.unavailable')
+  const evidence = await evidenceOf(session)
   const rest = session.passport.changes.toReversed()
   const rows = list()
   const more = actions(button(t('history.more'), add))
   function add() {
     rows.append(...rest.splice(0, atOnce).map((change) => row({
-      title: whatChanged(change, session.known),
-      detail: whenAndBy(change, session.device.rotation.multikey),
+      title: whatChanged(change, evidence),
+      detail: whenAndBy(change, evidence, session.device.rotation.multikey),
       end: change.undone && badge(t('history.undone')),
     })))
     more.hidden = rest.length === 0

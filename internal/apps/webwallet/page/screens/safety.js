@@ -10,7 +10,7 @@ import { go, redraw } from '../ui/router.js'
 import { countryName, dateTime, span, t } from '../ui/text.js'
 import { dotted } from '../ui/words.js'
 import { noSheetNotice } from './add-sheet.js'
-import { whatChanged, whenAndBy } from './changes.js'
+import { evidenceOf, whatChanged, whenAndBy } from './changes.js'
 import { localWarning } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
@@ -27,7 +27,7 @@ export default async function safety({ session, host, signal }) {
   const alarming = state === 'removed' && news.length === 0 && removal ? [removal] : news
 
   return page({ title: t('tab.safety') },
-    state === 'removed' || news.length > 0 ? alarm(session, alarming)
+    state === 'removed' || news.length > 0 ? await alarm(session, alarming)
       : noSheetNotice(session) || (!session.offline && notice('good', t('safety.fine'))),
     state !== 'removed' && deviceList(session),
     state !== 'removed' && session.strands.length > 0 && lastCopy(session),
@@ -51,8 +51,9 @@ export default async function safety({ session, host, signal }) {
     localWarning(host))
 }
 
-/** @type {(session: Session, changes: Change[]) => HTMLElement} */
-function alarm(session, changes) {
+/** @type {(session: Session, changes: Change[]) => Promise<HTMLElement>} */
+async function alarm(session, changes) {
+  const evidence = await evidenceOf(session)
   const { passport } = session
   const now = session.now() * 1000
   const sheetThen = sheetOf(changes[0]?.base ?? passport.record)
@@ -67,7 +68,8 @@ function alarm(session, changes) {
   return notice('danger',
     h('h2', null, t(removed ? 'safety.removed' : 'safety.news')),
     h('ul', null, changes.map((c) =>
-      h('li', null, h('strong', null, whatChanged(c, session.known)), h('br'), whenAndBy(c, session.device.rotation.multikey)))),
+      h('li', null, h('strong', null, whatChanged(c, evidence)), h('br'),
+        whenAndBy(c, evidence, session.device.rotation.multikey)))),
     h('p', null, first
       ? t('safety.left', { left: span(finalAt(passport, first) - now), time: new Date(finalAt(passport, first)) })
       : t(sheetThen ? 'safety.final' : 'safety.final.noSheet')),

@@ -12,6 +12,7 @@ export default {
   'tab.benefits': 'Vorteile',
   'tab.safety': 'Sicherheit',
   lock: 'Sperren',
+  help: 'Hilfe',
   back: 'Zurück',
   cancel: 'Abbrechen',
   continue: 'Weiter',
@@ -84,8 +85,6 @@ export default {
   'begin.words.lead': 'Tippen Sie drei Wörter und das Ende der Nummer von Ihrem Blatt ab, damit Sie wissen, dass es stimmt.',
   'begin.word': 'Wort {place}',
   'begin.tail': 'Letzte {count} Zeichen der Nummer',
-  'error.sheet.tail':
-    'Die Nummer endet anders. Vergleichen Sie sie ganz mit dem Blatt: Die Wörter allein bringen Ihren Pass nicht zurück.',
   'begin.words.back': 'Blatt noch einmal zeigen',
   'sheet.title': 'Notfallblatt Ihres Datenpasses',
   'sheet.number': 'Datenpass-Nummer',
@@ -119,50 +118,6 @@ export default {
   'error.noCountry': 'Diese Wallet kennt gerade kein Land, das Pässe ausstellt. Versuchen Sie es später noch einmal.',
   'error.noTestCountry':
     'Unter localhost bedient die Wallet nur Testländer, und es gibt keines. Öffnen Sie sie unter dcann-wallet.localhost.',
-
-  // The recovery sheet in use
-  'recover.title': 'Holen Sie Ihren Pass zurück',
-  'recover.lead': 'Ihr Notfallblatt ist stärker als jedes Telefon. Handeln Sie sofort, wenn ein Dieb Ihres haben könnte.',
-  'recover.devices': 'Alle anderen Geräte werden aus Ihrem Pass ausgesperrt.',
-  'recover.undo': 'Sie können rückgängig machen, was ein Dieb in den letzten Tagen geändert hat.',
-  'recover.grants': 'Ihre Freigaben ruhen, und Sie wählen, welche bleiben.',
-  'add-device.title': 'Notfallblatt verwenden',
-  'add-device.lead': 'Das Blatt zeigt, dass der Pass Ihnen gehört, damit dieses Gerät ihn öffnen kann.',
-  'add-device.devices': 'Ihre anderen Geräte funktionieren weiter.',
-  'add-device.passkey': 'Die Wörter bleiben auf diesem Gerät und werden danach vergessen.',
-  'add-device.done': 'Dieses Gerät kann Ihren Pass jetzt öffnen',
-  'recover.number.hint': 'Sie beginnt mit did:dcann.',
-  'recover.words': 'Die 24 Wörter',
-  'recover.words.hint':
-    'Die ersten vier Buchstaben genügen. Oder scannen Sie den QR-Code mit der Kamera und fügen Sie den Text hier ein.',
-  'recover.file': 'Oder wählen Sie die gespeicherte Datei',
-  'recover.checking': 'Ihr Blatt wird geprüft …',
-  'recover.changes': 'Waren das Ihre Änderungen?',
-  'recover.changes.lead':
-    'Ihr Pass wurde in den letzten Tagen geändert. Die Änderung, die Sie wählen, wird rückgängig gemacht, samt allen darunter.',
-  'recover.changes.first': 'Die erste Änderung, die wegfallen soll',
-  'recover.changes.none': 'Alle waren von mir',
-  'recover.changes.final': 'Sie werden endgültig',
-  'recover.changes.note': 'Schließen Sie vor dem {time} ab. Danach lässt sich nicht mehr alles rückgängig machen.',
-  'recover.fits': 'Ihr Blatt stimmt. Es fehlt noch ein Schritt.',
-  'recover.confirm': 'Mit Passkey bestätigen',
-  'recover.listed': 'Dieses Gerät behält seinen Passkey.',
-  'recover.undone': { one: 'Eine Änderung wird rückgängig gemacht.', other: '{count} Änderungen werden rückgängig gemacht.' },
-  'recover.undone.none': 'Keine Änderung wird rückgängig gemacht.',
-  'recover.done': 'Ihr Pass gehört wieder Ihnen',
-  'error.chooseChange': 'Wählen Sie die erste Änderung, die wegfallen soll, oder sagen Sie, dass alle von Ihnen waren.',
-  'error.sheet.removed':
-    'Dieses Blatt wurde aus dem Pass entfernt. Zeigt die Wallet diese Änderung an, machen Sie sie rückgängig; sonst brauchen ' +
-    'Sie das neuere Blatt.',
-  'error.sheet.deactivated':
-    'Dieser Pass ist stillgelegt. Zeigt die Wallet die Stilllegung an, machen Sie sie rückgängig; sonst ist sie endgültig, ' +
-    'und Sie können einen neuen Pass anlegen.',
-  'error.sheet.leaving':
-    'Während eines Umzugs nimmt ein Pass kein neues Gerät auf. Machen Sie den Umzug rückgängig oder kommen Sie nach der ' +
-    'Wartezeit wieder.',
-  'error.sheet.changed':
-    'Was sich rückgängig machen lässt, hat sich inzwischen geändert; es ist nichts geschehen. Laden Sie die Seite neu und ' +
-    'sehen Sie die Änderungen noch einmal durch.',
 
   // Safety and history
   'safety.fine': 'Keine Änderung an Ihrem Pass braucht Ihre Aufmerksamkeit.',
@@ -214,27 +169,11 @@ export default {
   'history.note':
     'Dieses Gerät hat die Signatur jeder Änderung geprüft. Ihre Freigaben stehen nicht hier: ' +
     'Nur Ihr Tresor bewahrt sie auf.',
-  'change.create': 'Pass angelegt',
-  'change.recover': 'Frühere Änderungen rückgängig gemacht',
-  'change.transfer': 'Umzug nach {country} begonnen',
-  'change.deactivate': 'Pass stillgelegt',
-  'change.sheet': 'Notfallblatt entfernt',
-  'change.device.added': { one: 'Gerät hinzugefügt', other: '{count} Geräte hinzugefügt' },
-  'change.device.removed': { one: 'Gerät entfernt', other: '{count} Geräte entfernt' },
-  'change.keys': 'Schlüssel geändert',
-  'change.strand.added': '„{name}“ hinzugefügt',
-  'change.strand.edited': '„{name}“ geändert',
-  'change.strand.removed': '„{name}“ entfernt',
-  'change.strands': 'Liste Ihrer Daten geändert',
-  'change.nothing': 'Nichts geändert',
-  'change.by.passkey': '{time}, mit Ihrem Passkey',
-  'change.by.sheet': '{time}, mit dem Notfallblatt',
-  'change.by.device': '{time}, auf einem anderen Gerät',
 
   // Moving to another country
   'move.title': 'In ein anderes Land umziehen',
   'move.lead': 'Ihr Pass wird zurzeit hier geführt: {country}.',
-  'move.keeps': 'Passnummer, Daten und Freigaben bleiben, wie sie sind.',
+  'move.keeps': 'Datenpass-Nummer, Daten und Freigaben bleiben, wie sie sind.',
   'move.wait':
     'Zuerst gilt eine Wartezeit: {wait}. So lange funktioniert Ihr Pass, aber Sie können keine Daten oder Geräte hinzufügen ' +
     'oder entfernen.',
@@ -416,21 +355,6 @@ export default {
   'error.registry.unverifiable':
     'Ein Register hat eine Antwort gegeben, die nicht zu seinen Nachweisen passt; die Wallet hat deshalb angehalten. ' +
     'Versuchen Sie es später noch einmal.',
-  'error.sheet.too-large':
-    'Das ist zu lang für ein Notfallblatt. Wählen Sie die gespeicherte Datei oder tippen Sie die Wörter ab.',
-  'error.sheet.not-text':
-    'Bilder, PDFs und Dokumente kann die Wallet nicht lesen. Öffnen Sie die Datei und tippen Sie Passnummer und Wörter ab.',
-  'error.sheet.version': 'Dieses Blatt stammt von einer neueren Wallet. Nutzen Sie diese.',
-  'error.sheet.identifier':
-    'Die Passnummer ist vertippt. Vergleichen Sie sie mit dem Blatt: Sie hat 69 Zeichen und beginnt mit did:dcann.',
-  'error.sheet.no-identifier': 'Die Passnummer fehlt. Sie steht auf dem Blatt und beginnt mit did:dcann.',
-  'error.sheet.surplus': 'Da ist ein Wort zu viel. Tippen Sie nur die 24 Wörter in ihrer Reihenfolge.',
-  'error.sheet.unknown': 'Wort {place} kann auf keinem Blatt stehen. Sehen Sie noch einmal nach.',
-  'error.sheet.missing': 'Wort {place} fehlt. Tippen Sie alle 24 Wörter.',
-  'error.sheet.swapped': 'Die Wörter {place} und {next} sind vertauscht. Sehen Sie noch einmal auf das Blatt.',
-  'error.sheet.wrong': 'Wort {place} ist falsch. Sehen Sie noch einmal auf das Blatt.',
-  'error.sheet.several': 'Mehr als ein Wort oder die Reihenfolge ist falsch. Vergleichen Sie jedes Wort mit dem Blatt.',
-  'error.sheet.other': 'Diese Wörter gehören nicht zu diesem Pass. Prüfen Sie, ob sie von einem anderen Blatt stammen.',
 
   // Her data and permissions
   more: 'Mehr anzeigen',
@@ -501,7 +425,7 @@ export default {
   'form.tags.hint': 'Ihre eigenen Wörter, durch Kommas getrennt.',
   'form.visibility': 'Wer ihn finden kann',
   'form.granted': 'Ihr Pass zeigt ihn anderen nicht.',
-  'form.public': 'Wer Ihre Passnummer kennt, sieht Name, Art, Stichwörter und Tresor, aber keine Dateien.',
+  'form.public': 'Wer Ihre Datenpass-Nummer kennt, sieht Name, Art, Stichwörter und Tresor, aber keine Dateien.',
   'form.vault': 'Tresor',
   'form.invited': 'Ich habe einen Einladungscode',
   'form.invitation': 'Einladungscode',

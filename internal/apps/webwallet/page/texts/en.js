@@ -12,6 +12,7 @@ export default {
   'tab.benefits': 'Benefits',
   'tab.safety': 'Safety',
   lock: 'Lock',
+  help: 'Help',
   back: 'Back',
   cancel: 'Cancel',
   continue: 'Continue',
@@ -81,8 +82,6 @@ export default {
   'begin.words.lead': 'Type three words and the end of the number from your copy, so that you know it is right.',
   'begin.word': 'Word {place}',
   'begin.tail': 'Last {count} characters of the number',
-  'error.sheet.tail':
-    'The number ends differently. Compare all of it with the sheet: the words alone do not get your passport back.',
   'begin.words.back': 'Show the sheet again',
   'sheet.title': 'Recovery sheet of your data passport',
   'sheet.number': 'Data passport number',
@@ -115,49 +114,6 @@ export default {
   'error.noCountry': 'This wallet knows no country that issues passports right now. Try again later.',
   'error.noTestCountry':
     'At localhost the wallet serves only test countries, and there is none. Open it at dcann-wallet.localhost.',
-
-  // The recovery sheet in use
-  'recover.title': 'Get your passport back',
-  'recover.lead': 'Your recovery sheet is stronger than any phone. Do this at once if a thief may have yours.',
-  'recover.devices': 'All other devices are locked out of your passport.',
-  'recover.undo': 'You can undo what a thief has changed in the last days.',
-  'recover.grants': 'Your permissions stop, and you choose which to keep.',
-  'add-device.title': 'Use your recovery sheet',
-  'add-device.lead': 'The sheet shows that the passport is yours, so that this device can open it.',
-  'add-device.devices': 'Your other devices go on working.',
-  'add-device.passkey': 'The words stay on this device, and are forgotten afterwards.',
-  'add-device.done': 'This device can now open your passport',
-  'recover.number.hint': 'It begins with did:dcann.',
-  'recover.words': 'The 24 words',
-  'recover.words.hint':
-    'The first four letters of each are enough. Or scan the QR code with your camera, and paste its text here.',
-  'recover.file': 'Or choose the file that you saved',
-  'recover.checking': 'Checking your sheet…',
-  'recover.changes': 'Were these changes yours?',
-  'recover.changes.lead': 'Your passport was changed in the last days. The change that you choose is undone, with all below it.',
-  'recover.changes.first': 'The first change to undo',
-  'recover.changes.none': 'All of them were mine',
-  'recover.changes.final': 'They become final',
-  'recover.changes.note': 'Finish before {time}. Afterwards, not all of this can be undone.',
-  'recover.fits': 'Your sheet is right. One step is left.',
-  'recover.confirm': 'Confirm with your passkey',
-  'recover.listed': 'This device keeps its passkey.',
-  'recover.undone': { one: 'One change is undone.', other: '{count} changes are undone.' },
-  'recover.undone.none': 'No change is undone.',
-  'recover.done': 'Your passport is yours again',
-  'error.chooseChange': 'Choose the first change to undo, or say that all were yours.',
-  'error.sheet.removed':
-    'This sheet was taken out of the passport. If the wallet lists that change, choose to undo it; otherwise you need the ' +
-    'newer sheet.',
-  'error.sheet.deactivated':
-    'This passport is closed. If the wallet lists the closing, choose to undo it; otherwise it is final, and you can get a ' +
-    'new passport.',
-  'error.sheet.leaving':
-    'A passport takes no new device while it moves to another country. Undo the move, or come back when its waiting time is ' +
-    'over.',
-  'error.sheet.changed':
-    'What can be undone has changed in the meantime, so nothing was done. Load the page again, and look at the changes once ' +
-    'more.',
 
   // Safety and history
   'safety.fine': 'No change to your passport needs your attention.',
@@ -207,27 +163,11 @@ export default {
   'history.note':
     'This device has checked the signature of every change. Your permissions are not listed here: ' +
     'only your vault keeps them.',
-  'change.create': 'Passport created',
-  'change.recover': 'Earlier changes undone',
-  'change.transfer': 'Move to {country} begun',
-  'change.deactivate': 'Passport closed',
-  'change.sheet': 'Recovery sheet taken out',
-  'change.device.added': { one: 'Device added', other: '{count} devices added' },
-  'change.device.removed': { one: 'Device removed', other: '{count} devices removed' },
-  'change.keys': 'Keys changed',
-  'change.strand.added': '“{name}” added',
-  'change.strand.edited': '“{name}” changed',
-  'change.strand.removed': '“{name}” removed',
-  'change.strands': 'List of your data changed',
-  'change.nothing': 'Nothing changed',
-  'change.by.passkey': '{time}, with your passkey',
-  'change.by.sheet': '{time}, with the recovery sheet',
-  'change.by.device': '{time}, on another device',
 
   // Moving to another country
   'move.title': 'Move to another country',
   'move.lead': 'Your passport is kept by {country} now.',
-  'move.keeps': 'Your passport number, data and permissions stay as they are.',
+  'move.keeps': 'Your data passport number, data and permissions stay as they are.',
   'move.wait': 'First there is a wait of {wait}. In that time your passport works, but you cannot add or remove data or devices.',
   'move.finish': 'Then you come back here, and finish the move. Until you do, neither you nor a company can reach your data.',
   'move.left': { one: 'Your passport can move once more.', other: 'Your passport can move {count} more times.' },
@@ -379,20 +319,6 @@ export default {
   'error.registry.suspended': 'This country’s registry is suspended, so its answers do not count for now. Try again later.',
   'error.registry.unverifiable':
     'A registry gave an answer that does not match its proofs, so the wallet has stopped. Try again later.',
-  'error.sheet.too-large': 'That is too long to be a recovery sheet. Choose the file that you saved, or type the words.',
-  'error.sheet.not-text':
-    'The wallet cannot read pictures, PDFs or documents. Open the file, and type the passport number and the words.',
-  'error.sheet.version': 'This sheet was made by a newer wallet. Use that one.',
-  'error.sheet.identifier':
-    'The passport number is mistyped. Compare it with the sheet: it has 69 characters, and begins with did:dcann.',
-  'error.sheet.no-identifier': 'The passport number is missing. You find it on the sheet; it begins with did:dcann.',
-  'error.sheet.surplus': 'There is a word too many. Type only the 24 words, in their order.',
-  'error.sheet.unknown': 'Word {place} is not one that a sheet can have. Look at it again.',
-  'error.sheet.missing': 'Word {place} is missing. Type all 24 words.',
-  'error.sheet.swapped': 'Words {place} and {next} are swapped. Look at the sheet again.',
-  'error.sheet.wrong': 'Word {place} is wrong. Look at the sheet again.',
-  'error.sheet.several': 'More than one word is wrong, or their order is. Compare each with the sheet.',
-  'error.sheet.other': 'These words do not belong to this passport. Check whether they are from another sheet.',
 
   // Her data and permissions
   more: 'Show more',
@@ -461,7 +387,7 @@ export default {
   'form.tags.hint': 'Your own words, with commas between them.',
   'form.visibility': 'Who can find it',
   'form.granted': 'Your passport does not show it to others.',
-  'form.public': 'Anyone with your passport number sees its name, kind, tags and vault, but no files.',
+  'form.public': 'Anyone with your data passport number sees its name, kind, tags and vault, but no files.',
   'form.vault': 'Vault',
   'form.invited': 'I have an invitation code',
   'form.invitation': 'Invitation code',

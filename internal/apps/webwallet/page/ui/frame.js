@@ -53,7 +53,8 @@ export function drawFrame(route, session) {
     session && h('button', { type: 'button', class: 'button quiet lock', onclick: lock }, icon('lock'), t('lock')))
   draw(banners, inside && session && warnings(session))
   const options = Object.entries(languages).map(([value, label]) => ({ value, label }))
-  draw(footer, icon('globe'), select(options, { value: language(), 'aria-label': t('language'), onchange: switchLanguage }))
+  draw(footer, h('a', { href: '#/help' }, t('help')),
+    icon('globe'), select(options, { value: language(), 'aria-label': t('language'), onchange: switchLanguage }))
 }
 
 /**

@@ -476,6 +476,172 @@ export default {
   'tags.reason.films': '{count} Filme und Folgen in einem Jahr',
   'error.tags.full': 'Der Ordner hat {count} Stichwörter; mehr geht nicht. Entfernen Sie zuerst eines.',
 
+  // The recovery sheet in use, and the changes of a passport
+  'error.sheet.tail':
+    'Die Nummer endet anders. Vergleichen Sie sie ganz mit dem Blatt: Die Wörter allein bringen Ihren Pass nicht zurück.',
+  'recover.title': 'Holen Sie Ihren Pass zurück',
+  'recover.lead': 'Ihr Notfallblatt ist stärker als jedes Telefon. Handeln Sie sofort, wenn ein Dieb Ihres haben könnte.',
+  'recover.devices': 'Alle anderen Geräte werden aus Ihrem Pass ausgesperrt.',
+  'recover.undo': 'Sie können rückgängig machen, was ein Dieb in den letzten Tagen geändert hat.',
+  'recover.grants': 'Ihre Freigaben ruhen, und Sie wählen, welche bleiben.',
+  'add-device.title': 'Notfallblatt verwenden',
+  'add-device.lead': 'Das Blatt zeigt, dass der Pass Ihnen gehört, damit dieses Gerät ihn öffnen kann.',
+  'add-device.devices': 'Ihre anderen Geräte funktionieren weiter.',
+  'add-device.passkey': 'Die Wörter bleiben auf diesem Gerät und werden danach vergessen.',
+  'add-device.done': 'Dieses Gerät kann Ihren Pass jetzt öffnen',
+  'recover.number.hint': 'Oder tippen Sie das Blatt ab. Seine Nummer beginnt mit did:dcann und ist nicht die Ihres Reisepasses.',
+  'recover.words': 'Die 24 Wörter',
+  'recover.words.hint':
+    'Die ersten vier Buchstaben genügen. Oder scannen Sie den QR-Code mit der Kamera und fügen Sie den Text hier ein.',
+  'recover.file': 'Die gespeicherte Datei oder ein Foto des QR-Codes',
+  'recover.file.hint': 'Sie wird auf diesem Gerät gelesen. Löschen Sie das Foto danach.',
+  'recover.mended':
+    'Die Nummer hatte einen Fehler, aber Ihre Wörter passen zu diesem Pass. Prüfen Sie, ob auf Ihrem Blatt steht:',
+  'recover.checking': 'Ihr Blatt wird geprüft …',
+  'recover.changes': 'Waren das Ihre Änderungen?',
+  'recover.changes.lead':
+    'Wählen Sie die erste Änderung, die nicht von Ihnen war. Sie wird rückgängig gemacht, samt allen darunter.',
+  'recover.suggest': 'Vorschlag: ab „{change}“ rückgängig machen.',
+  'recover.suggest.none': 'Vorschlag: alle behalten. Die Wallet sieht darin kein Zeichen eines Diebs.',
+  'recover.suggest.time': 'Achten Sie auf die Zeiten: Ein Dieb, der Ihr Telefon entsperren kann, erscheint hier als Ihr Gerät.',
+  'recover.changes.first': 'Die erste Änderung, die wegfallen soll',
+  'recover.changes.none': 'Alle waren von mir',
+  'recover.changes.final': 'Sie werden endgültig',
+  'recover.changes.note': 'Schließen Sie vor dem {time} ab. Danach lässt sich nicht mehr alles rückgängig machen.',
+  'recover.fits': 'Ihr Blatt stimmt. Es fehlt noch ein Schritt.',
+  'recover.confirm': 'Mit Passkey bestätigen',
+  'recover.listed': 'Dieses Gerät behält seinen Passkey.',
+  'recover.undone': { one: 'Eine Änderung wird rückgängig gemacht', other: '{count} Änderungen werden rückgängig gemacht' },
+  'recover.kept': {
+    one: 'Eine Änderung der letzten Tage bleibt und wird endgültig.',
+    other: '{count} Änderungen der letzten Tage bleiben und werden endgültig.',
+  },
+  'recover.look': 'Änderungen ansehen',
+  'undo.hers': { one: 'Eine davon stammt von Ihnen.', other: '{count} davon stammen von Ihnen.' },
+  'undo.transfer': 'Der Umzug in ein anderes Land wird abgesagt.',
+  'undo.deactivate': 'Ihr Pass ist wieder in Betrieb.',
+  'undo.strand.added':
+    '{names}: nicht mehr in Ihrem Pass, kein Unternehmen kann dort lesen. Die Dateien bleiben bei {vault}, unter „Kürzlich ' +
+    'gelöscht“.',
+  'undo.strand.moved':
+    '{names}: wieder beim früheren Tresor. Holen Sie die Dateien dort binnen vier Tagen nach dem Umzug unter „Kürzlich ' +
+    'gelöscht“ zurück. „Tresor wechseln“ bietet dann die neueren von {vault} an.',
+  'undo.strand.replaced':
+    '{names}: wieder mit den früheren Dateien. Wurden sie gelöscht, sehen Sie unter „Kürzlich gelöscht“ nach.',
+  'undo.strand.removed':
+    '{names}: wieder in Ihrem Pass. Wurden die Dateien gelöscht, sehen Sie sofort unter „Kürzlich gelöscht“ nach.',
+  'undo.strand.edited': '{names}: Datenarten, Stichwörter und Sichtbarkeit wie zuvor. Die Dateien bleiben, wie sie sind.',
+  'undo.strand.published': '{names}: nicht mehr öffentlich verzeichnet.',
+  'undo.strands':
+    'Die Liste Ihrer Ordner wird zurückgesetzt. Das Register hat nicht gezeigt, welche Ordner das betrifft. Keine Datei wird ' +
+    'gelöscht.',
+  'undo.final': 'Das können Sie nicht zurücknehmen.',
+  'undo.devices': 'Die Geräte, die Ihr Pass vor diesen Änderungen hatte, funktionieren. Spätere werden ausgesperrt.',
+  'recover.done': 'Ihr Pass gehört wieder Ihnen',
+  'error.sheet.removed':
+    'Dieses Blatt wurde aus dem Pass entfernt. Zeigt die Wallet diese Änderung an, machen Sie sie rückgängig; sonst brauchen ' +
+    'Sie das neuere Blatt.',
+  'error.sheet.deactivated':
+    'Dieser Pass ist stillgelegt. Zeigt die Wallet die Stilllegung an, machen Sie sie rückgängig; sonst ist sie endgültig, ' +
+    'und Sie können einen neuen Pass anlegen.',
+  'error.sheet.leaving':
+    'Während eines Umzugs nimmt ein Pass kein neues Gerät auf. Machen Sie den Umzug rückgängig oder kommen Sie nach der ' +
+    'Wartezeit wieder.',
+  'error.sheet.changed':
+    'Was sich rückgängig machen lässt, hat sich inzwischen geändert; es ist nichts geschehen. Laden Sie die Seite neu und ' +
+    'sehen Sie die Änderungen noch einmal durch.',
+  'change.create': 'Pass angelegt',
+  'change.recover': 'Frühere Änderungen rückgängig gemacht',
+  'change.transfer': 'Umzug nach {country} begonnen',
+  'change.deactivate': 'Pass stillgelegt',
+  'change.sheet': 'Notfallblatt entfernt',
+  'change.sheet.added': 'Notfallblatt hinzugefügt',
+  'change.device.added': { one: 'Gerät hinzugefügt', other: '{count} Geräte hinzugefügt' },
+  'change.device.removed': { one: 'Gerät entfernt', other: '{count} Geräte entfernt' },
+  'change.keys': 'Schlüssel geändert',
+  'change.strand.added': 'Bei {vault} angelegt: {names}',
+  'change.strand.moved': 'Zu {vault} umgezogen: {names}',
+  'change.strand.replaced': 'Gegen andere Dateien getauscht: {names}',
+  'change.strand.published': 'Öffentlich verzeichnet: {names}',
+  'change.strand.edited': 'Einstellungen geändert: {names}',
+  'change.strand.removed': 'Entfernt: {names}',
+  'change.unknownVault': 'einem unbekannten Tresor',
+  'change.strands': 'Liste Ihrer Daten geändert',
+  'change.nothing': 'Nichts geändert',
+  'change.by.passkey': '{time}, mit Ihrem Passkey',
+  'change.by.sheet': '{time}, mit dem Notfallblatt',
+  'change.by.device': '{time}, auf Ihrem Gerät vom {added}',
+  'change.by.unknown': '{time}, auf einem Gerät, das Ihr Blatt nicht hinzugefügt hat',
+  'change.hers': 'Von Ihnen',
+  'change.foreign': 'Unbekanntes Gerät',
+  'error.sheet.too-large':
+    'Das ist zu lang für den Text eines Notfallblatts. Ist es ein PDF oder Dokument, kopieren Sie den ganzen Text und fügen ' +
+    'Sie ihn unter „Die 24 Wörter“ ein.',
+  'error.sheet.not-text':
+    'PDFs und Dokumente kann die Wallet nicht lesen. Öffnen Sie die Datei, kopieren Sie den ganzen Text und fügen Sie ihn ' +
+    'unter „Die 24 Wörter“ ein.',
+  'error.sheet.noScanner':
+    'Dieser Browser kann keinen QR-Code auf einem Foto lesen. Scannen Sie den Code mit der Kamera-App und fügen Sie den Text ' +
+    'unter „Die 24 Wörter“ ein.',
+  'error.sheet.noCode':
+    'Auf diesem Bild wurde kein QR-Code eines Notfallblatts gefunden. Fotografieren Sie den ganzen Code scharf oder tippen ' +
+    'Sie das Blatt ab.',
+  'error.sheet.version': 'Dieses Blatt stammt von einer neueren Wallet. Nutzen Sie diese.',
+  'error.sheet.identifier':
+    'Die Datenpass-Nummer ist vertippt. Vergleichen Sie sie mit dem Blatt: Sie hat 69 Zeichen und beginnt mit did:dcann.',
+  'error.sheet.no-identifier': 'Die Datenpass-Nummer fehlt. Sie steht auf dem Blatt und beginnt mit did:dcann.',
+  'error.sheet.surplus': 'Da ist ein Wort zu viel. Tippen Sie nur die 24 Wörter in ihrer Reihenfolge.',
+  'error.sheet.unknown': 'Wort {place} kann auf keinem Blatt stehen. Sehen Sie noch einmal nach.',
+  'error.sheet.missing': 'Wort {place} fehlt. Tippen Sie alle 24 Wörter.',
+  'error.sheet.swapped': 'Die Wörter {place} und {next} sind vertauscht. Sehen Sie noch einmal auf das Blatt.',
+  'error.sheet.wrong': 'Wort {place} ist falsch. Sehen Sie noch einmal auf das Blatt.',
+  'error.sheet.several': 'Mehr als ein Wort oder die Reihenfolge ist falsch. Vergleichen Sie jedes Wort mit dem Blatt.',
+  'error.sheet.other': 'Diese Wörter gehören nicht zu diesem Pass. Prüfen Sie, ob sie von einem anderen Blatt stammen.',
+
+  // Help
+  'help.what': 'Was ist ein Datenpass?',
+  'help.what.answer':
+    'Mit ihm bewahren Sie Ihre Daten an einem Ort auf und entscheiden, welches Unternehmen sie lesen darf. Ein Tresor Ihrer ' +
+    'Wahl speichert die Daten. Diese Seite ist Ihre Wallet: Hier sagen Sie Ja oder Nein und sehen, wer zugegriffen hat.',
+  'help.travel': 'Hat er mit meinem Reisepass zu tun?',
+  'help.travel.answer':
+    'Nein. Er hat weder Namen noch Foto und beweist nicht, wer Sie sind. Seine Nummer beginnt mit did:dcann. Sie finden sie ' +
+    'unter Sicherheit und auf Ihrem Notfallblatt.',
+  'help.cost': 'Was kostet er?',
+  'help.cost.answer':
+    'Die Wallet nimmt keine Zahlungen an. Jeder Tresor legt Preis und Bedingungen selbst fest; sehen Sie sich beides an, wenn ' +
+    'Sie einen wählen.',
+  'help.who': 'Wer kann meine Daten sehen?',
+  'help.who.answer':
+    'Ihr Tresor und die Unternehmen, denen Sie zustimmen. Das Register Ihres Landes kennt Namen und Tresor Ihrer Ordner, aber ' +
+    'keine Dateien. Wer {address} betreibt, könnte Ihren Pass missbrauchen; nutzen Sie also nur eine Wallet, der Sie ' +
+    'vertrauen.',
+  'help.back': 'Kann ich ein Ja zurücknehmen?',
+  'help.back.answer':
+    'Ja, jederzeit unter Freigaben. Ihr Tresor lässt das Unternehmen dann nichts mehr lesen. Was es schon gelesen hat, kann ' +
+    'die Wallet nicht löschen: Dafür haben Sie nur seine Zusage.',
+  'help.lost': 'Was, wenn ich mein Telefon verliere?',
+  'help.lost.answer':
+    'Ihre Daten liegen nicht auf dem Telefon. Öffnen Sie {address} auf irgendeinem Gerät und nutzen Sie sofort Ihr ' +
+    'Notfallblatt: Es sperrt das Telefon aus und kann rückgängig machen, was ein Dieb in den letzten Tagen geändert hat. ' +
+    'Haben Sie noch kein Blatt, öffnet nur Ihr Passkey den Pass.',
+  'help.sheet': 'Was, wenn ich mein Notfallblatt verliere?',
+  'help.sheet.answer':
+    'Ihr Passkey funktioniert weiter, aber niemand kann das Blatt ersetzen, und wer es findet, kann Ihren Pass übernehmen. ' +
+    'Laden Sie unter Meine Daten alles herunter, legen Sie den Pass unter Sicherheit still und einen neuen an.',
+  'help.device': 'Kann ich ihn auf einem zweiten Gerät nutzen?',
+  'help.device.answer':
+    'Ja. Öffnen Sie dort {address}. Wurde Ihr Passkey auf das Gerät übertragen, öffnen Sie einfach Ihren Pass. Sonst brauchen ' +
+    'Sie Ihr Notfallblatt.',
+  'help.leave': 'Wie steige ich wieder aus?',
+  'help.leave.answer':
+    'Unter Meine Daten können Sie alles herunterladen oder den Tresor wechseln. Unter Sicherheit können Sie Ihren Pass ' +
+    'stilllegen; das löscht Ihre Daten bei Ihren Tresoren.',
+  'help.ask': 'Wen kann ich fragen?',
+  'help.ask.answer':
+    'Fragen Sie Ihren Tresor nach Ihren Dateien, ein Unternehmen danach, was es mit Ihren Daten tut, und den Betreiber von ' +
+    '{address} nach dieser Seite. Niemand davon braucht die Wörter Ihres Blatts: Wer danach fragt, ist ein Dieb.',
+
   // Comparison with peers
   'compare.title': 'Vergleichen',
   'compare.hint': 'Wo Sie unter Menschen wie Ihnen stehen',
@@ -495,7 +661,7 @@ export default {
   'compare.range': '{from} bis unter {to}',
   'compare.range.last': '{from} oder mehr',
   'compare.privacy': 'Wer was sieht',
-  'compare.privacy.coalition': '{company} sieht Ihre Bereiche und Ihre Passnummer. Ihr Tresor sieht sie auch.',
+  'compare.privacy.coalition': '{company} sieht Ihre Bereiche und Ihre Datenpass-Nummer. Ihr Tresor sieht sie auch.',
   'compare.privacy.others':
     'Andere sehen nur Summen, jede um eine kleine Zufallszahl verändert. Das verbirgt Ihre Antwort: ' +
     'umso weniger, je öfter Sie gezählt werden.',
@@ -716,14 +882,15 @@ export default {
   'linkAdd.kind': 'Was soll bestätigt werden?',
   'linkAdd.attestor': 'Wer kennt Sie?',
   'linkAdd.vault': 'Tresor für Ihre Bestätigungen',
-  'linkAdd.note': 'Die Stelle erfährt Ihre Passnummer, aber nicht, wem Sie die Bestätigung zeigen. Ihr Tresor kann sie lesen.',
+  'linkAdd.note':
+    'Die Stelle erfährt Ihre Datenpass-Nummer, aber nicht, wem Sie die Bestätigung zeigen. Ihr Tresor kann sie lesen.',
   'linkAdd.go': 'Dort anmelden',
   'linkAdd.none': 'Noch ist niemand dafür zugelassen, Identitäten zu bestätigen.',
   'linkAdd.unreached': 'In der Liste fehlen vielleicht Stellen aus {countries}. Versuchen Sie es später noch einmal.',
   'linkFile.title': 'Aus einer Datei hinzufügen',
   'linkFile.hint': 'Wenn Sie an einem Schalter geprüft wurden',
-  'linkFile.lead': 'Nennen Sie am Schalter Ihre Passnummer. Sie bekommen eine Datei oder einen langen Text.',
-  'linkFile.number': 'Ihre Passnummer',
+  'linkFile.lead': 'Nennen Sie am Schalter Ihre Datenpass-Nummer. Sie bekommen eine Datei oder einen langen Text.',
+  'linkFile.number': 'Ihre Datenpass-Nummer',
   'linkFile.file': 'Die Datei',
   'linkFile.text': 'Oder den Text einfügen',
   'linkFile.add': 'Hinzufügen',
@@ -760,7 +927,7 @@ export default {
   'error.link.unreadable':
     'Diese Datei in Ihrem Tresor ist keine lesbare Bestätigung. Entfernen Sie sie, und holen Sie eine neue.',
   'error.link.false-link': 'Diese Bestätigung wurde verändert, oder ihre Unterschrift zählt nicht. Holen Sie eine neue.',
-  'error.link.not-yours': 'Diese Bestätigung gilt für einen anderen Pass. Bitten Sie um eine mit Ihrer Passnummer.',
+  'error.link.not-yours': 'Diese Bestätigung gilt für einen anderen Pass. Bitten Sie um eine mit Ihrer Datenpass-Nummer.',
   'error.link.link-expired': 'Diese Bestätigung ist abgelaufen. Holen Sie eine neue.',
   'error.link.not-yet-valid':
     'Diese Bestätigung ist auf die Zukunft datiert. Versuchen Sie es später, oder sagen Sie es der Stelle.',

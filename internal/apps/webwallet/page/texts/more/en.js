@@ -444,6 +444,162 @@ export default {
   'tags.reason.films': '{count} films and episodes in a year',
   'error.tags.full': 'That folder has {count} tags, which is the most. Remove one first.',
 
+  // The recovery sheet in use, and the changes of a passport
+  'error.sheet.tail':
+    'The number ends differently. Compare all of it with the sheet: the words alone do not get your passport back.',
+  'recover.title': 'Get your passport back',
+  'recover.lead': 'Your recovery sheet is stronger than any phone. Do this at once if a thief may have yours.',
+  'recover.devices': 'All other devices are locked out of your passport.',
+  'recover.undo': 'You can undo what a thief has changed in the last days.',
+  'recover.grants': 'Your permissions stop, and you choose which to keep.',
+  'add-device.title': 'Use your recovery sheet',
+  'add-device.lead': 'The sheet shows that the passport is yours, so that this device can open it.',
+  'add-device.devices': 'Your other devices go on working.',
+  'add-device.passkey': 'The words stay on this device, and are forgotten afterwards.',
+  'add-device.done': 'This device can now open your passport',
+  'recover.number.hint': 'Or type the sheet in. Its number begins with did:dcann, and is not that of your travel passport.',
+  'recover.words': 'The 24 words',
+  'recover.words.hint':
+    'The first four letters of each are enough. Or scan the QR code with your camera, and paste its text here.',
+  'recover.file': 'The saved file, or a photo of the QR code',
+  'recover.file.hint': 'It is read on this device. Delete the photo afterwards.',
+  'recover.mended': 'The number had a mistake, but your words fit this passport. Check that your sheet says:',
+  'recover.checking': 'Checking your sheet…',
+  'recover.changes': 'Were these changes yours?',
+  'recover.changes.lead': 'Choose the first change that was not yours. It is undone, with all below it.',
+  'recover.suggest': 'Suggested: undo from “{change}” on.',
+  'recover.suggest.none': 'Suggested: keep them all. The wallet sees no sign of a thief in them.',
+  'recover.suggest.time': 'Check the times: a thief who can unlock your phone appears here as your device.',
+  'recover.changes.first': 'The first change to undo',
+  'recover.changes.none': 'All of them were mine',
+  'recover.changes.final': 'They become final',
+  'recover.changes.note': 'Finish before {time}. Afterwards, not all of this can be undone.',
+  'recover.fits': 'Your sheet is right. One step is left.',
+  'recover.confirm': 'Confirm with your passkey',
+  'recover.listed': 'This device keeps its passkey.',
+  'recover.undone': { one: 'One change will be undone', other: '{count} changes will be undone' },
+  'recover.kept': {
+    one: 'One recent change stays, and can no longer be undone.',
+    other: '{count} recent changes stay, and can no longer be undone.',
+  },
+  'recover.look': 'Look at the changes',
+  'undo.hers': { one: 'One of them is yours.', other: '{count} of them are yours.' },
+  'undo.transfer': 'The move to another country is called off.',
+  'undo.deactivate': 'Your passport is open again.',
+  'undo.strand.added':
+    '{names}: taken out of your passport, so no company can read there. The files stay at {vault}, under “Recently deleted”.',
+  'undo.strand.moved':
+    '{names}: back at the vault before. Bring the files back there under “Recently deleted”, within four days of the move. ' +
+    '“Move to another vault” then offers the newer ones from {vault}.',
+  'undo.strand.replaced': '{names}: back to the earlier files. If those were deleted, look under “Recently deleted”.',
+  'undo.strand.removed': '{names}: back in your passport. If the files were deleted, look under “Recently deleted” at once.',
+  'undo.strand.edited': '{names}: kinds of data, tags and listing as before. The files stay as they are.',
+  'undo.strand.published': '{names}: no longer listed in public.',
+  'undo.strands':
+    'The list of your folders is put back as it was. The registry has not shown which folders that affects. No file is ' +
+    'deleted.',
+  'undo.final': 'You cannot take this back.',
+  'undo.devices': 'The devices that your passport had before these changes work in it. Later ones are locked out.',
+  'recover.done': 'Your passport is yours again',
+  'error.sheet.removed':
+    'This sheet was taken out of the passport. If the wallet lists that change, choose to undo it; otherwise you need the ' +
+    'newer sheet.',
+  'error.sheet.deactivated':
+    'This passport is closed. If the wallet lists the closing, choose to undo it; otherwise it is final, and you can get a ' +
+    'new passport.',
+  'error.sheet.leaving':
+    'A passport takes no new device while it moves to another country. Undo the move, or come back when its waiting time is ' +
+    'over.',
+  'error.sheet.changed':
+    'What can be undone has changed in the meantime, so nothing was done. Load the page again, and look at the changes once ' +
+    'more.',
+  'change.create': 'Passport created',
+  'change.recover': 'Earlier changes undone',
+  'change.transfer': 'Move to {country} begun',
+  'change.deactivate': 'Passport closed',
+  'change.sheet': 'Recovery sheet taken out',
+  'change.sheet.added': 'Recovery sheet added',
+  'change.device.added': { one: 'Device added', other: '{count} devices added' },
+  'change.device.removed': { one: 'Device removed', other: '{count} devices removed' },
+  'change.keys': 'Keys changed',
+  'change.strand.added': 'Added at {vault}: {names}',
+  'change.strand.moved': 'Moved to {vault}: {names}',
+  'change.strand.replaced': 'Swapped for other files: {names}',
+  'change.strand.published': 'Listed in public: {names}',
+  'change.strand.edited': 'Settings changed: {names}',
+  'change.strand.removed': 'Removed: {names}',
+  'change.unknownVault': 'an unknown vault',
+  'change.strands': 'List of your data changed',
+  'change.nothing': 'Nothing changed',
+  'change.by.passkey': '{time}, with your passkey',
+  'change.by.sheet': '{time}, with the recovery sheet',
+  'change.by.device': '{time}, on your device of {added}',
+  'change.by.unknown': '{time}, on a device that your sheet did not add',
+  'change.hers': 'Yours',
+  'change.foreign': 'Unknown device',
+  'error.sheet.too-large':
+    'That is too long to be the text of a sheet. If it is a PDF or a document, copy all its text, and paste it under “The 24 ' +
+    'words”.',
+  'error.sheet.not-text':
+    'The wallet cannot read PDFs or documents. Open the file, copy all its text, and paste it under “The 24 words”.',
+  'error.sheet.noScanner':
+    'This browser cannot read a QR code in a photo. Scan the code with your camera app, and paste its text under “The 24 ' +
+    'words”.',
+  'error.sheet.noCode':
+    'No sheet’s QR code was found in this picture. Take a sharp photo of the whole code, or type the sheet in.',
+  'error.sheet.version': 'This sheet was made by a newer wallet. Use that one.',
+  'error.sheet.identifier':
+    'The data passport number is mistyped. Compare it with the sheet: it has 69 characters, and begins with did:dcann.',
+  'error.sheet.no-identifier': 'The data passport number is missing. You find it on the sheet; it begins with did:dcann.',
+  'error.sheet.surplus': 'There is a word too many. Type only the 24 words, in their order.',
+  'error.sheet.unknown': 'Word {place} is not one that a sheet can have. Look at it again.',
+  'error.sheet.missing': 'Word {place} is missing. Type all 24 words.',
+  'error.sheet.swapped': 'Words {place} and {next} are swapped. Look at the sheet again.',
+  'error.sheet.wrong': 'Word {place} is wrong. Look at the sheet again.',
+  'error.sheet.several': 'More than one word is wrong, or their order is. Compare each with the sheet.',
+  'error.sheet.other': 'These words do not belong to this passport. Check whether they are from another sheet.',
+
+  // Help
+  'help.what': 'What is a data passport?',
+  'help.what.answer':
+    'It lets you keep your data in one place, and decide which company may read it. A vault of your choice stores the data. ' +
+    'This site is your wallet: here you say yes or no, and see who looked.',
+  'help.travel': 'Has it to do with my travel passport?',
+  'help.travel.answer':
+    'No. It has no name and no photo, and does not prove who you are. Its number begins with did:dcann. You find it under ' +
+    'Safety, and on your recovery sheet.',
+  'help.cost': 'What does it cost?',
+  'help.cost.answer':
+    'The wallet takes no payment. Each vault sets its own price and terms, so look at them when you choose one.',
+  'help.who': 'Who can see my data?',
+  'help.who.answer':
+    'Your vault, and the companies to which you say yes. Your country’s registry knows your folders’ names and vault, but no ' +
+    'files. Whoever runs {address} could misuse your passport, so use only a wallet that you trust.',
+  'help.back': 'Can I take a yes back?',
+  'help.back.answer':
+    'Yes, at any time, under Permissions. Your vault then lets the company read no more. The wallet cannot delete what the ' +
+    'company has read already: for that you have only its promise.',
+  'help.lost': 'What if I lose my phone?',
+  'help.lost.answer':
+    'Your data is not on the phone. Open {address} on any device, and use your recovery sheet at once: it locks the phone ' +
+    'out, and can undo a thief’s changes of the last days. If you have no sheet yet, only your passkey opens your passport.',
+  'help.sheet': 'What if I lose my recovery sheet?',
+  'help.sheet.answer':
+    'Your passkey goes on working, but nobody can replace the sheet, and whoever finds it can take your passport. Download ' +
+    'everything under My data, close this passport under Safety, and get a new one.',
+  'help.device': 'Can I use it on a second device?',
+  'help.device.answer':
+    'Yes. Open {address} there. If your passkey has been copied to that device, just open your passport. Otherwise you need ' +
+    'your recovery sheet.',
+  'help.leave': 'How do I leave?',
+  'help.leave.answer':
+    'Under My data you can download everything, or move to another vault. Under Safety you can close your passport, which ' +
+    'deletes your data at your vaults.',
+  'help.ask': 'Whom can I ask?',
+  'help.ask.answer':
+    'Ask your vault about your files, a company about what it does with your data, and whoever runs {address} about this ' +
+    'site. None of them needs the words of your sheet: whoever asks for them is a thief.',
+
   // Comparison with peers
   'compare.title': 'Compare',
   'compare.hint': 'Where you stand among people like you',
@@ -463,7 +619,7 @@ export default {
   'compare.range': '{from} to under {to}',
   'compare.range.last': '{from} or more',
   'compare.privacy': 'Who sees what',
-  'compare.privacy.coalition': '{company} sees your ranges and your passport number. Your vault sees them too.',
+  'compare.privacy.coalition': '{company} sees your ranges and your data passport number. Your vault sees them too.',
   'compare.privacy.others':
     'Others see only totals, each changed by a small random number to hide your answer. ' +
     'The more often you are counted, the less it is hidden.',
@@ -673,14 +829,14 @@ export default {
   'linkAdd.kind': 'What is to be confirmed?',
   'linkAdd.attestor': 'Who knows you?',
   'linkAdd.vault': 'Vault for your confirmations',
-  'linkAdd.note': 'They learn your passport number, but not to whom you show the confirmation. Your vault can read it.',
+  'linkAdd.note': 'They learn your data passport number, but not to whom you show the confirmation. Your vault can read it.',
   'linkAdd.go': 'Log in there',
   'linkAdd.none': 'Nobody is accredited to confirm identities yet.',
   'linkAdd.unreached': 'The list may lack some from {countries}. Try again later.',
   'linkFile.title': 'Add from a file',
   'linkFile.hint': 'If you were checked at a desk',
-  'linkFile.lead': 'At the desk, give them your passport number. They hand you a file, or a long text.',
-  'linkFile.number': 'Your passport number',
+  'linkFile.lead': 'At the desk, give them your data passport number. They hand you a file, or a long text.',
+  'linkFile.number': 'Your data passport number',
   'linkFile.file': 'The file',
   'linkFile.text': 'Or paste its text',
   'linkFile.add': 'Add it',
@@ -713,7 +869,7 @@ export default {
   'error.link.too-large': 'This is too long to be a confirmation. Use the file that you were given.',
   'error.link.unreadable': 'This file in your vault is no confirmation that the wallet can read. Remove it, and get a new one.',
   'error.link.false-link': 'This confirmation was altered, or its signature does not count. Get a new one.',
-  'error.link.not-yours': 'This confirmation is for another passport. Ask for one with your passport number.',
+  'error.link.not-yours': 'This confirmation is for another passport. Ask for one with your data passport number.',
   'error.link.link-expired': 'This confirmation has ended. Get a new one.',
   'error.link.not-yet-valid': 'This confirmation is dated in the future. Try again later, or tell whoever gave it.',
   'error.link.attestor-inactive':
