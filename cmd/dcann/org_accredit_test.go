@@ -7,13 +7,13 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
 )
 
 func TestAccredit(t *testing.T) {
 	t.Parallel()
-	address, accreditation := devNode(t)
+	address, key := devNode(t)
 	p := newPerson(t, address, "shop.pem")
 	var answer atomic.Pointer[http.HandlerFunc]
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -38,7 +38,7 @@ func TestAccredit(t *testing.T) {
 	accredit := func(h http.HandlerFunc, flags string, code int, status string, said ...string) {
 		t.Helper()
 		answer.Store(&h)
-		got, _, stderr := p.types(t.Context(), append([]string{"org", "accredit", "--accreditation-key", accreditation, id},
+		got, _, stderr := p.types(t.Context(), append([]string{"org", "accredit", "--accreditation-key", key, id},
 			strings.Fields(flags)...)...)
 		for _, text := range said {
 			if got != code || !strings.Contains(stderr, text) {
@@ -53,7 +53,7 @@ func TestAccredit(t *testing.T) {
 	accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
 	accredit(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, "--yes", cli.ExitUnavailable, "pending", "status 503")
 	accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
-	accredit(serves(id+strings.Repeat("\n", orgcmd.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
+	accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
 	accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? If so, add --yes`)
 	accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
 

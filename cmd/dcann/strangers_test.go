@@ -21,7 +21,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/peer"
 )
@@ -70,7 +69,7 @@ func TestAddressesOfStrangers(t *testing.T) {
 	outside, inside := organisation("public.example"), organisation("private.example")
 	asked := make(chan string, 1000)
 	site := strangersSite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
-		if asked <- r.Host + r.URL.Path; r.URL.Path != orgcmd.WellKnownOrganisation {
+		if asked <- r.Host + r.URL.Path; r.URL.Path != "/.well-known/dcann-organisation" {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		_, _ = io.WriteString(w, outside+"\r\n"+inside+"\r\n")

@@ -65,7 +65,13 @@ func New(c Config) *Explorer {
 //go:embed pages
 var files embed.FS
 
-var pages = template.Must(template.New("").Funcs(words).ParseFS(files, "pages/*.html"))
+var pages = template.Must(template.New("").Funcs(Words).ParseFS(files, "pages/*.html"))
+
+// ServeStyle answers with the style sheet of the pages.
+func ServeStyle(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Cache-Control", "max-age=3600")
+	http.ServeFileFS(w, r, files, "pages/style.css")
+}
 
 // page is what a template gets.
 type page struct {
@@ -124,8 +130,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 		w.WriteHeader(http.StatusFound)
 		return nil
 	case route == "style.css":
-		h.Set("Cache-Control", "max-age=3600")
-		http.ServeFileFS(w, r, files, "pages/style.css")
+		ServeStyle(w, r)
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), deadline)

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// words are the functions of the templates.
-var words = template.FuncMap{
+// Words are the functions of the templates. Other pages in this style use them too.
+var Words = template.FuncMap{
 	"country":  countryName,
 	"number":   number,
 	"count":    count,

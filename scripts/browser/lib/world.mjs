@@ -49,7 +49,7 @@ export async function until(what, ask) {
 }
 
 /** Builds the programs, unless they are there. */
-async function build() {
+export async function build() {
   if (existsSync(join(bin, 'example-shop'))) return;
   await promisify(execFile)('go', ['build', '-o', bin, './cmd/dcann', './cmd/example-shop'], { cwd: repository });
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/orgcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
@@ -257,7 +257,7 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		return cli.Usagef("url %s is not on the company's domain %q: change it in %s", s.URL, has.Domain, o.path(settingsFile))
 	}
 	root := issuer.Scheme + "://" + has.Domain
-	paths := []string{s.URL + "/*", root + orgcmd.WellKnownOrganisation, root + "/.well-known/dcann-notices"}
+	paths := []string{s.URL + "/*", root + accreditation.WellKnownOrganisation, root + "/.well-known/dcann-notices"}
 	if len(s.Offers) > 0 {
 		paths = append(paths, root+grant.PathOffers)
 	}

@@ -137,8 +137,8 @@ To ask everybody at once, see dcann offer --help.`,
   dcann health --retry 60s "$DCANN_REGISTRY"
   dcann cluster status --config D/n1/node.yaml
 
-3. Accredit an organisation, or suspend one. $org is an identifier from the list.
-  dcann org list --status pending
+3. Accredit an organisation, or suspend one. $org is an identifier from the queue. dcann org desk serves it as a page.
+  dcann org queue
   dcann org accredit --accreditation-key D/accreditation.pem "$org"
   dcann org status --accreditation-key D/accreditation.pem --status suspended --reason "lost data" "$org"
 

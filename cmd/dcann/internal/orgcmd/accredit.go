@@ -2,20 +2,61 @@ package orgcmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
 )
+
+// examiner is what the commands share that read applications and check domains.
+type examiner struct {
+	private bool
+	client  *client.Client
+	domains *accreditation.Domains
+}
+
+func (x *examiner) add(f *pflag.FlagSet) {
+	f.BoolVar(&x.private, "allow-private", false, "reach a domain at a private or loopback address")
+}
+
+// open makes the client, which the caller closes.
+func (x *examiner) open(s *cli.Session) (err error) {
+	if x.domains, err = accreditation.NewDomains(s, x.private); err == nil {
+		x.client, err = s.Network().ClientThatReads(wire.Linearizable)
+	}
+	return err
+}
+
+// check fills in the look-alikes and the domain checks of entries.
+func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) error {
+	all, err := accreditation.List(ctx, x.client)
+	if err != nil {
+		return fmt.Errorf("look for look-alike names: %w", err)
+	}
+	index := accreditation.NewIndex(all)
+	for _, e := range entries {
+		e.Alike = index.Alike(e)
+	}
+	x.domains.Fill(ctx, entries...)
+	return ctx.Err()
+}
 
 type accreditOptions struct {
 	statusOptions
-	prompt  signing.Prompt
-	private bool
+	examiner examiner
+	prompt   signing.Prompt
+	list     lists.Flags
+	unsigned string
 }
 
 func newAccreditCommand(s *cli.Session) *cobra.Command {
@@ -24,61 +65,122 @@ func newAccreditCommand(s *cli.Session) *cobra.Command {
 		prompt:        signing.Prompt{Session: s},
 	}
 	c := &cobra.Command{
-		Use:   "accredit --accreditation-key FILE DID",
-		Short: "examine an organisation and accredit it, as the registry's operator",
-		Long: `Checks that https://DOMAIN` + WellKnownOrganisation + ` lists the identifier. Then it shows
-what the organisation asks for and what has changed since its last accreditation, asks you, and
-signs. You must check yourself that the name and the LEI belong to the organisation.
+		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|LIST…",
+		Short: "examine organisations and accredit them, as the registry's operator",
+		Long: `Checks that https://DOMAIN` + accreditation.WellKnownOrganisation + ` lists the identifier. Then it shows
+what the organisation asks for, what has changed since its last accreditation and which names look
+alike, asks you, and signs. You must check yourself that the name and the LEI belong to it.
 
 The domain must have a public address, unless you add --allow-private. No redirect is followed.
 The certificate is checked against the system's authorities and those of --ca. If you have
-confirmed the domain in another way, dcann org status --status active skips this check.`,
-		Example: `  dcann org list --status pending
-  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
-		RunE: func(c *cobra.Command, args []string) error {
-			opts.organisation = args[0]
-			return runAccredit(c.Context(), opts)
-		},
+confirmed the domain in another way, dcann org status --status active skips this check.
+
+` + lists.Help + `
+Of a list, it accredits those that wait and pass the check. With the column "head" of
+dcann org queue, it refuses an application that has changed since. The exit code is 1 if one is refused.`,
+		Example: `  dcann org accredit --accreditation-key D/accreditation.pem did:dcann:xz:b…
+  dcann org queue -o csv > queue.csv
+  dcann org accredit --unsigned decisions.json queue.csv`,
+		Args: cli.AtLeast("DID"),
+		RunE: func(c *cobra.Command, args []string) error { return runAccredit(c.Context(), opts, args) },
 	}
-	opts.add(c.Flags())
-	c.Flags().BoolVar(&opts.private, "allow-private", false, "reach a domain at a private or loopback address")
-	c.Flags().BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
-	cli.Required(c, "accreditation-key")
+	f := c.Flags()
+	opts.add(f)
+	opts.examiner.add(f)
+	opts.list.AddColumn(f)
+	f.StringVar(&opts.unsigned, "unsigned", "", "new `file` for dcann sign; nothing is signed or sent")
+	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
 	return c
 }
 
-func runAccredit(ctx context.Context, o *accreditOptions) error {
+func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	s := o.session
-	id, key, err := o.read()
+	one := lists.IsOne(s, args, o.list)
+	switch {
+	case (o.keyFile == "") == (o.unsigned == ""):
+		return cli.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
+	case o.epoch != 0 && !one:
+		return cli.Usagef("--epoch is for one organisation, not for a list")
+	}
+	if err := cli.CheckNewFile(o.unsigned); err != nil {
+		return cli.Usagef("--unsigned: %w", err)
+	}
+	key, err := o.read()
 	if err != nil {
 		return err
 	}
-	asked, err := fetchApplication(ctx, s, id)
+	if err := o.examiner.open(s); err != nil {
+		return err
+	}
+	defer o.examiner.client.Close()
+	if !one {
+		return accreditList(ctx, o, key, args)
+	}
+	id, err := cli.ParseID(args[0])
 	if err != nil {
 		return err
 	}
-	for _, line := range asked.describe(o.epoch) {
-		s.Say("%s", line)
-	}
-	if err := checkAccreditable(asked.record); err != nil {
+	return accreditOne(ctx, o, key, id)
+}
+
+func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, id registry.ID) error {
+	asked, err := accreditation.FetchApplication(ctx, o.examiner.client, id)
+	if err != nil {
 		return err
 	}
-	if err := checkDomain(ctx, o, id, asked.record.Domain); err != nil {
-		return fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
-			"use dcann org status --status active", err)
-	}
-	switch yes, err := o.prompt.Confirm(ctx, nil, fmt.Sprintf("Accredit %q?", asked.record.Name)); {
-	case err != nil:
+	e := asked.Entry()
+	if err := o.examiner.check(ctx, e); err != nil {
 		return err
-	case !yes:
-		return fmt.Errorf("%s is not accredited: nothing was signed", id)
 	}
-	if o.epoch == 0 {
-		o.epoch = max(1, asked.standing.Epoch)
+	decision, err := o.approve(asked, e)
+	if err != nil {
+		return err
+	}
+	if o.unsigned != "" {
+		_, err := o.finish(ctx, key, []accreditation.Decision{decision})
+		if err != nil || o.session.Output != "json" {
+			return err
+		}
+		return cli.WriteJSON(o.session.Stdout, map[string]string{"file": o.unsigned})
+	}
+	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
+		return err
 	}
 	// The status names the operation that was shown. A change during the prompt is not confirmed.
+	o.epoch = decision.Epoch
 	return o.send(ctx, key, id, func(_ context.Context, at signing.Context) (wallet.Letter, error) {
-		return o.sign(at, id, asked.head)
+		return o.sign(at, id, e.Head)
 	})
+}
+
+// approve shows an application with the results of its checks. It returns an approval if it has passed them.
+func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
+	s := o.session
+	for _, line := range asked.Describe(o.epoch) {
+		s.Say("%s", line)
+	}
+	if err := accreditation.CheckName(e.Name); err != nil {
+		return d, err
+	}
+	if err := e.Check.Err(); err != nil {
+		return d, fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
+			"use dcann org desk or dcann org status --status active", err)
+	}
+	if e.Domain != "" {
+		s.Say("%s lists this identifier", accreditation.DomainFileURL(e.Domain))
+	}
+	for _, warning := range e.Warnings() {
+		s.Say("WARNING: %s", warning)
+	}
+	d = asked.Decide(accreditation.Approved, o.epoch, e.Warnings())
+	d.Reason = o.reason
+	return d, nil
+}
+
+func (o *accreditOptions) confirm(ctx context.Context, question string) error {
+	yes, err := o.prompt.Confirm(ctx, nil, question)
+	if err == nil && !yes {
+		return errors.New("not accredited: nothing was signed")
+	}
+	return err
 }

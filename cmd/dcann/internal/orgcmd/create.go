@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/registry"
@@ -24,7 +25,8 @@ func newCreateCommand(s *cli.Session) *cobra.Command {
 		Short: "register an organisation; prints its identifier",
 		Long: `Registers an organisation and prints its identifier, alone, on standard output. It is
 pending until the registry's operator accredits it. With --domain, that needs a text file at
-https://DOMAIN` + WellKnownOrganisation + ` that has the identifier on a line.`,
+https://DOMAIN` + accreditation.WellKnownOrganisation + ` that has the identifier on a line.
+A further line such as "contact: anna@shop.example" tells the operator whom to ask.`,
 		Example: `  dcann org create --rotation vault.pem --sign-key vault-sign.pem --name "Vault One" \
       --role provider --endpoint https://vault.example/
   dcann org create --rotation shop.pem --name Shop --role recipient \
@@ -56,4 +58,12 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	s.Say("registered, and pending until the registry's operator accredits it")
 	sayHowToConfirm(s, result.ID, record.Domain)
 	return signing.ShowResult(s, result, string(result.ID))
+}
+
+// sayHowToConfirm tells an organisation how it shows that a domain is its own.
+func sayHowToConfirm(s *cli.Session, id registry.ID, domain string) {
+	if domain != "" {
+		s.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has the line %s",
+			accreditation.DomainFileURL(domain), id)
+	}
 }

@@ -46,7 +46,7 @@ func newListCommand(s *cli.Session) *cobra.Command {
 		Use:   "list",
 		Short: "find organisations",
 		Long: `Lists the organisations that match all flags. Without --all, it prints the first page, and
-says how to get the next.`,
+says how to get the next. dcann org queue lists all that waits for the registry's operator.`,
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
 		Args: cli.Exactly(),
@@ -96,7 +96,11 @@ func runList(ctx context.Context, opts *listOptions) error {
 	}
 	return s.Show(found, func(w io.Writer) {
 		for _, r := range found.Organisations {
-			_ = cli.PrintLine(w, "%s", render.OrganisationLine(r))
+			line := render.OrganisationLine(r)
+			if r.Organisation != nil && r.Organisation.Status == registry.OrgActive && len(render.Shown(r).Uses) > len(r.AccreditedUses) {
+				line += "  (a use waits for accreditation)"
+			}
+			_ = cli.PrintLine(w, "%s", line)
 		}
 		if found.Next != "" {
 			s.Say("more: dcann org list --after %s …", found.Next)

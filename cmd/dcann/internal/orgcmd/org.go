@@ -22,8 +22,9 @@ func NewOrgCommand(s *cli.Session) *cobra.Command {
 	}, false, wallet.Deactivate)
 	group := cli.Group("org", "register a company or a provider, look one up, or accredit it",
 		`An organisation registers itself with dcann org create. It is pending until the registry's
-operator has checked its identity, with dcann org accredit.`,
-		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"))
+operator has checked its identity, with dcann org accredit or on the page of dcann org desk.`,
+		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),
+		newQueueCommand(s), newDeskCommand(s), newRecheckCommand(s))
 	group.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate)...)
 	return group
 }

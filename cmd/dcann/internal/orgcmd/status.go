@@ -1,14 +1,15 @@
 package orgcmd
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
@@ -65,7 +66,11 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 	if !slices.Contains(statuses, o.status) {
 		return cli.Usagef("--status %q: expected %s", o.status, strings.Join(statuses, ", "))
 	}
-	id, key, err := o.read()
+	id, err := cli.ParseID(o.organisation)
+	if err != nil {
+		return err
+	}
+	key, err := o.read()
 	if err != nil {
 		return err
 	}
@@ -74,15 +79,18 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 	})
 }
 
-// read checks the reason, and reads the identifier and the key.
-func (o *statusOptions) read() (id registry.ID, key cli.Signer, err error) {
+// read checks the reason, and reads the key if a flag names one.
+func (o *statusOptions) read() (key cli.Signer, _ error) {
 	if err := names.CheckText(o.reason); err != nil {
-		return id, key, cli.Usagef("--reason %q: %v", o.reason, err)
+		return key, cli.Usagef("--reason %q: %v", o.reason, err)
 	}
-	if id, err = cli.ParseID(o.organisation); err == nil {
-		key, err = o.session.Keyring().Key(o.keyFile)
+	if len(o.reason) > registry.MaxReason {
+		return key, cli.Usagef("--reason has %d bytes: expected at most %d", len(o.reason), registry.MaxReason)
 	}
-	return id, key, err
+	if o.keyFile == "" {
+		return key, nil
+	}
+	return o.session.Keyring().Key(o.keyFile)
 }
 
 func (o *statusOptions) send(ctx context.Context, key cli.Signer, id registry.ID,
@@ -112,24 +120,15 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		}
 	}
 	r := history.InForce()
-	if err := checkAccreditable(r); err != nil && o.status == string(registry.OrgActive) {
+	if err := accreditation.CheckName(r.Name); err != nil && o.status == string(registry.OrgActive) {
 		return wallet.Letter{}, err
 	}
 	s.Say("signing %q for %q, jurisdiction %s, roles %v, domain %s, LEI %s",
-		o.status, r.Name, r.Jurisdiction, r.Roles, orNone(r.Domain), orNone(r.LEI))
+		o.status, r.Name, r.Jurisdiction, r.Roles, cmp.Or(r.Domain, "none"), cmp.Or(r.LEI, "none"))
 	for _, u := range r.Uses {
 		s.Say("with the use %s", render.FormatUse(u))
 	}
 	return o.sign(at, id, history.Lineage().Head)
-}
-
-// checkAccreditable refuses a deceptive name. Earlier cluster versions accepted such names.
-func checkAccreditable(r *registry.Record) error {
-	if err := names.Check(r.Name); err != nil {
-		return fmt.Errorf("the name %q could deceive: %w; "+
-			"accredit the organisation once it has changed its name (dcann org update --name)", r.Name, err)
-	}
-	return nil
 }
 
 // sign signs the status for the operation that was examined.
@@ -150,11 +149,4 @@ func epochOf(ctx context.Context, c *client.Client, id registry.ID) (uint64, err
 		return o.Epoch, nil
 	}
 	return 1, nil
-}
-
-func orNone(s string) string {
-	if s == "" {
-		return "none"
-	}
-	return s
 }

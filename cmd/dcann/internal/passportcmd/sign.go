@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
@@ -27,10 +28,13 @@ func NewSignCommand(s *cli.Session) *cobra.Command {
 	opts := &signOptions{prompt: signing.Prompt{Session: s}}
 	c := &cobra.Command{
 		Use:   "sign --key FILE [--out FILE] UNSIGNED",
-		Short: "sign a prepared change with a key in a safe, without a network",
+		Short: "sign a prepared change or decisions with a key in a safe, without a network",
 		Long: `Signs the change that a command with --unsigned has written. It verifies the history in that
 file, says in words what the change does to it, and asks a terminal. It needs no network. Take
 the result to a machine that has one, and send it with dcann submit.
+
+It also signs the decisions of dcann org desk and dcann org accredit --unsigned, all in one run.
+--key is then an accreditation key.
 
 A registry takes a signature only near the time that it carries, by default within 10 minutes.
 If you need longer for the way, say how long with --send-in. This machine's clock must be right.`,
@@ -44,8 +48,8 @@ If you need longer for the way, say how long with --send-in. This machine's cloc
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp)
-	f.StringVar(&opts.out, "out", "", "new `file` for the signed operation (default: standard output)")
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+"; for decisions, of an accreditation key")
+	f.StringVar(&opts.out, "out", "", "new `file` for what is signed (default: standard output)")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "how long it takes until you can send it")
 	f.BoolVarP(&opts.prompt.Yes, "yes", "y", false, "do not ask at a terminal; without one, nothing is asked")
 	cli.Required(c, "key")
@@ -63,6 +67,9 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	text, err := cli.ReadText(opts.file, inventory.MaxUnsigned)
 	if err != nil {
 		return err
+	}
+	if accreditation.IsFile(text) {
+		return signDecisions(ctx, opts, text)
 	}
 	u, err := inventory.ParseUnsigned(opts.file, text)
 	if err != nil {
@@ -94,7 +101,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 
 // writeSigned writes an operation to the file out, or to standard output, and says when to send it.
 func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy, out string) error {
-	from, until := sendingTime(op, policy)
+	from, until := sendingTime(op.Iat, policy)
 	v := struct {
 		ID        registry.ID   `json:"id"`
 		Op        registry.OpID `json:"op"`
@@ -107,8 +114,7 @@ func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy,
 			return err
 		}
 	}
-	s.Say("signed. Send it between %s and %s: dcann submit %s", from.Format(time.RFC3339), until.Format(time.RFC3339),
-		cmp.Or(out, "FILE"))
+	saySigned(s, from, until, out)
 	return s.Show(v, func(w io.Writer) {
 		if out == "" {
 			fmt.Fprintln(w, v.Operation)
@@ -116,7 +122,12 @@ func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy,
 	})
 }
 
-// sendingTime returns when a registry with this policy takes an operation.
-func sendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
-	return time.Unix(op.Iat-p.MaxClockSkew, 0).UTC(), time.Unix(op.Iat+p.MaxClockSkew, 0).UTC()
+func saySigned(s *cli.Session, from, until time.Time, out string) {
+	s.Say("signed. Send it between %s and %s: dcann submit %s", from.Format(time.RFC3339), until.Format(time.RFC3339),
+		cmp.Or(out, "FILE"))
+}
+
+// sendingTime returns when a registry with this policy takes an object that carries the time iat.
+func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
+	return time.Unix(iat-p.MaxClockSkew, 0).UTC(), time.Unix(iat+p.MaxClockSkew, 0).UTC()
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder"
@@ -26,27 +27,20 @@ import (
 func NewSubmitCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "submit FILE",
-		Short: "send an operation that dcann sign has signed",
+		Short: "send what dcann sign has signed",
 		Long: `Sends a signed operation from a file, or from standard input for -, and keeps its proof.
-It is safe to send the same file again: a registry takes an operation only once.`,
+It is safe to send the same file again: a registry takes an operation only once.
+
+Of a file of decisions, it sends each approval whose organisation has not changed since it was
+read. It prints the outcome of each, and the exit code is 1 if one is refused.`,
 		Example: `  dcann submit signed.txt`,
 		Args:    cli.Exactly("FILE"),
 		RunE:    func(c *cobra.Command, args []string) error { return runSubmit(c.Context(), s, args[0]) },
 	}
 }
 
-// readSigned reads the output of dcann sign, as text or JSON. It ignores line breaks inside the operation.
-func readSigned(ctx context.Context, s *cli.Session, file string) (*registry.Operation, error) {
-	var text []byte
-	var err error
-	if file != "-" {
-		text, err = cli.ReadText(file, inventory.MaxUnsigned)
-	} else {
-		text, err = s.ReadStdin(ctx, "the operation", inventory.MaxUnsigned)
-	}
-	if err != nil {
-		return nil, err
-	}
+// parseSigned reads the output of dcann sign, as text or JSON. It ignores line breaks inside the operation.
+func parseSigned(file string, text []byte) (*registry.Operation, error) {
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		var signed struct {
 			Operation string `json:"operation"`
@@ -64,7 +58,20 @@ func readSigned(ctx context.Context, s *cli.Session, file string) (*registry.Ope
 }
 
 func runSubmit(ctx context.Context, s *cli.Session, file string) error {
-	op, err := readSigned(ctx, s, file)
+	var text []byte
+	var err error
+	if file != "-" {
+		text, err = cli.ReadText(file, inventory.MaxUnsigned)
+	} else {
+		text, err = s.ReadStdin(ctx, "the operation", inventory.MaxUnsigned)
+	}
+	if err != nil {
+		return err
+	}
+	if accreditation.IsFile(text) {
+		return submitDecisions(ctx, s, file, text)
+	}
+	op, err := parseSigned(file, text)
 	if err != nil {
 		return err
 	}
@@ -94,7 +101,10 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 		return fmt.Errorf("%w. It may have taken effect: type the same command again, which does nothing twice", err)
 	}
 	if err != nil {
-		return explainLate(ctx, s, c, op, err)
+		if about, unknown := c.Registry(ctx); unknown == nil {
+			return explainTime(s, op.Iat, about.Policy, err)
+		}
+		return err
 	}
 	_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	return signing.ShowChanged(s, result)
@@ -119,13 +129,10 @@ func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op
 	return nil
 }
 
-// explainLate adds advice to the refusal of an operation that is sent too early or too late.
-func explainLate(ctx context.Context, s *cli.Session, c *client.Client, op *registry.Operation, refusal error) error {
-	about, err := c.Registry(ctx)
-	if err != nil || !errors.Is(refusal, registry.Invalid) {
-		return refusal
-	}
-	switch from, until := sendingTime(op, about.Policy); {
+// explainTime adds advice to the refusal of an object with the time iat that is sent too early or too late.
+func explainTime(s *cli.Session, iat int64, policy registry.Policy, refusal error) error {
+	switch from, until := sendingTime(iat, policy); {
+	case !errors.Is(refusal, registry.Invalid):
 	case s.Now().Before(from):
 		return registry.Errorf(registry.Invalid, "it is too early: send it between %s and %s. If you have not asked for that, "+
 			"the clock of the machine that signed is wrong", from.Format(time.RFC3339), until.Format(time.RFC3339))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
@@ -23,6 +24,7 @@ const pathDomain = "/.well-known/dcann-organisation"
 // organisation has the settings that only the server of an organisation has.
 type organisation struct {
 	id, signKey    string
+	contact        string
 	admin, monitor string
 	registries     registrySettings
 }
@@ -33,6 +35,7 @@ func (o *organisation) add(s *Settings) {
 	o.registries.add(f)
 	f.StringVar(&o.id, s.kind.Organisation, "", "identifier of the organisation that runs the "+s.kind.Name)
 	f.StringVar(&o.signKey, "sign-key", "", "[ID=]FILE: a sign key in the organisation's record")
+	f.StringVar(&o.contact, "contact", "", "public e-mail address at which the registry's operator can ask about your accreditation")
 	f.StringVar(&o.admin, "admin", "", "operator's socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
 	f.StringVar(&o.monitor, "monitor", "", "host:port for /metrics, /livez and /readyz; keep it private (default: none)")
 	f.BoolVar(&s.Service.LimitLoopback, "limit-loopback", false, "apply the limits of an address to this machine too")
@@ -73,7 +76,7 @@ func (o *organisation) signer(a *cli.Session) (grant.Signer, error) {
 func (o *organisation) confirmDomain(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == pathDomain && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
-			Text(w, http.StatusOK, o.id)
+			Text(w, http.StatusOK, o.id+render.After("\ncontact: ", o.contact))
 			return
 		}
 		next.ServeHTTP(w, r)

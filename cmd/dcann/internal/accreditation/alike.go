@@ -1,0 +1,133 @@
+package accreditation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/names"
+)
+
+// Alike is another organisation that a person could mistake for an applicant.
+type Alike struct {
+	ID     registry.ID        `json:"id"`
+	Name   string             `json:"name"`
+	Status registry.OrgStatus `json:"status"`
+	By     string             `json:"by"` // "name" or "LEI"
+}
+
+func (a Alike) String() string {
+	how := "its name looks like that of"
+	if a.By == "LEI" {
+		how = "it has the LEI of"
+	}
+	return fmt.Sprintf("%s %q (%s, %s)", how, a.Name, a.Status, a.ID)
+}
+
+const (
+	maxAlike = 5 // for one entry; without a limit, n equal names would give n² results
+
+	// Names of so many letters are alike also if they differ in one. Shorter ones often do so by chance, and longer
+	// ones would fill the index.
+	minNear, maxNear = 6, 40
+)
+
+// Index finds look-alikes. It is safe for concurrent use.
+type Index map[string][]*Entry
+
+// NewIndex returns the index of all. It prefers the organisations that have had a status, so that a flood of
+// applications cannot hide the one that they imitate.
+func NewIndex(all []*Entry) Index {
+	index := make(Index, 8*len(all))
+	for _, examined := range []bool{true, false} {
+		for _, e := range all {
+			if examined != (e.Standing.Epoch > 0) {
+				continue
+			}
+			for _, key := range keysOf(e) {
+				if same := index[key]; len(same) <= maxAlike && !slices.Contains(same, e) {
+					index[key] = append(same, e)
+				}
+			}
+		}
+	}
+	return index
+}
+
+// Alike returns up to maxAlike other organisations, first those that have had a status.
+func (x Index) Alike(e *Entry) (found []Alike) {
+	keys := keysOf(e)
+	for _, examined := range []bool{true, false} {
+		for _, key := range keys {
+			for _, other := range x[key] {
+				if other.ID != e.ID && examined == (other.Standing.Epoch > 0) && len(found) < maxAlike &&
+					!slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {
+					by, _, _ := strings.Cut(key, ":")
+					found = append(found, Alike{other.ID, other.Name, other.Standing.Status, by})
+				}
+			}
+		}
+	}
+	return found
+}
+
+// keysOf returns texts of which look-alikes share at least one. Each begins with the value of Alike.By. Two names that
+// differ in one letter are equal once each has lost at most one. Their digits must agree: "Firm 1" is not "Firm 2".
+func keysOf(e *Entry) []string {
+	plain := plainName(e.Name)
+	keys := []string{"name:" + shapes.Replace(plain)}
+	if e.LEI != "" {
+		keys = append(keys, "LEI:"+e.LEI)
+	}
+	var letters []rune
+	near := "name::"
+	for _, r := range plain {
+		if unicode.IsDigit(r) {
+			near += string(r)
+		} else {
+			letters = append(letters, r)
+		}
+	}
+	if n := len(letters); n >= minNear-1 && n <= maxNear {
+		keys = append(keys, near+string(letters))
+		for i := 0; i < n && n >= minNear; i++ {
+			keys = append(keys, near+string(letters[:i])+string(letters[i+1:]))
+		}
+	}
+	return keys
+}
+
+// plainName returns the letters and digits of a name, in Latin where they look so, and without its legal form.
+func plainName(name string) string {
+	name = strings.Map(asLatin, names.Fold(strings.Map(asLatin, norm.NFKC.String(name)))) // folding changes some shapes
+	words := strings.FieldsFunc(strings.ReplaceAll(name, ".", ""), func(r rune) bool { return !unicode.In(r, unicode.L, unicode.N) })
+	for len(words) > 1 && slices.Contains(legalForms, words[len(words)-1]) {
+		words = words[:len(words)-1]
+	}
+	return strings.Join(words, "")
+}
+
+var legalForms = strings.Fields("ab ag aps as bv co company corp corporation eg ev gbr gmbh inc kft kg limited llc llp ltd " +
+	"nv ohg oy plc sa sarl sas se sl spa srl sro ug")
+
+// shapes gives one spelling to Latin letters and digits that look alike.
+var shapes = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
+
+// Cyrillic and Greek letters, and the Latin ones that they look like.
+var (
+	foreignLetters = []rune("АВЕКМНОРСТУХЅІЈԚԜӀаеорсухѕіјԁԛԝһӏΑΒΕΖΗΙΚΜΝΟΡΤΥΧαικνορυχ")
+	latinLetters   = []rune("abekmhopctyxsijqwlaeopcyxsijdqwhlabezhikmnoptyxaikvopux")
+)
+
+func asLatin(r rune) rune {
+	if r > unicode.MaxLatin1 {
+		if i := slices.Index(foreignLetters, r); i >= 0 {
+			return latinLetters[i]
+		}
+	}
+	return r
+}

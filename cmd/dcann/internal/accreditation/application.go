@@ -1,0 +1,190 @@
+package accreditation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/names"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Application is what an organisation asks to have accredited, from its verified history.
+type Application struct {
+	Head     *registry.Operation // the newest, which carries the record in force
+	Standing wire.Standing
+
+	uses       []registry.Purpose // that are accredited now
+	accredited *registry.Record   // as the last active status confirmed it; nil if there was none, or if unknown is set
+	unknown    error              // why accredited could not be fetched
+}
+
+// FetchApplication reads an organisation that can be accredited. c should read linearizably.
+func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*Application, error) {
+	history, _, err := c.Replay(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if err := signing.Expect(history, registry.Organisation); err != nil {
+		return nil, err
+	}
+	shown, err := c.Record(ctx, id)
+	operations := history.Operations()
+	head := operations[len(operations)-1].Operation
+	switch {
+	case err != nil:
+		return nil, err
+	case head.Record == nil || shown.Organisation == nil || shown.Status != registry.Active:
+		return nil, registry.Errorf(registry.Gone, "%s is %s, so it cannot be accredited", id, shown.Status)
+	case shown.Organisation.Status == registry.OrgRevoked:
+		return nil, registry.Errorf(registry.Conflict, "%s is revoked, which is final", id)
+	}
+	asked := &Application{Head: head, Standing: *shown.Organisation, uses: shown.AccreditedUses}
+	if asked.Standing.Epoch > 0 {
+		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
+	}
+	return asked, nil
+}
+
+// statusesWait is how long the registry may take to publish its newest statuses.
+const statusesWait = 10 * time.Second
+
+// lastAccredited returns the record that the last active status has confirmed, or nil. Only bundles have statuses.
+func lastAccredited(ctx context.Context, c *client.Client, history *registry.Replay) (last *registry.Record, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, statusesWait)
+	defer cancel()
+	bundle, _, err := c.Bundle(ctx, history.Lineage().ID, proof.Query{}, true)
+	if err != nil || bundle.Record == nil {
+		return nil, err
+	}
+	records := map[registry.OpID]*registry.Record{}
+	for _, accepted := range history.Operations() {
+		records[accepted.Operation.Name] = accepted.Operation.Record
+	}
+	for _, entry := range bundle.Record.Entries {
+		if s, err := registry.ReplayStatus([]byte(entry.JWS)); err == nil && s.Status == registry.OrgActive {
+			last = records[s.Head]
+		}
+	}
+	return last, nil
+}
+
+// Entry returns the application as an entry of a queue, without the results of checks.
+func (p *Application) Entry() *Entry {
+	return newEntry(wire.Record{ID: p.Head.ID, Head: p.Head.Name, Organisation: &p.Standing, AccreditedUses: p.uses}, p.Head.Record)
+}
+
+// Detail is one value that an active status confirms.
+type Detail struct {
+	Name, Value string
+	Use         *registry.Purpose // if the value is a use
+	Change      string            // since the last accreditation; empty if there is none
+}
+
+// Details returns what an active status would confirm.
+func (p *Application) Details() (all []Detail) {
+	record := p.Head.Record
+	was := cmp.Or(p.accredited, record)
+	before := identityOf(was)
+	for i, now := range identityOf(record) {
+		if now != before[i] {
+			now.Change = "CHANGED, was " + before[i].Value
+		}
+		all = append(all, now)
+	}
+	for _, use := range record.Uses {
+		d := Detail{Name: "use", Value: render.FormatUse(use), Use: &use}
+		if !slices.ContainsFunc(was.Uses, use.Equal) {
+			d.Change = "NEW"
+		}
+		all = append(all, d)
+	}
+	for _, use := range was.Uses {
+		if !slices.ContainsFunc(record.Uses, use.Equal) {
+			all = append(all, Detail{"no longer", render.FormatUse(use), &use, "DROPPED"})
+		}
+	}
+	for _, e := range record.Endpoints {
+		all = append(all, Detail{Name: "endpoint", Value: e.URL + " (it can change without you)"})
+	}
+	return all
+}
+
+// lines returns Details as text.
+func (p *Application) lines() (lines []string) {
+	for _, d := range p.Details() {
+		lines = append(lines, fmt.Sprintf("  %-12s  %s%s", d.Name, d.Value, render.After("  <- ", d.Change)))
+	}
+	return lines
+}
+
+// Describe says what an active status would confirm, and marks what has changed. epoch is that of --epoch.
+func (p *Application) Describe(epoch uint64) []string {
+	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Standing.Status, render.After(": ", p.Standing.Reason))}
+	lines = append(lines, p.lines()...)
+	if past := p.Past(); past != "" {
+		lines = append(lines, past)
+	}
+	switch {
+	case p.Standing.Epoch > 0 && epoch > p.Standing.Epoch:
+		lines = append(lines, epochRises(epoch))
+	case p.MayBeSold():
+		lines = append(lines, fmt.Sprintf("if it is another legal entity now, as after a sale, add --epoch %d", p.Standing.Epoch+1))
+	}
+	return lines
+}
+
+func epochRises(to uint64) string {
+	return fmt.Sprintf("the epoch rises to %d: the permissions that people gave to it end", to)
+}
+
+// Past explains why Details marks no change. It is empty if Details does.
+func (p *Application) Past() string {
+	switch {
+	case p.unknown != nil:
+		return fmt.Sprintf("WARNING: what has changed since its last accreditation is not known: %v", p.unknown)
+	case p.accredited == nil:
+		return "it has never been accredited"
+	case !slices.ContainsFunc(p.Details(), func(d Detail) bool { return d.Change != "" }):
+		return "nothing of this has changed since its last accreditation"
+	}
+	return ""
+}
+
+// MayBeSold reports whether a detail of its legal identity has changed since its last accreditation, or may have.
+func (p *Application) MayBeSold() bool {
+	was, now := p.accredited, p.Head.Record
+	return p.unknown != nil || was != nil && (was.Name != now.Name || was.LEI != now.LEI || was.Jurisdiction != now.Jurisdiction)
+}
+
+// CheckName refuses a deceptive name. Earlier cluster versions accepted such names.
+func CheckName(name string) error {
+	if err := names.Check(name); err != nil {
+		return fmt.Errorf("the name %q could deceive: %w; "+
+			"accredit the organisation once it has changed its name (dcann org update --name)", name, err)
+	}
+	return nil
+}
+
+// identityOf returns the details that make an organisation pending when they change.
+func identityOf(r *registry.Record) []Detail {
+	return []Detail{{Name: "name", Value: fmt.Sprintf("%q", r.Name)}, {Name: "LEI", Value: cmp.Or(r.LEI, "none")},
+		{Name: "jurisdiction", Value: string(r.Jurisdiction)}, {Name: "roles", Value: joinRoles(r.Roles)},
+		{Name: "domain", Value: cmp.Or(r.Domain, "none")}}
+}
+
+func joinRoles(roles []registry.Role) string {
+	var texts []string
+	for _, role := range slices.Sorted(slices.Values(roles)) {
+		texts = append(texts, string(role))
+	}
+	return strings.Join(texts, ", ")
+}

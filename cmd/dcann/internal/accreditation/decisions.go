@@ -1,0 +1,183 @@
+package accreditation
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/names"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Verdict is what the operator has decided about an application. Only Approved reaches the registry.
+type Verdict string
+
+// The verdicts.
+const (
+	Approved    Verdict = "approved"
+	Declined    Verdict = "declined"
+	PapersAsked Verdict = "papers-asked"
+)
+
+// Decision is a verdict on an application as it was read.
+type Decision struct {
+	Verdict   Verdict       `json:"verdict"`
+	Operation string        `json:"operation"` // the organisation's head; a status names its hash, so it proves the details
+	Standing  wire.Standing `json:"standing"`
+	Epoch     uint64        `json:"epoch"`
+	Reason    string        `json:"reason,omitzero"` // goes into the status, for everybody to read
+	Note      string        `json:"note,omitzero"`   // stays with the operator
+	Warnings  []string      `json:"warnings,omitempty"`
+	Status    string        `json:"status,omitzero"` // the signed statement of an approval
+}
+
+// Decide returns a verdict on the application. An epoch of 0 keeps the organisation's.
+func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decision {
+	if epoch == 0 {
+		epoch = max(1, p.Standing.Epoch)
+	}
+	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings}
+}
+
+// File takes decisions to the machine with the accreditation key, and back with their statuses.
+type File struct {
+	V         int             `json:"v"`
+	Type      string          `json:"type"`
+	Policy    registry.Policy `json:"policy"`
+	Decisions []Decision      `json:"decisions"`
+
+	heads []*registry.Operation // of Decisions
+}
+
+const fileVersion, fileType = 1, "dcann-decisions"
+
+// IsFile reports whether text is a File, or a part of one.
+func IsFile(text []byte) bool { return bytes.Contains(text, []byte(`"`+fileType+`"`)) }
+
+// NewFile returns a File for the registry with this policy. It refuses a decision that cannot be shown or signed.
+func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
+	f := &File{V: fileVersion, Type: fileType, Policy: policy, Decisions: decisions}
+	for i, d := range decisions {
+		head, err := registry.ReplayOperation([]byte(d.Operation))
+		switch {
+		case err != nil:
+		case head.Record == nil || head.Record.Kind != registry.Organisation:
+			err = fmt.Errorf("%s is no organisation", head.ID)
+		case !slices.Contains([]Verdict{Approved, Declined, PapersAsked}, d.Verdict):
+			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, PapersAsked)
+		case d.Verdict == Approved:
+			err = CheckName(head.Record.Name)
+		}
+		if err == nil {
+			err = names.CheckText(d.Reason)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("decision %d: %w", i+1, err)
+		}
+		f.heads = append(f.heads, head)
+	}
+	return f, nil
+}
+
+// ParseFile reads what Bytes has returned. name is that of the file.
+func ParseFile(name string, text []byte) (*File, error) {
+	if err := newer.CheckJSON(name, text, fileVersion); err != nil {
+		return nil, err
+	}
+	f := new(File)
+	err := wire.Decode(text, f)
+	if err == nil {
+		f, err = NewFile(f.Policy, f.Decisions)
+	}
+	if err != nil {
+		return nil, cli.Usagef("%s is not a whole file of decisions, so save or copy it again: %v", name, err)
+	}
+	return f, nil
+}
+
+// Bytes returns the file as JSON.
+func (f *File) Bytes() []byte {
+	var b bytes.Buffer
+	_ = cli.WriteJSON(&b, f) // a File always has a JSON form
+	return b.Bytes()
+}
+
+// Count returns the number of decisions with this verdict.
+func (f *File) Count(v Verdict) (n int) {
+	for _, d := range f.Decisions {
+		if d.Verdict == v {
+			n++
+		}
+	}
+	return n
+}
+
+// Describe says in words what Sign signs, and what it leaves out. The details of an organisation come from the operation
+// that its status names. Notes and warnings are only the word of whoever wrote the file.
+func (f *File) Describe() (lines []string) {
+	for i, d := range f.Decisions {
+		head := f.heads[i]
+		if d.Verdict != Approved {
+			lines = append(lines, fmt.Sprintf("not signed, %s: %q, %s", strings.ReplaceAll(string(d.Verdict), "-", " "),
+				head.Record.Name, head.ID))
+		} else {
+			lines = append(lines, fmt.Sprintf("to be signed: %s becomes active, with epoch %d", head.ID, d.Epoch))
+			lines = append(lines, (&Application{Head: head}).lines()...)
+			if d.Reason != "" {
+				lines = append(lines, fmt.Sprintf("  %-12s  %q", "public reason", d.Reason))
+			}
+			for _, warning := range d.warnings() {
+				lines = append(lines, "  WARNING: "+warning)
+			}
+		}
+		if d.Note != "" {
+			lines = append(lines, fmt.Sprintf("  %-12s  %q", "note", d.Note))
+		}
+	}
+	warned := 0
+	for _, d := range f.Decisions {
+		if d.Verdict == Approved && len(d.warnings()) > 0 {
+			warned++
+		}
+	}
+	return append(lines, fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
+		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked)))
+}
+
+func (d Decision) warnings() []string {
+	all := slices.Clone(d.Warnings)
+	if d.Standing.Status == registry.OrgSuspended {
+		all = append(all, "this ends its suspension")
+	}
+	if d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch {
+		all = append(all, epochRises(d.Epoch))
+	}
+	return all
+}
+
+// Sign gives each approval its status, with this time of signing.
+func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
+	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
+		return cli.Usagef("the key %s is no accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
+			f.Policy.Accreditation)
+	}
+	for i, d := range f.Decisions {
+		if f.Decisions[i].Status = ""; d.Verdict != Approved {
+			continue
+		}
+		status, err := registry.StatusContent{Sub: f.heads[i].ID, Head: f.heads[i].Name, Status: registry.OrgActive,
+			Epoch: d.Epoch, Reason: d.Reason, Iat: at.Unix()}.Sign(key)
+		if err != nil {
+			return fmt.Errorf("decision %d: %w", i+1, err)
+		}
+		f.Decisions[i].Status = status.Compact()
+	}
+	return nil
+}

@@ -1,0 +1,124 @@
+package accreditation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+)
+
+// The values of Outcome.Result.
+const (
+	Accredited = "accredited"
+	Already    = "already-accredited"
+	Prepared   = "prepared" // it is in a file for dcann sign
+	Refused    = "refused"
+	Unanswered = "unanswered" // sending it again finds out
+)
+
+// Outcome is what has become of an approval.
+type Outcome struct {
+	ID     registry.ID `json:"id"`
+	Name   string      `json:"name"`
+	Result string      `json:"result"`
+	Detail string      `json:"detail,omitzero"`
+}
+
+// Fail notes why an approval has not taken effect.
+func (o *Outcome) Fail(err error) {
+	o.Result, o.Detail = Refused, err.Error()
+	if cli.ExitCode(err) == cli.ExitUnavailable || errors.Is(err, context.Canceled) {
+		o.Result = Unanswered
+	}
+}
+
+// sentAtOnce is how many statuses are on their way at a time, so that they share a registry's writes to disk.
+const sentAtOnce = 8
+
+// Send sends the statuses of a signed file. It is safe to repeat. explain can add advice to the refusal of a status
+// that carries the time iat. c must read linearizably.
+func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int64, refusal error) error) ([]Outcome, error) {
+	statuses := make([]*registry.StatusStatement, len(f.Decisions))
+	for i, d := range f.Decisions {
+		if d.Verdict != Approved {
+			continue
+		}
+		status, err := registry.ParseStatus([]byte(d.Status))
+		if err != nil || status.Sub != f.heads[i].ID || status.Head != f.heads[i].Name || status.Status != registry.OrgActive {
+			return nil, cli.Usagef("decision %d is not signed: expected what dcann sign has made of the file", i+1)
+		}
+		statuses[i] = status
+	}
+	outcomes := make([]Outcome, len(statuses))
+	work, ctx := errgroup.WithContext(ctx)
+	work.SetLimit(sentAtOnce)
+	for i, status := range statuses {
+		if status == nil {
+			continue
+		}
+		work.Go(func() (err error) {
+			o := &outcomes[i]
+			o.ID, o.Name = status.Sub, f.heads[i].Record.Name
+			if o.Result, err = f.Decisions[i].send(ctx, c, status); err != nil {
+				o.Fail(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
+			}
+			if o.Result == Unanswered {
+				return err // each of the others would wait for the registry as long
+			}
+			return nil
+		})
+	}
+	_ = work.Wait() // the outcomes have the error
+	return slices.DeleteFunc(outcomes, func(o Outcome) bool { return o.ID == "" }), nil
+}
+
+// send sends a status unless its organisation has changed since it was read. The registry's own rule is weaker: it takes
+// a status for an earlier operation with the same identity, and one that ends a suspension which the reader never saw.
+func (d Decision) send(ctx context.Context, c *client.Client, status *registry.StatusStatement) (result string, _ error) {
+	now, err := c.Record(ctx, status.Sub)
+	switch standing := now.Organisation; {
+	case err != nil:
+		return "", err
+	case now.Head != status.Head || standing == nil:
+		return "", errors.New("it has changed since it was read, so nothing is sent: read it again")
+	case standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason &&
+		len(now.AccreditedUses) == len(render.Shown(now).Uses):
+		return Already, nil
+	case *standing != d.Standing:
+		return "", fmt.Errorf("its status has changed since it was read, so nothing is sent: it is %s now", standing.Status)
+	}
+	sent, err := c.Submit(ctx, []byte(d.Status))
+	if sent.Known && sent.Tries == 1 {
+		return Already, err
+	}
+	return Accredited, err
+}
+
+// ShowOutcomes prints outcomes. It returns an error if one is refused or unanswered.
+func ShowOutcomes(s *cli.Session, outcomes []Outcome) error {
+	counts := map[string]int{}
+	for _, o := range outcomes {
+		counts[o.Result]++
+	}
+	err := render.ShowTable(s, outcomes, "RESULT\tNAME\tIDENTIFIER\tDETAIL", func(o Outcome) []string {
+		return []string{o.Result, o.Name, string(o.ID), o.Detail}
+	})
+	switch {
+	case err != nil:
+		return err
+	case counts[Unanswered] > 0:
+		return registry.Errorf(registry.Unavailable, "%d of %d got no answer: type the same command again, which does nothing twice",
+			counts[Unanswered], len(outcomes))
+	case counts[Refused] > 0:
+		return fmt.Errorf("%d of %d refused: the list says why", counts[Refused], len(outcomes))
+	}
+	return nil
+}

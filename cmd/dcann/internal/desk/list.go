@@ -1,0 +1,194 @@
+package desk
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"embed"
+	"errors"
+	"html/template"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/names"
+)
+
+//go:embed pages
+var files embed.FS
+
+var pages = template.Must(template.New("").Funcs(explorer.Words).ParseFS(files, "pages/*.html"))
+
+// handle shows a handler's error as a page.
+func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		err := h(w, r)
+		if err == nil {
+			return
+		}
+		status, title := http.StatusConflict, "This did not work"
+		if errors.Is(err, registry.Unavailable) {
+			status, title = http.StatusServiceUnavailable, "The registry does not answer"
+		}
+		_ = show(w, status, "message", title, cli.Visible(err.Error())) // this template cannot fail
+	})
+}
+
+func show(w http.ResponseWriter, status int, name, title string, content any) error {
+	var body bytes.Buffer
+	if err := pages.ExecuteTemplate(&body, name+".html", map[string]any{"Title": title, "Content": content}); err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = w.Write(body.Bytes()) // an error means that the browser has gone
+	return nil
+}
+
+// row is an entry with the clerk's notes on it, newest first.
+type row struct {
+	accreditation.Entry
+	Notes []note
+}
+
+// Decided returns the newest note if it is about the application as it is now. Otherwise the verdict is empty.
+func (r *row) Decided() note {
+	if len(r.Notes) > 0 && r.Notes[0].about(&r.Entry) {
+		return r.Notes[0]
+	}
+	return note{}
+}
+
+// Overtaken reports whether the application has changed since her last decision.
+func (r *row) Overtaken() bool {
+	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].about(&r.Entry)
+}
+
+// rows returns what waits, oldest first, from a list that is younger than life.
+func (d *Desk) rows(ctx context.Context, life time.Duration) ([]*row, error) {
+	l, err := d.queue.list(ctx, life)
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]*row, len(l.waiting))
+	for i, e := range l.waiting {
+		rows[i] = &row{Entry: *e}
+		rows[i].Check, _ = d.queue.result(e)
+	}
+	return rows, d.notes.fill(rows...)
+}
+
+const rowsPerPage = 50
+
+type tab struct {
+	Verdict accreditation.Verdict
+	Label   string
+	Count   int64
+	Current bool
+}
+
+// list shows the rows with one verdict, or those of any verdict that match a search.
+func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
+	q, life := r.URL.Query(), time.Duration(0)
+	if q.Has("q") || q.Has("from") || q.Has("saved") {
+		life = listLife
+	}
+	rows, err := d.rows(r.Context(), life)
+	if err != nil {
+		return err
+	}
+	verdict, words := accreditation.Verdict(q.Get("show")), strings.Fields(names.Fold(q.Get("q")))
+	tabs := []tab{{Label: "To decide"}, {Verdict: accreditation.PapersAsked, Label: "Papers asked"},
+		{Verdict: accreditation.Approved, Label: "Approved"}, {Verdict: accreditation.Declined, Label: "Declined"}}
+	for i := range tabs {
+		tabs[i].Current = tabs[i].Verdict == verdict && len(words) == 0
+		for _, row := range rows {
+			if row.Decided().Verdict == tabs[i].Verdict {
+				tabs[i].Count++
+			}
+		}
+	}
+	saved := savedIn(rows, q.Get("saved"))
+	rows = slices.DeleteFunc(rows, func(row *row) bool {
+		if len(words) == 0 {
+			return row.Decided().Verdict != verdict
+		}
+		text := names.Fold(strings.Join([]string{row.Name, row.Domain, row.LEI, string(row.ID), row.Check.Contact, row.Decided().Note}, " "))
+		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
+	})
+	from, _ := strconv.Atoi(q.Get("from"))
+	from = min(max(from, 0), len(rows))
+	to := min(from+rowsPerPage, len(rows))
+	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "Approved": tabs[2].Count, "Saved": saved,
+		"Rows": rows[from:to], "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": to, "More": to < len(rows)})
+}
+
+// savedIn returns the row with this identifier, or nil.
+func savedIn(rows []*row, id string) *row {
+	if i := slices.IndexFunc(rows, func(r *row) bool { return string(r.ID) == id }); i >= 0 {
+		return rows[i]
+	}
+	return nil
+}
+
+func (d *Desk) offer(w http.ResponseWriter, mediaType, name, extension string) {
+	w.Header().Set("Content-Type", mediaType)
+	w.Header().Set("Content-Disposition", `attachment; filename="`+name+d.now().UTC().Format("-2006-01-02-1504")+extension+`"`)
+}
+
+func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
+	rows, err := d.rows(r.Context(), 0)
+	if err != nil {
+		return err
+	}
+	entries, decided := make([]*accreditation.Entry, len(rows)), map[registry.ID]note{}
+	for i, row := range rows {
+		entries[i], decided[row.ID] = &row.Entry, row.Decided()
+	}
+	d.offer(w, "text/csv; charset=utf-8", "queue", ".csv")
+	_ = accreditation.WriteCSV(w, entries, []string{"decision", "note"}, func(e *accreditation.Entry) []string {
+		return []string{cmp.Or(string(decided[e.ID].Verdict), "open"), decided[e.ID].Note}
+	}) // an error means that the browser has gone
+	return nil
+}
+
+// reportedFor is how long the file of decisions tells of one that needs no signature.
+const reportedFor = 7 * 24 * time.Hour
+
+// decisions answers with the file for dcann sign. An approval stays in it until it is in force.
+func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
+	rows, err := d.rows(r.Context(), 0)
+	if err != nil {
+		return err
+	}
+	about, err := d.client.Registry(r.Context())
+	if err != nil {
+		return err
+	}
+	var all []accreditation.Decision
+	for _, row := range rows {
+		n := row.Decided()
+		if n.Verdict == "" || n.Verdict != accreditation.Approved && d.now().Sub(n.At) > reportedFor {
+			continue
+		}
+		for _, other := range row.Alike {
+			if !slices.ContainsFunc(n.Warnings, func(seen string) bool { return strings.Contains(seen, string(other.ID)) }) {
+				n.Warnings = append(n.Warnings, "since the decision: "+other.String())
+			}
+		}
+		all = append(all, n.Decision)
+	}
+	f, err := accreditation.NewFile(about.Policy, all)
+	if err != nil {
+		return err
+	}
+	d.offer(w, "application/json", "decisions", ".json")
+	_, _ = w.Write(f.Bytes()) // an error means that the browser has gone
+	return nil
+}

@@ -1,0 +1,156 @@
+package orgcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// applicant is a row of a list for dcann org accredit.
+type applicant struct {
+	accreditation.Outcome        // has a Result once nothing is left to do
+	head                  string // as the list has it; may be empty
+	asked                 *accreditation.Application
+	entry                 *accreditation.Entry
+}
+
+// readApplicants reads each identifier once. A row without one fails the whole list, before anything is signed.
+func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*applicant, _ error) {
+	l, err := lists.Open(s, args, flags)
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close()
+	seen := map[registry.ID]bool{}
+	for {
+		item, err := l.Next()
+		switch {
+		case err == io.EOF:
+			return all, nil
+		case err != nil:
+			return nil, cli.Usage(err)
+		case item.Err != nil:
+			return nil, cli.Usagef("line %d: %w", item.Line, item.Err)
+		case seen[item.ID]:
+			continue
+		}
+		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}}
+		if l.Table != nil {
+			if column := slices.Index(l.Table.Header.Cells, accreditation.HeadColumn); column >= 0 {
+				a.head = strings.TrimSpace(item.Cell(column))
+			}
+		}
+		all, seen[item.ID] = append(all, a), true
+	}
+}
+
+// fetch reads the application. It returns an error only if the registry does not answer.
+func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
+	if a.asked, err = accreditation.FetchApplication(ctx, x.client, a.ID); err != nil {
+		if a.Fail(err); a.Result == accreditation.Unanswered {
+			return err
+		}
+		return nil
+	}
+	a.entry = a.asked.Entry()
+	switch a.Name = a.entry.Name; {
+	case a.entry.Standing.Status == registry.OrgSuspended:
+		a.Fail(errors.New("it is suspended: to end that, accredit it alone"))
+	case a.entry.Waits == "":
+		a.Result = accreditation.Already
+	case a.head != "" && a.head != string(a.entry.Head):
+		a.Fail(errors.New("it has changed since the list was made: read it again"))
+	}
+	return nil
+}
+
+func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args []string) error {
+	all, err := readApplicants(o.session, args, o.list)
+	if err != nil {
+		return err
+	}
+	work, fetching := errgroup.WithContext(ctx)
+	work.SetLimit(8)
+	for _, a := range all {
+		work.Go(func() error { return a.fetch(fetching, &o.examiner) })
+	}
+	if err := work.Wait(); err != nil {
+		return err
+	}
+	var entries []*accreditation.Entry
+	for _, a := range all {
+		if a.Result == "" {
+			entries = append(entries, a.entry)
+		}
+	}
+	if err := o.examiner.check(ctx, entries...); err != nil {
+		return err
+	}
+	var decisions []accreditation.Decision
+	for _, a := range all {
+		if a.Result != "" {
+			continue
+		}
+		if d, err := o.approve(a.asked, a.entry); err != nil {
+			a.Result, a.Detail = accreditation.Refused, cmp.Or(a.entry.Check.Detail, err.Error())
+			o.session.Say("left out: %s", a.Detail)
+		} else {
+			a.Result, decisions = accreditation.Prepared, append(decisions, d)
+		}
+	}
+	sent, err := o.finish(ctx, key, decisions)
+	if err != nil {
+		return err
+	}
+	outcomes := make([]accreditation.Outcome, len(all))
+	for i, a := range all {
+		if outcomes[i] = a.Outcome; len(sent) > 0 && sent[0].ID == a.ID {
+			outcomes[i], sent = sent[0], sent[1:]
+		}
+	}
+	return accreditation.ShowOutcomes(o.session, outcomes)
+}
+
+// finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
+func (o *accreditOptions) finish(ctx context.Context, key cli.Signer, approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
+	s, c := o.session, o.examiner.client
+	if len(approvals) == 0 {
+		s.Say("there is nothing to sign")
+		return nil, nil
+	}
+	about, err := c.Registry(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f, err := accreditation.NewFile(about.Policy, approvals)
+	if err != nil {
+		return nil, err
+	}
+	if o.unsigned != "" {
+		if err := durable.Create(o.unsigned, f.Bytes(), 0o600); err != nil {
+			return nil, err
+		}
+		s.Say("nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.json %s", o.unsigned)
+		return nil, nil
+	}
+	if err := o.confirm(ctx, fmt.Sprintf("Accredit %s?", render.Counted(len(approvals), "organisation", "organisations"))); err != nil {
+		return nil, err
+	}
+	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {
+		return nil, err
+	}
+	return f.Send(ctx, c, func(_ int64, refusal error) error { return refusal })
+}

@@ -1,0 +1,72 @@
+package orgcmd
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/desk"
+)
+
+type deskOptions struct {
+	examiner
+	data, http string
+}
+
+func newDeskCommand(s *cli.Session) *cobra.Command {
+	opts := new(deskOptions)
+	c := &cobra.Command{
+		Use:   "desk --data DIR",
+		Short: "serve the queue as a page on which a clerk decides applications",
+		Long: `Serves a page on this machine. A clerk reads applications there, and approves, declines or asks
+for papers. The page holds no key: she saves her decisions as one file, which dcann sign signs
+and dcann submit sends. Her notes stay in --data.
+
+The page's link has a secret token. It is in the file ` + desk.LinkFile + ` in --data, and a terminal shows it.
+For a new token, delete that file and start the command again.`,
+		Example: `  dcann org desk --data desk
+  dcann sign --key accreditation.pem --out signed.json decisions.json
+  dcann submit signed.json`,
+		Args: cli.Exactly(),
+		RunE: func(c *cobra.Command, _ []string) error { return runDesk(c.Context(), s, opts) },
+	}
+	opts.add(c.Flags())
+	c.Flags().StringVar(&opts.data, "data", "", "`directory` for the notes and the link")
+	c.Flags().StringVar(&opts.http, "http", "127.0.0.1:7470", "loopback `address` of the page")
+	cli.Required(c, "data")
+	return c
+}
+
+func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
+	if host, _, _ := net.SplitHostPort(o.http); !desk.IsLoopback(host) {
+		return cli.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; from another machine, use an SSH tunnel", o.http)
+	}
+	if err := o.open(s); err != nil {
+		return err
+	}
+	defer o.client.Close()
+	d, err := desk.Open(o.data, o.client, o.domains, s.Now)
+	if err != nil {
+		return cli.Usagef("--data: %w", err)
+	}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	listener, err := net.Listen("tcp", o.http)
+	if err != nil {
+		return cli.Usagef("--http: %w", err)
+	}
+	defer listener.Close()
+	link, err := d.WriteLink(listener.Addr())
+	if err != nil {
+		return err
+	}
+	if !s.PrintsToTerminal() { // a log must not get the token
+		link = "the link in " + filepath.Join(o.data, desk.LinkFile)
+	}
+	s.Say("open %s", link)
+	return d.Serve(ctx, listener, slog.New(slog.NewTextHandler(s.Stderr, nil)))
+}

@@ -1,0 +1,144 @@
+package orgcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/render"
+	"github.com/dcann/dcann/registry"
+)
+
+type queueOptions struct {
+	examiner
+	wait time.Duration
+}
+
+func newQueueCommand(s *cli.Session) *cobra.Command {
+	opts := new(queueOptions)
+	c := &cobra.Command{
+		Use:   "queue",
+		Short: "list all that waits for accreditation, oldest first",
+		Long: `Lists new organisations, those that have changed their name, LEI, jurisdiction, roles or domain,
+and those that have added or changed a use. Each row has the result of the domain check, the
+contact that the domain names, look-alike names, and special categories of data.
+
+A domain that has not answered within --wait is listed as unchecked.`,
+		Example: `  dcann org queue
+  dcann org queue --wait 5m -o csv > queue.csv`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
+	}
+	opts.add(c.Flags())
+	c.Flags().DurationVar(&opts.wait, "wait", time.Second, "how long to wait for all domains together; 0 asks none")
+	return c
+}
+
+func runQueue(ctx context.Context, s *cli.Session, o *queueOptions) error {
+	if err := o.open(s); err != nil {
+		return err
+	}
+	defer o.client.Close()
+	all, err := accreditation.List(ctx, o.client)
+	if err != nil {
+		return err
+	}
+	queue := accreditation.NewIndex(all).Queue(all)
+	checking, cancel := context.WithTimeout(ctx, o.wait)
+	defer cancel()
+	o.domains.Fill(checking, queue...)
+	err = showEntries(s, queue, "SINCE\tWAITS\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
+		func(e *accreditation.Entry) []string {
+			var alike []string
+			for _, other := range e.Alike {
+				alike = append(alike, strconv.Quote(other.Name))
+			}
+			return []string{render.When(e.Since.Millis().Time()), e.Waits, e.Name, cmp.Or(e.Domain, "-"), e.Check.Result,
+				cmp.Or(e.Check.Contact, "-"), cmp.Or(strings.Join(alike, ", "), "-"), cmp.Or(strings.Join(e.Special, ","), "-"),
+				string(e.ID)}
+		})
+	if n := count(queue, accreditation.Unchecked); n > 0 {
+		s.Say("%d of %d are unchecked: to wait longer for their domains, add --wait 5m", n, len(queue))
+	} else if len(queue) == 0 {
+		s.Say("nothing waits")
+	}
+	return err
+}
+
+func newRecheckCommand(s *cli.Session) *cobra.Command {
+	x := new(examiner)
+	c := &cobra.Command{
+		Use:   "recheck",
+		Short: "check the domains of all active organisations again",
+		Long: `Lists the active organisations whose domain no longer confirms them. It needs no key and changes
+nothing, so a timer can run it. The exit code is 1 if a domain answers without the identifier,
+and otherwise 3 if one cannot be reached. Suspend an organisation with dcann org status.`,
+		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+		RunE:        func(c *cobra.Command, _ []string) error { return runRecheck(c.Context(), s, x) },
+	}
+	x.add(c.Flags())
+	return c
+}
+
+func runRecheck(ctx context.Context, s *cli.Session, x *examiner) error {
+	if err := x.open(s); err != nil {
+		return err
+	}
+	defer x.client.Close()
+	active, err := accreditation.List(ctx, x.client)
+	if err != nil {
+		return err
+	}
+	active = slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Standing.Status != registry.OrgActive })
+	x.domains.Fill(ctx, active...)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	wrong, silent := count(active, accreditation.NotConfirmed), count(active, accreditation.Unreachable)
+	summary := fmt.Sprintf("%s: %d confirmed, %d not confirmed, %d unreachable, %d without a domain",
+		render.Counted(len(active), "active organisation", "active organisations"), count(active, accreditation.Confirmed),
+		wrong, silent, count(active, accreditation.NoDomain))
+	failed := slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Check.Err() == nil })
+	err = showEntries(s, failed, "CHECK\tNAME\tIDENTIFIER\tDETAIL", func(e *accreditation.Entry) []string {
+		return []string{e.Check.Result, e.Name, string(e.ID), e.Check.Detail}
+	})
+	switch {
+	case err != nil:
+		return err
+	case wrong > 0:
+		return errors.New(summary)
+	case silent > 0:
+		return registry.Errorf(registry.Unavailable, "%s", summary)
+	}
+	s.Say("%s", summary)
+	return nil
+}
+
+func showEntries(s *cli.Session, entries []*accreditation.Entry, head string, row func(*accreditation.Entry) []string) error {
+	if s.Output == "csv" {
+		return accreditation.WriteCSV(s.Stdout, entries, nil, nil)
+	}
+	return render.ShowTable(s, entries, head, row)
+}
+
+// count returns the number of entries whose domain check has this result.
+func count(entries []*accreditation.Entry, result string) (n int) {
+	for _, e := range entries {
+		if e.Check.Result == result {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,68 @@
+package passportcmd
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// signDecisions is dcann sign for a file of an operator's decisions.
+func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
+	s := opts.prompt.Session
+	f, err := accreditation.ParseFile(opts.file, text)
+	if err != nil {
+		return err
+	}
+	key, err := s.Keyring().Key(opts.keyFile)
+	if err != nil {
+		return err
+	}
+	if err := f.Sign(key.PrivateKey, s.Now()); err != nil { // a wrong key fails without a prompt
+		return err
+	}
+	for _, line := range f.Describe() {
+		s.Say("%s", line)
+	}
+	if f.Count(accreditation.Approved) == 0 {
+		return cli.Usagef("%s has no approval, so there is nothing to sign", opts.file)
+	}
+	if err := opts.prompt.Agree(ctx); err != nil {
+		return err
+	}
+	at := s.Now().Add(opts.sendIn)
+	if err := f.Sign(key.PrivateKey, at); err != nil { // again, with the time after the prompt
+		return err
+	}
+	if opts.out != "" {
+		if err := durable.Create(opts.out, f.Bytes(), 0o600); err != nil {
+			return err
+		}
+	}
+	from, until := sendingTime(at.Unix(), f.Policy)
+	saySigned(s, from, until, opts.out)
+	if opts.out != "" && s.Output != "json" {
+		return nil
+	}
+	return cli.WriteJSON(s.Stdout, f)
+}
+
+// submitDecisions is dcann submit for what signDecisions has written.
+func submitDecisions(ctx context.Context, s *cli.Session, file string, text []byte) error {
+	f, err := accreditation.ParseFile(file, text)
+	if err != nil {
+		return err
+	}
+	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	outcomes, err := f.Send(ctx, c, func(iat int64, refusal error) error { return explainTime(s, iat, f.Policy, refusal) })
+	if err != nil {
+		return err
+	}
+	return accreditation.ShowOutcomes(s, outcomes)
+}

@@ -1,0 +1,258 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// applicants is a registry, and a domain whose file lists all that apply.
+type applicants struct {
+	*person
+	key, domain string
+	listed      atomic.Pointer[string]
+	asked       atomic.Int32
+}
+
+func newApplicants(t *testing.T) *applicants {
+	address, key := devNode(t)
+	a := &applicants{person: newPerson(t, address, "org.pem"), key: key}
+	a.listed.Store(new("contact: anna@firm.example"))
+	a.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) {
+		a.asked.Add(1)
+		fmt.Fprint(w, *a.listed.Load())
+	})
+	return a
+}
+
+func localDomain(t testing.TB, h http.HandlerFunc) string {
+	site := httptest.NewServer(h)
+	t.Cleanup(site.Close)
+	return strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
+}
+
+func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+
+func (a *applicants) apply(name string, flags ...string) string {
+	id := a.must(append([]string{"org", "create", "--rotation", a.file("org.pem"), "--name", name, "--role", "recipient",
+		"--domain", a.domain, "--use", "Marketing:Age"}, flags...)...)
+	a.listed.Store(new(*a.listed.Load() + "\n" + id))
+	return id
+}
+
+func (a *applicants) update(id string, flags ...string) {
+	a.must(append([]string{"org", "update", "--key", a.file("org.pem"), id}, flags...)...)
+}
+
+func (a *applicants) status(id, status string) {
+	a.must("org", "status", "--accreditation-key", a.key, "--status", status, id)
+}
+
+func (a *applicants) save(name, text string) string {
+	if err := os.WriteFile(a.file(name), []byte(text), 0o600); err != nil {
+		a.t.Fatal(err)
+	}
+	return a.file(name)
+}
+
+// expect runs a command, whose output must match the pattern.
+func (a *applicants) expect(code int, pattern string, args ...string) {
+	a.t.Helper()
+	got, stdout, stderr := a.types(a.t.Context(), args...)
+	if got != code || !regexp.MustCompile(pattern).MatchString(stderr+"\n"+stdout) {
+		a.t.Errorf("dcann %s: exit code %d: expected %d, and %s in\n%s\n%s", args, got, code, pattern, stderr, stdout)
+	}
+}
+
+func TestQueue(t *testing.T) {
+	t.Parallel()
+	a := newApplicants(t)
+	used, renamed, settled := a.apply("Firm 1"), a.apply("Old"), a.apply("Settled")
+	a.must("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
+	a.expect(cli.ExitOK, "nothing waits", "org", "queue")
+	a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
+	twin := a.apply("Firm l")
+	a.update(renamed, "--name", "=SUM(A1)")
+	a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
+	a.expect(cli.ExitOK, "Firm 1 .*a use waits", "org", "list")
+
+	a.asked.Store(0)
+	var queue []accreditation.Entry
+	if err := json.Unmarshal([]byte(a.must("org", "queue", "--wait", "1m", "-o", "json")), &queue); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, e := range queue {
+		got = append(got, fmt.Sprintln(e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses))
+	}
+	const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
+		"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
+		"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
+	if strings.Join(got, "") != want || a.asked.Load() != 1 {
+		t.Errorf("after %d requests to the domain, the queue is\n%s", a.asked.Load(), got)
+	}
+	a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`, "org", "accredit", "--accreditation-key", a.key, twin)
+
+	csv := a.must("org", "queue", "--wait", "1m", "-o", "csv")
+	if !strings.Contains(csv, ",'=SUM(A1),") {
+		t.Errorf("a name is a formula in\n%s", csv)
+	}
+	a.update(twin, "--use", "Marketing:Health")
+	a.status(renamed, "suspended")
+	a.expect(cli.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
+		"org", "accredit", "--accreditation-key", a.key, "--yes", a.save("queue.csv", csv))
+
+	a.listed.Store(&used)
+	a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
+	a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit", "--accreditation-key", a.key, "--yes", twin, used)
+	a.update(twin, "--domain", localDomain(t, neverAnswers))
+	a.expect(cli.ExitOK, `(?s)1 of 1 are unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
+}
+
+func TestDecisionsAreSignedOffline(t *testing.T) {
+	t.Parallel()
+	a := newApplicants(t)
+	ids := []string{a.apply("Stays"), a.apply("Renames"), a.apply("Adds a use"), a.apply("Suspended")}
+	unsigned, signed := a.file("decisions.json"), a.file("signed.json")
+	a.must(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
+	a.update(ids[1], "--name", "Bank")
+	a.update(ids[2], "--use", "Marketing:Age", "--use", "Marketing:Health")
+	a.status(ids[3], "suspended")
+
+	a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
+	a.expect(cli.ExitUsage, "no accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
+	text, _ := os.ReadFile(unsigned)
+	a.expect(cli.ExitUsage, "not a whole file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
+	early := a.must("sign", "--key", a.key, "--send-in", "2h", a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
+	a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.save("early.json", early))
+	a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
+
+	a.writes(answerLost)
+	a.expect(cli.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
+	a.writes(nil)
+	a.expect(cli.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
+		`refused +Suspended .*it is suspended now`, "submit", signed)
+	if active := a.must("org", "list", "--status", "active"); strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
+		t.Errorf("active are\n%s", active)
+	}
+}
+
+// startDesk runs dcann org desk, and returns its link.
+func startDesk(t testing.TB, registry, dir, address string) (link string, stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan string)
+	go func() {
+		var said strings.Builder
+		run(ctx, []string{"org", "desk", "--registry", registry, "--data", dir, "--http", address}, nil, &said, &said, nil)
+		ended <- said.String()
+	}()
+	stop = sync.OnceFunc(func() {
+		cancel()
+		if said := <-ended; said != "open the link in "+dir+"/link.txt\n" {
+			t.Errorf("the desk has said %q", said)
+		}
+	})
+	t.Cleanup(stop)
+	testkit.Until(t, func() error {
+		text, _ := os.ReadFile(dir + "/link.txt")
+		link = strings.TrimSpace(string(text))
+		res, err := http.Get(link + "desk.css")
+		if err == nil {
+			res.Body.Close()
+		}
+		return err
+	})
+	return link, stop
+}
+
+// browse gets a page, or posts a form to it. header has names and values.
+func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
+	t.Helper()
+	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))
+	if form != nil {
+		req.Method = http.MethodPost
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+	for i := 0; i < len(header); i += 2 {
+		req.Header.Set(header[i], header[i+1])
+	}
+	req.Host, req.Close = req.Header.Get("Host"), true
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	body, _ := io.ReadAll(res.Body)
+	if res.StatusCode != status || !strings.Contains(string(body), want) {
+		t.Errorf("%s: status %d: expected %d, and %q in\n%s", address, res.StatusCode, status, want, body)
+	}
+	return string(body)
+}
+
+func TestDesk(t *testing.T) {
+	t.Parallel()
+	a := newApplicants(t)
+	sold := a.apply("Seller")
+	a.status(sold, "active")
+	a.update(sold, "--name", "Buyer")
+	firm, dir, address := a.apply("Firm 1"), a.file("desk"), testkit.Address(t)
+	a.apply("Silent", "--domain", localDomain(t, neverAnswers))
+	a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
+	link, stop := startDesk(t, a.line.URL, dir, address)
+	browse(t, link, nil, 200, "Domain not checked yet")
+	open := func(id, verdict, note string) (string, url.Values) {
+		page, form := link+"application?id="+id, url.Values{"verdict": {verdict}, "note": {note}}
+		for _, field := range regexp.MustCompile(`name="(read|warned)" value="(\w+)"`).FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
+			form.Set(field[1], field[2])
+		}
+		return page, form
+	}
+
+	page, form := open(firm, "approved", "seen")
+	browse(t, "http://"+address+"/", nil, 403, "whole link")
+	browse(t, "http://"+address+"/"+strings.Repeat("A", 26)+"/application?id="+firm, form, 403, "whole link")
+	browse(t, link, nil, 403, "loopback", "Host", "rebound.example")
+	browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
+	browse(t, page, form, 403, "", "Origin", "https://other.example")
+	a.update(firm, "--use", "Marketing:Location")
+	browse(t, page, form, 409, "has changed since you opened it")
+	page, form = open(firm, "approved", "")
+	a.apply("Firm 1")
+	browse(t, link, nil, 200, "To decide (4)")
+	browse(t, page, form, 409, "Look into each warning")
+	page, form = open(firm, "declined", "")
+	browse(t, page, form, 409, "Write the reason")
+	form.Set("note", "=1+1 <b>")
+	browse(t, page, form, 200, "Declined (1)")
+	page, form = open(sold, "approved", "")
+	form.Set("sold", "on")
+	browse(t, page, form, 200, "Approved (1)")
+
+	stop()
+	if again, _ := startDesk(t, a.line.URL, dir, address); again != link {
+		t.Errorf("the link has changed to %s", again)
+	}
+	browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
+	browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
+	a.apply("Buyer Ltd")
+	a.expect(cli.ExitOK, `(?s)since the decision: its name looks like.*epoch rises to 2.*not signed, declined: "Firm 1"`, "sign", "--key", a.key,
+		"--out", a.file("signed.json"), a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
+	a.must("submit", a.file("signed.json"))
+	a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
+	a.update(firm, "--name", "Firm 2")
+	browse(t, link, nil, 200, "Changed since your decision")
+}
