@@ -27,7 +27,7 @@ export default async function leave({ session, signal }) {
     begun && notice('warning', t('leave.begun')),
     card(points([
       ['trash', t('leave.deletes')],
-      ['lock', t('leave.closes', { wait })],
+      ['lock', t(session.hasSheet ? 'leave.closes' : 'leave.closes.noSheet', { wait })],
       ['clock', t('leave.erases')],
       ['building', t('leave.copies')],
     ])),
@@ -67,10 +67,10 @@ function closedPage(session, signal) {
     signal.addEventListener('abort', () => clearTimeout(timer))
     return page({ title: t('leave.closed'), lead: t('leave.closed.lead') },
       card(points([
-        ['sheet', t('leave.closed.undo', { time: new Date(final) })],
+        ['sheet', t(session.hasSheet ? 'leave.closed.undo' : 'leave.closed.noSheet', { time: new Date(final) })],
         ['clock', t('leave.closed.later')],
       ])),
-      actions(link(t('leave.closed.back'), '#/add-device')))
+      session.hasSheet && actions(link(t('leave.closed.back'), '#/add-device')))
   }
   return page({ title: t('leave.erase'), lead: t('leave.erase.lead') },
     card(points([['trash', t('leave.erase.what')], ['info', t('leave.erase.stays')]])),

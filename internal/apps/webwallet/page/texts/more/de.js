@@ -225,7 +225,7 @@ export default {
   'addSheet.lead.move': 'Sie brauchen es vor einem Umzug. Das dauert zwei Minuten, mit Drucker oder Stift.',
   'addSheet.lose': 'Ohne das Blatt verlieren Sie Pass und Daten, wenn Ihr Passkey verloren geht oder {address} schließt.',
   'addSheet.theft': 'Ohne das Blatt kann Ihnen den Pass für immer nehmen, wer Ihren Passkey hat oder {address} kontrolliert.',
-  'addSheet.stays': 'Ihre Daten und Erlaubnisse bleiben, wie sie sind.',
+  'addSheet.stays': 'Ihre Daten und Freigaben bleiben, wie sie sind.',
   'addSheet.go': 'Mein Blatt erstellen',
   'addSheet.later': 'Nicht jetzt',
   'addSheet.adding': 'Das Blatt wird in Ihren Pass eingetragen …',
@@ -238,6 +238,9 @@ export default {
     'Ihr Passkey hat keine Sicherung. Geht dieses Gerät verloren, holt nur dieses Blatt Ihren Pass zurück. Drucken Sie es aus ' +
     'oder schreiben Sie es ab: Es wird nie wieder gezeigt.',
   'addSheet.skip': 'Ohne Notfallblatt beginnen',
+  'leave.closes.noSheet': 'Ihr Pass wird stillgelegt. Sie haben kein Notfallblatt, deshalb kann nichts ihn zurückholen.',
+  'leave.closed.noSheet':
+    'Er hatte kein Notfallblatt, deshalb kann nichts ihn zurückholen. Die Wartezeit des Registers endet am {time}.',
   'safety.sheet.none': 'Sie haben noch keines',
   'safety.final.noSheet':
     'Ihr Pass hatte damals kein Notfallblatt, deshalb lässt sich das nicht rückgängig machen. Ein Blatt, das Sie selbst ' +

@@ -219,6 +219,8 @@ export default {
     'Your passkey has no backup, so only this sheet gets your passport back if this device is lost. Print it, or copy it by ' +
     'hand: it is never shown again.',
   'addSheet.skip': 'Start without a recovery sheet',
+  'leave.closes.noSheet': 'Your passport is closed. You have no recovery sheet, so nothing can bring it back.',
+  'leave.closed.noSheet': 'It had no recovery sheet, so nothing can bring it back. The registry’s waiting time ends on {time}.',
   'safety.sheet.none': 'You have none yet',
   'safety.final.noSheet':
     'Your passport had no recovery sheet then, so this cannot be undone. A sheet that you add yourself can still lock all ' +
