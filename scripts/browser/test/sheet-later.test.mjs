@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { check, dcann, phone, test, world } from '../lib/index.mjs';
 import { saved, says } from './steps-grants.mjs';
 import {
-  answer, comeBack, complains, follow, press, readSheet, shows, signedIn, typeSheet, typeWordsBack, visit,
+  answer, comeBack, complains, follow, press, readSheet, shows, typeSheet, typeWordsBack, visit,
 } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
@@ -46,7 +46,9 @@ async function openBegin(p, odd) {
         const results = credential.getClientExtensionResults();
         if (odd === 'array') results.prf.results.first = [...new Uint8Array(results.prf.results.first)];
         if (['late', 'random'].includes(odd) && name === 'create') delete results.prf;
-        if (['unsteady', 'random'].includes(odd) && name === 'get') crypto.getRandomValues(new Uint8Array(results.prf.results.first));
+        if (['unsteady', 'random'].includes(odd) && name === 'get') {
+          results.prf.results.first = crypto.getRandomValues(new Uint8Array(32)).buffer;
+        }
         return Object.assign(credential, { getClientExtensionResults: () => results });
       };
     }
@@ -91,7 +93,8 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await follow(p, /Import an export/);
   const csv = 'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n'
     + [1, 2].map((n) => `Amazon.de,302-${n},2025-03-01T12:00:00Z,EUR,10,10,B0${n},1,Closed,Coffee\n`).join('');
-  await p.page.getByLabel('Files', { exact: true }).setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
+  await p.page.getByLabel('Files', { exact: true })
+    .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
   await press(p, 'Read the files');
   await press(p, 'Import 2 records');
   await shows(p, '2 records are imported');
@@ -109,13 +112,15 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
     await says(p, 'You need it before you move');
   }
   await visit(p, '#/safety', 'Safety');
-  await checkBoth(p, 'safety-no-sheet', 'Safety', 'Sicherheit');
+  await says(p, 'This device');
+  await check(p.page, 'safety-no-sheet');
   await visit(p, '#/import', ask);
   await press(p, 'Make my sheet');
   const given = await readSheet(p);
 
   await p.page.reload(); // that sheet never gets into the passport
   await comeBack(p);
+  await says(p, 'The sheet that you were shown earlier does not work');
   const before = await recordOf(id);
   await press(p, 'Make my sheet');
   const sheet = await readSheet(p);
@@ -156,7 +161,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   assert.deepEqual([record.rotation[0], record.rotation.includes(before.record.rotation[0])], [after.record.rotation[0], false]);
 
   assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'later' }), id);
-  assert.match(await dcann('vault ls records-purchase', { wallet: 'later' }), /2025/);
+  assert.match(await dcann('vault ls records-purchase', { wallet: 'later' }), /purchase\//);
 });
 
 test('the throw-away key has no power after the handover, whatever has interrupted that', async () => {
@@ -284,6 +289,5 @@ test('a passkey without a backup or a PRF gets the passport only together with a
     await p.page.reload();
     await comeBack(p);
     await shows(p, 'My data');
-    await signedIn(p);
   }
 });

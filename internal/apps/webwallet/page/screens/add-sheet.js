@@ -37,9 +37,10 @@ export async function newSheet(host, id, add, done, lead) {
   return keepSheet(host, sheet, async (say) => {
     await add(sheet.multikey, say)
     shown = undefined
+    const title = t('addSheet.done')
     // Only now is it certain that the earlier sheet has not got into the passport.
-    if (sheet.second) await confirm({ title: t('addSheet.done'), body: t('addSheet.done.earlier'), yes: t('understood'), no: false })
-    else toast(t('addSheet.done'))
+    if (sheet.second) await confirm({ title, body: t('addSheet.done.earlier'), yes: t('understood'), no: false })
+    else toast(title)
     await done()
   }, { lead })
 }
@@ -57,13 +58,10 @@ export function needSheet({ session }, reason, later = () => go('#/data')) {
     say(t('addSheet.adding'))
     await addSheet(session, multikey)
   }
-  const address = location.host
+  const unused = session.store.get('sheetShown') && shown?.id !== session.id && !session.store.get('outbox')
   return page({ title: t('addSheet.title'), lead: t(`addSheet.lead.${reason}`) },
-    card(points([
-      ['phone', t('addSheet.lose', { address })],
-      ['warning', t('addSheet.theft', { address })],
-      ['check', t('addSheet.stays')],
-    ])),
+    unused && notice('warning', t('addSheet.unused')),
+    card(points([['phone', t('addSheet.lose')], ['warning', t('addSheet.theft')], ['check', t('addSheet.stays')]])),
     actions(
       button(t('addSheet.go'), async () => show(await newSheet(session.host, session.id, add, redraw)), { kind: 'primary' }),
       button(t('addSheet.later'), later, { kind: 'quiet' })))

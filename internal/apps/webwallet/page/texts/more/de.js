@@ -218,24 +218,25 @@ export default {
 
   // A passport without a sheet
   'addSheet.title': 'Notfallblatt hinzufügen',
-  'addSheet.lead.visit': 'Das dauert zwei Minuten. Sie brauchen einen Drucker oder einen Stift.',
+  'addSheet.lead.visit': 'Das dauert zwei Minuten, mit Drucker oder Stift.',
   'addSheet.lead.company':
     'Sie brauchen es, bevor Sie mit einem zweiten Unternehmen teilen. Das dauert zwei Minuten, mit Drucker oder Stift.',
   'addSheet.lead.import': 'Sie brauchen es, bevor Sie mehr importieren. Das dauert zwei Minuten, mit Drucker oder Stift.',
   'addSheet.lead.move': 'Sie brauchen es vor einem Umzug. Das dauert zwei Minuten, mit Drucker oder Stift.',
-  'addSheet.lose': 'Ohne das Blatt verlieren Sie Pass und Daten, wenn Ihr Passkey verloren geht oder {address} schließt.',
-  'addSheet.theft': 'Ohne das Blatt kann Ihnen den Pass für immer nehmen, wer Ihren Passkey hat oder {address} kontrolliert.',
+  'addSheet.lose': 'Ohne das Blatt sind Pass und Daten fort, wenn Sie den Passkey verlieren oder diese Website eingestellt wird.',
+  'addSheet.theft': 'Wer Ihren Passkey oder diese Website kontrolliert, kann Ihnen den Pass ohne das Blatt für immer nehmen.',
   'addSheet.stays': 'Ihre Daten und Freigaben bleiben, wie sie sind.',
+  'addSheet.unused': 'Das früher gezeigte Blatt gilt nicht, weil sein letzter Schritt nicht abgeschlossen wurde.',
   'addSheet.go': 'Mein Blatt erstellen',
   'addSheet.later': 'Nicht jetzt',
   'addSheet.adding': 'Das Blatt wird in Ihren Pass eingetragen …',
   'addSheet.done': 'Ihr Notfallblatt gilt',
   'addSheet.done.earlier': 'Nur das Blatt, das Sie eben geprüft haben, gilt. Vernichten Sie das früher gezeigte.',
   'addSheet.notice':
-    'Sie haben noch kein Notfallblatt. Geht Ihr Passkey verloren oder schließt diese Wallet, ist Ihr Pass verloren. Wer eines ' +
-    'von beiden in die Hand bekommt, kann ihn für immer an sich nehmen.',
+    'Sie haben noch kein Notfallblatt. Geht Ihr Passkey verloren oder wird diese Website eingestellt, ist Ihr Pass ' +
+    'fort. Wer eines von beiden kontrolliert, kann ihn für immer an sich nehmen.',
   'addSheet.now':
-    'Ihr Passkey hat keine Sicherung. Geht dieses Gerät verloren, holt nur dieses Blatt Ihren Pass zurück. Drucken Sie es aus ' +
+    'Ihre Schlüssel haben keine Sicherung. Gehen sie verloren, holt nur dieses Blatt Ihren Pass zurück. Drucken Sie es aus ' +
     'oder schreiben Sie es ab: Es wird nie wieder gezeigt.',
   'addSheet.skip': 'Ohne Notfallblatt beginnen',
   'leave.closes.noSheet': 'Ihr Pass wird stillgelegt. Sie haben kein Notfallblatt, deshalb kann nichts ihn zurückholen.',

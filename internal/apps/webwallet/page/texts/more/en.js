@@ -204,19 +204,20 @@ export default {
   'addSheet.lead.company': 'You need it before you share with a second company. It takes two minutes, and a printer or a pen.',
   'addSheet.lead.import': 'You need it before you import more. It takes two minutes, and a printer or a pen.',
   'addSheet.lead.move': 'You need it before you move. It takes two minutes, and a printer or a pen.',
-  'addSheet.lose': 'Without it, you lose your passport and your data if you lose your passkey, or if {address} closes.',
-  'addSheet.theft': 'Without it, whoever gets your passkey or controls {address} can take your passport for good.',
+  'addSheet.lose': 'Without it, you lose your passport and your data if you lose your passkey, or if this website shuts down.',
+  'addSheet.theft': 'Without it, whoever gets your passkey or controls this website can take your passport for good.',
   'addSheet.stays': 'Your data and your permissions stay as they are.',
+  'addSheet.unused': 'The sheet that you were shown earlier does not work, because its last step was not finished.',
   'addSheet.go': 'Make my sheet',
   'addSheet.later': 'Not now',
   'addSheet.adding': 'Adding the sheet to your passport…',
   'addSheet.done': 'Your recovery sheet is in force',
   'addSheet.done.earlier': 'Only the sheet that you have just checked works. Destroy the one that you were shown earlier.',
   'addSheet.notice':
-    'You have no recovery sheet yet. If you lose your passkey or this wallet closes, your passport is lost. Whoever gets ' +
-    'hold of either can take it for good.',
+    'You have no recovery sheet yet. If you lose your passkey or this website shuts down, your passport is lost. Whoever ' +
+    'controls either can take it for good.',
   'addSheet.now':
-    'Your passkey has no backup, so only this sheet gets your passport back if this device is lost. Print it, or copy it by ' +
+    'Your keys have no backup, so only this sheet gets your passport back if they are lost. Print it, or copy it by ' +
     'hand: it is never shown again.',
   'addSheet.skip': 'Start without a recovery sheet',
   'leave.closes.noSheet': 'Your passport is closed. You have no recovery sheet, so nothing can bring it back.',
