@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -87,6 +88,62 @@ func TestGateProviderCommands(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestAProviderBillsAndErasesACustomer(t *testing.T) {
+	t.Parallel()
+	s := newGateScene(t, "")
+	alice := string(s.alice)
+	s.says(cli.ExitUsage, "expected at least 24h", "--keep-grants", "1h")
+	s.start("--invitations")
+	id := regexp.MustCompile(`its id is (\w+)`).FindStringSubmatch(s.says(cli.ExitOK, "", "invite"))[1]
+	s.says(cli.ExitOK, "cancelled", "invitation", "cancel", id)
+	s.says(cli.ExitRefused, "no invitation has this id", "invitation", "cancel", id)
+	code, _, _ := strings.Cut(s.says(cli.ExitOK, "", "invite", "--label", "=Anna Berg", "--plan", "@plus", "--quota", "5"), "\n")
+	c := s.settle(code)
+	s.says(cli.ExitOK, "by "+alice, "invitation", "list")
+	s.says(cli.ExitOK, ",'=Anna Berg,'@plus,5,,redeemed,", "invitation", "list", "-o", "csv")
+	name := c.mustGive()
+	c.shopGets(name, "")
+
+	s.check(c.put("a.txt", "again"))
+	if err := c.put("a.txt", "third"); !errors.Is(err, vault.Quota) || !strings.Contains(err.Error(), "room again from") {
+		t.Errorf("a vault full of versions: %v", err)
+	}
+	s.until(func() error { // a read is counted after its answer
+		row := regexp.MustCompile(alice + `,'=Anna Berg,'@plus,active,[-\d]+,5,,1,1,1,5,5,[-\d]+,10,5,10\n`)
+		if _, bill := s.gate("customer", "list", "-o", "csv"); !row.MatchString(bill) {
+			return errors.New("the bill is\n" + bill)
+		}
+		return nil
+	})
+	s.says(cli.ExitOK, ",2020-01,0,0,0\n", "customer", "list", "--month", "2020-01", "-o", "csv")
+	s.says(cli.ExitUsage, "--yes", "customer", "purge", alice)
+	s.says(cli.ExitOK, "deleted versions: 0 bytes", "customer", "purge", "--yes", alice)
+	s.check(c.put("a.txt", "third"))
+	s.says(cli.ExitUsage, "expected --label", "customer", "set", alice)
+	s.says(cli.ExitOK, "=Anna Berg", "customer", "set", "--quota", "0", alice)
+	s.check(c.put("a.txt", "beyond her earlier quota"))
+	s.says(cli.ExitOK, "leads to the folder anna@example.org", "place", "add", alice, "mail", "anna@example.org")
+
+	s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
+	s.says(cli.ExitOK, "erased "+alice, "customer", "erase", "--yes", alice)
+	s.says(cli.ExitOK, "has no customer", "customer", "erase", alice)
+	s.says(cli.ExitRefused, "was erased", "customer", "show", alice)
+	c.shopGets(name, grant.Revoked)
+	s.says(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))
+	s.stop(syscall.SIGTERM)
+	for _, root := range []string{"data", "revocations", "log", "backup"} {
+		s.check(filepath.WalkDir(s.file(root), func(path string, _ fs.DirEntry, err error) error {
+			content, _ := os.ReadFile(path) // a directory has none
+			for _, trace := range []string{alice, "Anna Berg", "anna@"} {
+				if strings.Contains(string(content), trace) {
+					t.Errorf("%s has %s", path, trace)
+				}
+			}
+			return err
+		}))
+	}
 }
 
 func TestGateBackupAndRestore(t *testing.T) {

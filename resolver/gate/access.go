@@ -21,6 +21,7 @@ type access struct {
 	receipts *receiptLog
 	now      func() time.Time
 	outage   time.Duration // Config.Outage
+	readOnly readOnly
 }
 
 // allowed is a request that has passed the check of its grant.
@@ -137,6 +138,9 @@ func (ac *access) record(t *rows, a *allowed, c grant.ReceiptContent) (string, e
 func (ac *access) recordRead(ctx context.Context, a *allowed) error {
 	if a.facts.Accesses.Reading(ac.now()) {
 		return nil
+	}
+	if err := ac.readOnly.check(); err != nil { // the move would lose the receipt
+		return err
 	}
 	receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.facts.Path}
 	signed, err := ac.receipts.next(a.name, &a.row, receipt, ac.now()).Sign(ac.provider.signer())

@@ -2,7 +2,6 @@ package gate
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -25,9 +24,9 @@ type act struct {
 	ending ending // only for actEnd, which is final and so needs no counter
 
 	counter int64  // of the holder's account; of two acts on one thing, the greater counter wins
-	subject string // the alias of a place or a passport
+	subject string // the alias of a place, a passport, a customer or an invitation
 	name    string // the alias of a file's name; empty for the place itself
-	version string // the blob of a file that was deleted or brought back
+	version string // the blob of a file that was deleted or brought back; byProvider for a place that the provider has removed
 }
 
 type actKind string
@@ -39,7 +38,11 @@ const (
 	actRemove   actKind = "remove"   // all versions of a file, for good
 	actBlock    actKind = "block"
 	actUnblock  actKind = "unblock"
+	actErase    actKind = "erase"  // a customer
+	actCancel   actKind = "cancel" // an invitation; final, so its counter is 0
 )
+
+const byProvider = "provider"
 
 // ending is a revocation, or a replacement if it has a successor.
 type ending struct {
@@ -59,7 +62,7 @@ var errNewerAct = errors.New("is from a newer release: upgrade dcann")
 
 // parseAct reads the fields of an act's text.
 func parseAct(f []string) (act, error) {
-	switch kinds := []actKind{actDelete, actUndelete, actRemove, actBlock, actUnblock}; {
+	switch kinds := []actKind{actDelete, actUndelete, actRemove, actBlock, actUnblock, actErase, actCancel}; {
 	case len(f) == 1:
 		return act{ending: ending{Grant: grant.Name(f[0])}}, nil
 	case len(f) == 3:
@@ -70,12 +73,6 @@ func parseAct(f []string) (act, error) {
 		}
 	}
 	return act{}, errNewerAct
-}
-
-// alias stands for a passport, a place or a file's name in the journal, which outlives them.
-func alias(parts ...string) string {
-	sum := sha256.Sum256([]byte("dcann-journal\x00" + strings.Join(parts, "\x00")))
-	return fmt.Sprintf("%x", sum[:16])
 }
 
 // alias differs from that of an earlier place at the same path.
@@ -107,11 +104,16 @@ func (t *rows) record(holder registry.ID, now time.Time, a act) int64 {
 	if a.kind != actEnd {
 		a.counter = t.nextCounter(holder, now)
 	}
+	t.journal(now, a)
+	return a.counter
+}
+
+// journal is record for an act that needs no counter.
+func (t *rows) journal(now time.Time, a act) {
 	if tx, ok := t.tx.(*stampedTx); ok {
 		// After a crash, or if the journal cannot be written, Sweep appends the act.
 		tx.acts, tx.work = append(tx.acts, a.String()), append(tx.work, t.schedule(now, workJournal, a.String()))
 	}
-	return a.counter
 }
 
 // stored returns the counter at which a version was stored. An earlier release noted only the time.

@@ -13,8 +13,12 @@ import (
 
 // Invite returns a code with which one passport gets its first place. The code expires after valid.
 func (g *Gate) Invite(ctx context.Context, valid time.Duration) (code string, _ error) {
-	return g.customers.invite(ctx, valid)
+	code, _, err := g.customers.Invite(ctx, valid, Profile{})
+	return code, err
 }
+
+// Customers returns the operations on customers and invitations.
+func (g *Gate) Customers() *Customers { return g.customers }
 
 // Places calls fn for each place, in the order of passports, and stops at the first error.
 func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
@@ -24,10 +28,29 @@ func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo
 // AddPlace gives a passport the place with this id at a path that the provider chooses, such as that of an
 // account in the vault behind the gate. It can be repeated.
 func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, path string) error {
-	return g.places.addAt(ctx, passport, id, path)
+	_, err := g.MapPlace(ctx, passport, id, path)
+	return err
 }
 
-// RemovePlace revokes the grants of the place at a path, and deletes it as its holder could.
+// MapPlace is AddPlace, and returns the place. If folder cannot be the path of a strand, as with anna@example.org, the
+// place gets a random path that leads to that folder of the upstream.
+func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
+	if err := readOnly(g.config.ReadOnly).check(); err != nil {
+		return MappedPlace{}, err
+	}
+	p, err := g.places.addAt(ctx, passport, id, folder)
+	if err == nil && g.config.Upstream != nil {
+		if found, err := g.config.Upstream.Has(ctx, "", p.Folder+"/"); err != nil {
+			p.Warning = "the gate could not check that the upstream has this folder: " + err.Error()
+		} else if !found {
+			p.Warning = "the upstream has no folder with this name, so the customer will find the place empty: check its spelling"
+		}
+	}
+	return p, err
+}
+
+// RemovePlace revokes the grants of the place at a path, and deletes it as its holder could. After her
+// last place, she needs a new invitation.
 func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 	return g.places.removeAt(ctx, path)
 }
@@ -77,7 +100,8 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	if err != nil {
 		return err
 	}
+	_ = g.meter.save(ctx) // a full store must stop no backup
 	header := backupHeader{Format: format, Provider: g.config.Provider, Time: g.now().Unix(),
-		Files: withFiles && g.config.Blobs != nil}
+		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly}
 	return writeBackup(ctx, w, g.damages, header)
 }

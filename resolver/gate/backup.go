@@ -31,6 +31,7 @@ type backupHeader struct {
 	Provider registry.ID
 	Time     int64
 	Files    bool
+	ReadOnly bool `cbor:",omitempty"`
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that those rows name.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
@@ -23,6 +24,11 @@ type call struct {
 	self   *identity
 	route  string // for metrics
 	status int    // 0 until the answer has begun
+
+	// For the meter: the customer whose file is transferred, and the bytes of content.
+	holder registry.ID
+	sent   int64
+	upload *upload // may be nil
 }
 
 // The headers of every answer. A gate has no cookies, so pages of any origin may call it. Stored files are a

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/upstream"
@@ -60,6 +61,13 @@ type Config struct {
 	// or such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate collects no money.
 	Price, Terms string
 
+	// KeepGrants is how long after its expiry a grant is kept, with its receipts. At least a day. Default: for good.
+	KeepGrants time.Duration
+
+	// ReadOnly refuses each write that the journal does not get, so that Migrate loses none. Holders can read and revoke.
+	// A company's read is refused if it needs a new receipt.
+	ReadOnly bool
+
 	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations when they ask.
 	NoNotices bool
 
@@ -78,7 +86,7 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool
 
-	// Log gets the gate's own failures. It never gets a token or a disclosure. Default: none.
+	// Log gets the gate's own failures. It never gets a token, a disclosure or a passport. Default: none.
 	Log *slog.Logger
 
 	// OnAnswer is called after each request, for metrics. route is one of metadata, token, places, holder,
@@ -124,6 +132,18 @@ const (
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked
 )
 
+// readOnly is Config.ReadOnly.
+type readOnly bool
+
+// check returns the refusal of a write, if the gate is read-only.
+func (r readOnly) check() error {
+	if !r {
+		return nil
+	}
+	return &grant.Error{Reason: vault.Unavailable, RetryAfter: time.Minute,
+		Detail: "the vault is read-only during maintenance: holders can read and revoke. Try all else again later"}
+}
+
 // complete checks c, and fills in the defaults.
 func (c *Config) complete() error {
 	if _, err := registry.ParseID(string(c.Provider)); err != nil {
@@ -135,6 +155,8 @@ func (c *Config) complete() error {
 		return errors.New("a gate needs Key, Trust and Rows")
 	case (c.Blobs == nil) == (c.Upstream == nil):
 		return errors.New("a gate needs either Blobs or Upstream")
+	case c.KeepGrants != 0 && c.KeepGrants < day:
+		return fmt.Errorf("grants are kept for %s: expected at least %s, or 0 to keep them for good", c.KeepGrants, day)
 	case c.Outage < fresh || c.Outage > maxOutage:
 		return fmt.Errorf("outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
 	}
@@ -144,6 +166,7 @@ func (c *Config) complete() error {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
+	c.Log = slog.New(aliasing{c.Log.Handler(), c.Provider})
 	if c.HasRoom == nil {
 		c.HasRoom = func() bool { return true }
 	}

@@ -1,80 +1,233 @@
 package gate
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
+	"errors"
 	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// customers keeps the invitations, and blocks passports.
-type customers struct {
-	store        store
-	now          func() time.Time
-	byInvitation bool // Config.Invitations
+// Customer is a passport that has had a place, as its provider sees it. With an upstream, the gate knows no sizes of files.
+type Customer struct {
+	Passport registry.ID `json:"passport"`
+	Alias    string      `json:"alias"` // stands for the passport in the log
+	Profile
+	Status string    `json:"status"` // active, blocked, removed or erasing
+	Since  time.Time `json:"since,omitzero"`
+
+	Places       int64 `json:"places"`
+	Grants       int64 `json:"grants"` // live or paused
+	Files        int64 `json:"files"`
+	Bytes        int64 `json:"bytes"`
+	DeletedBytes int64 `json:"deletedBytes"` // of what she can still bring back
+
+	Months []Usage `json:"months"` // oldest first; a month without traffic and without data is absent
 }
 
-// invite returns a new invitation code.
-func (cs *customers) invite(ctx context.Context, valid time.Duration) (code string, _ error) {
-	if valid <= 0 {
-		return "", grant.Errorf(vault.Invalid, "an invitation is valid for %s: expected more than 0", valid)
+// Customers has a provider's operations on its customers. A refusal is a *grant.Error with a reason of package vault.
+type Customers struct {
+	store       store
+	invitations *invitationSet
+	meter       *meter
+	parties     *parties
+	provider    *provider
+	grants      *grantSet
+	trash       *trash
+	contents    contents
+	now         func() time.Time
+	readOnly    readOnly
+	sweep       func(context.Context) error
+}
+
+// Invite returns a code with which one passport becomes a customer with this profile. The code expires after valid.
+func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
+	if err := cs.readOnly.check(); err != nil {
+		return "", Invitation{}, err
 	}
-	code = randomName()
-	return code, cs.store.update(ctx, invitations, func(t *rows) error {
-		t.put(invitationKey(code), cs.now().Add(valid).Unix())
-		return nil
+	return cs.invitations.add(ctx, valid, profile)
+}
+
+// Invitations returns all invitations that are not cancelled, oldest first.
+func (cs *Customers) Invitations(ctx context.Context) ([]Invitation, error) {
+	return cs.invitations.list(ctx)
+}
+
+// Cancel removes an open or expired invitation by its id.
+func (cs *Customers) Cancel(ctx context.Context, id string) error {
+	return cs.invitations.cancel(ctx, id)
+}
+
+func errNoCustomer(passport registry.ID) error {
+	return grant.Errorf(vault.NotFound, "%.80s has never had a place here, or was erased", passport)
+}
+
+// Each calls fn for each customer in the order of passports, and stops at the first error. The traffic of sibling
+// gates is up to a minute old.
+func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
+	if err := cs.meter.save(ctx); err != nil {
+		return err
+	}
+	return each(ctx, cs.store, accounts, func(id string, a account) error {
+		if !a.Customer {
+			return nil
+		}
+		c, err := cs.read(ctx, registry.ID(id))
+		if errors.Is(err, vault.NotFound) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		return fn(c)
 	})
 }
 
-// invitationKey returns the row key of a code. It ignores case, spaces, and quotes or dots around the code.
-func invitationKey(code string) string {
-	sum := sha256.Sum256([]byte(strings.Trim(strings.ToLower(strings.Join(strings.Fields(code), "")), `"'.`)))
-	return invitations + jws.EncodeBase64(sum[:])
+// Get returns one customer, as Each would.
+func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, error) {
+	if err := cs.meter.save(ctx); err != nil {
+		return Customer{}, err
+	}
+	return cs.read(ctx, passport)
 }
 
-// admit checks that an account may get a new place. A new customer uses up an invitation, if the gate needs one.
-func (cs *customers) admit(t *rows, a account, invitation string) error {
-	switch {
-	case a.Blocked:
-		return errBlocked
-	case cs.byInvitation && !a.Customer:
-		return cs.useInvitation(t, invitation)
-	}
-	return nil
+func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
+	err := cs.store.view(ctx, func(t *rows) error {
+		a, row := t.account(passport), t.customer(passport)
+		if !a.Customer {
+			return errNoCustomer(passport)
+		}
+		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active", Since: timeOrZero(row.Since / 1e6),
+			Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files, Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
+		switch {
+		case a.Erasing:
+			c.Status = "erasing"
+		case a.Blocked:
+			c.Status = "blocked"
+		case a.Removed:
+			c.Status = "removed"
+		}
+		for _, e := range scan[Usage](t, usageOf+string(passport)+"/", "", page) {
+			e.value.Month = strings.Clone(e.key)
+			c.Months = append(c.Months, e.value)
+		}
+		return nil
+	})
+	return c, err
 }
 
-func (cs *customers) useInvitation(t *rows, code string) error {
-	var until int64
-	key := invitationKey(code)
-	if t.lock(registry.ID(key)); code == "" {
-		return grant.Errorf(vault.InvitationNeeded, "this vault takes new customers by invitation: ask its provider for one")
-	}
-	if !t.get(key, &until) || cs.now().Unix() >= until {
-		return grant.Errorf(vault.InvitationNeeded, "the invitation is mistyped, used or expired: ask the provider for a new one")
-	}
-	t.delete(key)
-	return nil
+// Change calls edit with a customer's profile, and stores the result. A quota below what she keeps deletes nothing.
+func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
+	return cs.update(ctx, passport, func(t *rows, _ account) error {
+		row := t.customer(passport)
+		edit(&row.Profile)
+		t.put(customerOf+string(passport), row)
+		return cmp.Or(cs.readOnly.check(), row.Profile.check())
+	})
+}
+
+// update runs fn under the lock of a customer.
+func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*rows, account) error) error {
+	return cs.store.update(ctx, passport, func(t *rows) error {
+		a := t.account(passport)
+		if !a.Customer {
+			return errNoCustomer(passport)
+		}
+		return fn(t, a)
+	})
 }
 
 // block blocks or unblocks a customer.
-func (cs *customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
-	return cs.store.update(ctx, passport, func(t *rows) error {
-		if !t.account(passport).Customer {
-			return grant.Errorf(vault.NotFound, "%.80s has never had a place here", passport)
+func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
+	return cs.update(ctx, passport, func(t *rows, a account) error {
+		if a.Erasing {
+			return grant.Errorf(vault.Conflict, "this customer is being erased")
 		}
 		kind := actUnblock
 		if blocked {
 			kind = actBlock
 		}
 		counter := t.record(passport, cs.now(), act{kind: kind, subject: alias(string(passport))})
-		a := t.account(passport)
+		a = t.account(passport)
 		a.Blocked, a.BlockAct = blocked, counter
 		t.putAccount(passport, a)
 		return nil
 	})
+}
+
+// Purge removes for good what a customer has deleted or overwritten until now, which frees her quota. No route does
+// this, because a thief with her device could then destroy her data.
+func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
+	if _, err := cs.read(ctx, passport); cmp.Or(cs.readOnly.check(), err) != nil {
+		return cmp.Or(cs.readOnly.check(), err)
+	}
+	began := timeKey(cs.now().Add(time.Microsecond))
+	err := each(ctx, cs.store, deletedOf+string(passport)+"/", func(id string, _ anyValue) error {
+		if id >= began {
+			return nil
+		}
+		return cs.trash.purge(ctx, string(passport)+"/"+id)
+	})
+	if errors.Is(err, errAwaited) {
+		return grant.Errorf(vault.Conflict, "the store has gone back, and may lack that she has brought a file back: "+
+			"replay the missing journal, wait four days, or raise her quota")
+	}
+	return err
+}
+
+// Erase ends a customer's grants, and removes her places, files, deleted versions, grants, receipts, profile and usage for
+// good. It deletes her folders at an upstream. A restore with the journal erases her again. After a failure she stays
+// blocked, and Sweep finishes the erase.
+//
+// Each gate has its own cache of records. So call Erase at every gate: known is false if the store had nothing of her.
+func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
+	err := cs.update(ctx, passport, func(t *rows, a account) error {
+		if a.Erasing {
+			return nil
+		}
+		now := cs.now()
+		if a.BlockAct != 0 { // or else a replay would block her if she joins again
+			t.record(passport, now, act{kind: actUnblock, subject: alias(string(passport))})
+		}
+		counter := t.record(passport, now, act{kind: actErase, subject: t.customer(passport).alias(passport)})
+		a.Blocked, a.Erasing, a.Counter, a.BlockAct = true, true, counter, counter
+		t.putAccount(passport, a)
+		t.schedule(now.Add(10*time.Minute), workErase, string(passport))
+		return nil
+	})
+	if known = err == nil; !known && !errors.Is(err, vault.NotFound) {
+		return false, err
+	}
+	if err := cs.finishErase(ctx, passport); err != nil {
+		return known, err
+	}
+	return known, errors.Join(cs.parties.forget(passport), cs.sweep(ctx))
+}
+
+// finishErase does nothing unless Erase has begun.
+func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) error {
+	var a account
+	var hers []place
+	err := cs.store.view(ctx, func(t *rows) error { a, hers = t.account(passport), t.placesOf(passport); return nil })
+	if err != nil || !a.Erasing {
+		return err
+	}
+	if err := cs.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
+		return err
+	}
+	if err := cs.grants.revokeAll(ctx, passport, ""); err != nil {
+		return err
+	}
+	for _, p := range hers {
+		if err := cs.contents.clear(ctx, p.Path); err != nil {
+			return err
+		}
+	}
+	if err := (erasure{cs.store, cs.trash, cs.now, passport}).run(ctx); err != nil {
+		return err
+	}
+	return cs.parties.forget(passport)
 }

@@ -47,6 +47,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	if err != nil {
 		return err
 	}
+	c.holder = who.id
 	at, err := h.files.locate(c.r.Context(), who.id, route)
 	if err != nil {
 		return err
@@ -86,6 +87,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return err
 	}
 	defer body.end()
+	c.upload = body
 	body.watch(nil, func() error {
 		if err := stillHers(); err != nil {
 			return err
@@ -102,6 +104,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	if err != nil {
 		return err
 	}
+	c.holder = who.id
 	var d deleted
 	own, keeps := h.contents.(*stored)
 	if _, err := h.files.store.read(ctx, deletedOf+string(who.id)+"/"+id, &d); err != nil {
@@ -145,6 +148,7 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 
 // read sends a file or a listing. begin runs before the first byte of a successful answer.
 func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() error) error {
+	c.holder = a.row.Content.Iss
 	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
 	p := a.row.Content.Permission
 	if err == nil && len(p.Shapes) == 0 {
@@ -183,6 +187,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return err
 	}
 	defer body.end()
+	c.holder, c.upload = a.row.Content.Iss, body
 	at, receipt, err := h.files.append(ctx, a, file, body)
 	if err != nil {
 		return err

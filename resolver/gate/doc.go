@@ -19,14 +19,18 @@
 //	scrub.go                            scrub: checks all files
 //	places.go places_admin.go           placeSet: places and their disclosures
 //	moves.go                            moveSet: the state of moves between vaults
-//	customers.go                        customers: invitations and blocking
+//	customers.go                        Customers: lists, blocks and erases customers
 //	accept.go                           acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant
 //	contents.go stored.go proxied.go spelling.go shapes.go    contents: its own files or an upstream's, and what shapes show
 //	damage.go                           damages: checks of blobs, and the list of damaged files
 //	upload.go watcher.go                uploads: limits and checks during a transfer
 //	replay.go replay_file.go            replay: applies a journal to a store
+//	erase.go retention.go               erasure: removes a customer's rows; retention: removes old grants
 //	trash.go                            trash: what was deleted and can be brought back
+//	invitations.go                      invitationSet: invitations, and who may get a place
+//	meter.go                            meter: counts each customer's traffic
+//	quota.go                            a customer's profile and quota
 //	grants.go revoke.go                 grantSet: deposits and revocations
 //	format.go                           storeFormat: when the store may hold grants with shapes or subscribe
 //	news.go                             newsFeed: counts changes, and lists them with receipts
@@ -41,15 +45,15 @@
 //	endings.go                          how an ending changes rows
 //	subscriptions.go                    how a change of a file marks the grants that show it
 //	journal.go acts.go stamps.go        journal: the file of acts; stamps: what the gate has seen committed
-//	rows.go target.go quota.go work.go  row keys, row types and their queries
+//	rows.go target.go work.go           row keys, row types and their queries
 //	store.go decoded.go checksum.go     store: typed views and updates
 //	tasks.go                            tasks: gathered background work
-//	config.go                           Config
+//	config.go logs.go                   Config; a log without passports
 //
 // Below call.go, only contents takes an http.ResponseWriter, to stream files and listings to it.
 //
 // Each change of a passport's rows holds the lock of that passport. A change that writes a receipt or a count then
-// takes the lock of one grantee. No change takes them in the other order.
+// takes the lock of one grantee; an erase takes that of the meter. No change takes them in the other order.
 //
 // A change that takes access away, or undoes that, calls rows.record, and replay.go must know how to repeat it.
 package gate

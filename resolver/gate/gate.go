@@ -30,7 +30,8 @@ type Gate struct {
 	provider  *provider
 	files     *fileSet
 	damages   *damages
-	customers *customers
+	customers *Customers
+	meter     *meter
 	places    *placeSet
 	news      *newsFeed
 	upkeep    *upkeep
@@ -140,7 +141,7 @@ func (g *Gate) assemble() {
 	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
 	receipts := &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
 	access := &access{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
-		outage: c.Outage}
+		outage: c.Outage, readOnly: readOnly(c.ReadOnly)}
 	g.news = &newsFeed{store: s, guard: g.guard, access: access, now: now, log: c.Log}
 	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, guard: g.guard}
 	_, exclusive := c.Rows.(storage.Exclusive)
@@ -148,7 +149,7 @@ func (g *Gate) assemble() {
 	grants := &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
 		now: now, log: c.Log, limits: c.Limits}
 
-	trash := &trash{store: s, now: now}
+	trash := &trash{store: s, now: now, byInvitation: c.Invitations}
 	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}
 	g.damages = &damages{store: s, blobs: c.Blobs, now: now, log: c.Log}
 	var contents contents = &stored{store: s, blobs: c.Blobs, damages: g.damages, trash: trash, now: now, limits: c.Limits}
@@ -157,19 +158,25 @@ func (g *Gate) assemble() {
 	}
 	g.files = &fileSet{store: s, contents: contents, access: access, now: now, limits: c.Limits}
 
-	g.customers = &customers{store: s, now: now, byInvitation: c.Invitations}
+	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
+	g.meter = &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
+	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, provider: g.provider,
+		grants: grants, trash: trash, contents: contents, now: now, readOnly: readOnly(c.ReadOnly), sweep: g.Sweep}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
-	moves := &moveSet{store: s, limits: c.Limits, upstream: c.Upstream != nil}
+	moves := &moveSet{store: s, limits: c.Limits, now: now, upstream: c.Upstream != nil}
 	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, contents: contents,
-		acceptor: acceptor, customers: g.customers, moves: moves, now: now, limits: c.Limits}
+		acceptor: acceptor, invitations: invitations, moves: moves, now: now, limits: c.Limits}
 	g.upkeep = &upkeep{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider, grants: grants, trash: trash,
-		places: g.places, now: now}
+		places: g.places, customers: g.customers, meter: g.meter, retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
+	g.upkeep.wiper, _ = c.Rows.(storage.Wiper)
 
 	g.router = &router{
 		provider: g.provider,
 		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
 			news: g.news, places: g.places, now: now, features: g.features(), format: g.format, config: &g.config},
 		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files, moves: moves},
+		meter:    g.meter,
+		readOnly: readOnly(c.ReadOnly),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests: rates(c.Limits.RequestsPerSecond, 2),
 		now:      now,
@@ -209,6 +216,11 @@ func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context
 func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
+	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
+	defer cancel()
+	if err := g.meter.save(ctx); err != nil {
+		g.config.Log.Error("the traffic of the last minute could not be stored", "error", err)
+	}
 	g.parties.close()
 	return g.guard.close()
 }
@@ -244,6 +256,9 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	}
 	warnings = append(warnings, g.damages.warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
+	if g.config.ReadOnly {
+		warnings = append(warnings, "the gate is read-only: holders can only read and revoke")
+	}
 	if !g.config.HasRoom() {
 		warnings = append(warnings, "the disk is nearly full: uploads are refused")
 	}

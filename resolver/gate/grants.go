@@ -127,6 +127,8 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	switch a.Grants, a.Deposits = a.Grants+1, a.Deposits+1; {
 	case a.Blocked:
 		return "", errBlocked
+	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // she was erased since the check
+		return "", errNotYours
 	case t.get(texts+name, new(anyValue)): // its row is lost, and may have said that it has ended
 		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant: give a new one")
 	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):

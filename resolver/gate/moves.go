@@ -2,6 +2,9 @@ package gate
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -13,6 +16,7 @@ import (
 type moveSet struct {
 	store    store
 	limits   Limits
+	now      func() time.Time
 	upstream bool // the gate does not count files and bytes
 }
 
@@ -53,7 +57,7 @@ func checkMove(r vault.PlaceRequest) error {
 // quota has the room. Any such request lets the place take writes again: earlier wallets have no other way to cancel.
 func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
-		if err := ms.checkRoom(t.account(p.Holder), *p, r.Room); err != nil {
+		if err := ms.checkRoom(t, *p, r.Room); err != nil {
 			return err
 		}
 		if p.From != nil && *p.From != r.From || p.From == nil && p.Usage.Files > 0 {
@@ -67,7 +71,7 @@ func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 }
 
 // checkRoom checks that a place can grow to the size of room. It reserves nothing.
-func (ms *moveSet) checkRoom(a account, p place, room vault.Room) error {
+func (ms *moveSet) checkRoom(t *rows, p place, room vault.Room) error {
 	if room.Largest > ms.limits.FileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have %d bytes here, and the move brings one of %d",
 			ms.limits.FileBytes, room.Largest)
@@ -76,10 +80,11 @@ func (ms *moveSet) checkRoom(a account, p place, room vault.Room) error {
 		return nil
 	}
 	growth := usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
-	if err := ms.limits.admit(a, growth, growth); err != nil {
-		return grant.Errorf(vault.Quota, "the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
+	err := t.quota(ms.limits, p.Holder, ms.now()).admit(t, t.account(p.Holder), growth)
+	if refusal, ok := errors.AsType[*grant.Error](err); ok {
+		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
 	}
-	return nil
+	return err
 }
 
 // step takes a step of a move at a place that exists. It holds the holder's lock, as every write does when it

@@ -185,11 +185,18 @@ func (ps *parties) remember(ctx context.Context, p *party) error {
 		return err
 	}
 	return ps.store.update(ctx, p.id, func(t *rows) error {
-		a := t.account(p.id)
-		a.prove(p)
-		t.putAccount(p.id, a)
+		if a := (account{}); t.get(accounts+string(p.id), &a) { // or else it was erased meanwhile
+			a.prove(p)
+			t.putAccount(p.id, a)
+		}
 		return nil
 	})
+}
+
+// forget removes a record from the caches, also from that on disk.
+func (ps *parties) forget(id registry.ID) error {
+	ps.parsed.Invalidate(id)
+	return ps.resolver.Forget(id)
 }
 
 // prove copies the proved keys into the account, unless the account has a newer proof.

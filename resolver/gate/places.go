@@ -17,17 +17,17 @@ const (
 
 // placeSet keeps the places and their disclosures. A place is the folder of one strand.
 type placeSet struct {
-	store     store
-	parties   *parties
-	provider  *provider
-	grants    *grantSet
-	trash     *trash
-	contents  contents
-	acceptor  *acceptor
-	customers *customers
-	moves     *moveSet
-	now       func() time.Time
-	limits    Limits
+	store       store
+	parties     *parties
+	provider    *provider
+	grants      *grantSet
+	trash       *trash
+	contents    contents
+	acceptor    *acceptor
+	invitations *invitationSet
+	moves       *moveSet
+	now         func() time.Time
+	limits      Limits
 }
 
 func checkPlaceID(id string) error {
@@ -52,7 +52,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 			}
 		}
 		a := t.account(holder.id)
-		if err := ps.customers.admit(t, a, r.Invitation); err != nil {
+		if err := ps.invitations.admit(t, holder.id, a, r.Invitation); err != nil {
 			return err
 		}
 		a.prove(holder)
@@ -66,10 +66,19 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 }
 
 func (ps *placeSet) add(t *rows, a account, p place) error {
-	p.Usage, p.Created, a.Customer = usage{Places: 1}, ps.now().Unix(), true
-	if err := ps.limits.admit(a, p.Usage, p.Usage); err != nil {
+	now := ps.now()
+	p.Usage, p.Created = usage{Places: 1}, now.Unix()
+	if a.Erasing {
+		return errBlocked
+	}
+	if err := t.quota(ps.limits, p.Holder, now).admit(t, a, p.Usage); err != nil {
 		return err
 	}
+	if c := t.customer(p.Holder); !a.Customer {
+		c.Since = now.UnixMicro()
+		t.put(customerOf+string(p.Holder), c)
+	}
+	a.Customer, a.Removed = true, false
 	a.Live.add(1, p.Usage)
 	a.Held.add(1, p.Usage)
 	t.putAccount(p.Holder, a)
@@ -145,25 +154,30 @@ func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path str
 	if err != nil || !found || p.Holder != holder || p.ID != id {
 		return err
 	}
-	return ps.remove(ctx, p)
+	return ps.remove(ctx, p, "")
 }
 
-// remove revokes the grants of a place, and moves the place to the trash.
-func (ps *placeSet) remove(ctx context.Context, p place) error {
+// remove revokes the grants of a place, and moves the place to the trash. by is byProvider, or empty for its holder.
+func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
 	for done := false; !done; { // repeat if a grant was deposited meanwhile
 		var before account
 		if _, err := ps.store.read(ctx, accounts+string(p.Holder), &before); err != nil {
 			return err
 		}
-		if err := ps.grants.revokeAll(ctx, p); err != nil {
+		if err := ps.grants.revokeAll(ctx, p.Holder, p.Path); err != nil {
 			return err
 		}
 		err := ps.store.update(ctx, p.Holder, func(t *rows) error {
 			a := t.account(p.Holder)
 			done = a.Day == before.Day && a.Deposits == before.Deposits
 			if now, ok := t.placeOf(p.Holder, p.Path); ok && done {
-				now.Act = t.record(p.Holder, ps.now(), now.act(actDelete, ""))
+				gone := now.act(actDelete, "")
+				gone.version = by
+				now.Act = t.record(p.Holder, ps.now(), gone)
 				ps.trash.deletePlace(t, now)
+			}
+			if by == byProvider {
+				t.dismiss(p.Holder)
 			}
 			return nil
 		})

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 // PlaceInfo is a place as its provider sees it. With an upstream, Files and Bytes are 0.
@@ -15,11 +17,18 @@ type PlaceInfo struct {
 	Passport registry.ID `json:"passport"`
 	ID       string      `json:"id"`
 	Path     string      `json:"path"`
+	Folder   string      `json:"folder,omitzero"` // at the upstream, if that is not Path
 	Files    int64       `json:"files"`
 	Bytes    int64       `json:"bytes"`
 	Created  time.Time   `json:"created"`
 	Deleted  bool        `json:"deleted,omitzero"` // it can still be brought back
 	Blocked  bool        `json:"blocked,omitzero"`
+}
+
+// MappedPlace is a place that its provider has added.
+type MappedPlace struct {
+	Path, Folder string
+	Warning      string // not empty if the upstream may lack the folder
 }
 
 // PlaceFilter chooses places. The zero value chooses all.
@@ -42,9 +51,13 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 		_, path, _ := strings.Cut((prefix + key)[len(placesOf):], "/")
 		var p place
 		var a account
+		var folder string
 		err := ps.store.view(ctx, func(t *rows) error {
 			if t.get(places+path, &p) {
 				a = t.account(p.Holder)
+			}
+			if other := t.folder(path); other != path {
+				folder = other
 			}
 			return nil
 		})
@@ -60,7 +73,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 				return nil
 			}
 		}
-		return fn(PlaceInfo{p.Holder, p.ID, p.Path, p.Usage.Files, p.Usage.Bytes, time.Unix(p.Created, 0).UTC(),
+		return fn(PlaceInfo{p.Holder, p.ID, p.Path, folder, p.Usage.Files, p.Usage.Bytes, time.Unix(p.Created, 0).UTC(),
 			p.Deleted != "", a.Blocked})
 	})
 	if err == nil && unproved != nil {
@@ -69,46 +82,69 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 	return err
 }
 
-// addAt gives a passport a place at a path that the provider chooses.
-func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, path string) error {
-	path = strings.Trim(path, "/")
-	first, _, _ := strings.Cut(path, "/")
+// addAt gives a passport a place with a folder that the provider chooses.
+func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
+	folder = strings.Trim(folder, "/")
 	if _, err := registry.ParseID(string(passport)); err != nil {
-		return grant.Errorf(vault.Invalid, "passport: %v", err)
+		return MappedPlace{}, grant.Errorf(vault.Invalid, "passport: %v", err)
 	}
-	if err := checkPlaceID(id); err != nil {
-		return err
+	if err := cmp.Or(checkPlaceID(id), checkFolder(folder)); err != nil {
+		return MappedPlace{}, err
 	}
-	switch {
-	case !registry.ValidPath(path) || vault.CheckStoredName(path) != nil:
-		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 segments of [A-Za-z0-9._~-]{1,64}, none of only dots", path)
-	case path == placePrefix || first+"/" == vault.PathReserved || first == ".well-known":
-		return grant.Errorf(vault.Conflict, "the gate reserves the path %s", first)
-	}
-	return ps.store.update(ctx, passport, func(t *rows) error {
+	path := folder
+	err := ps.store.update(ctx, passport, func(t *rows) error {
 		t.lock(places)
 		for _, p := range t.placesOf(passport) {
-			if p.ID == id && p.Deleted == "" && p.Path == path {
+			if p.ID == id && p.Deleted == "" && t.folder(p.Path) == folder {
+				path = p.Path
 				return nil
 			} else if p.ID == id && p.Deleted == "" {
-				return grant.Errorf(vault.Conflict, "the passport has the place %s at %s: choose another id", id, p.Path)
+				return grant.Errorf(vault.Conflict, "the passport has the place %s at %s: choose another id", id, t.folder(p.Path))
 			}
 		}
-		taken := len(scan[anyValue](t, places+path+"/", "", 1)) > 0
-		for above := range pathsIn(path + "/") {
-			taken = taken || t.get(places+above, new(anyValue))
+		if t.overlaps(places, folder) || t.overlaps(folders, folder) {
+			return grant.Errorf(vault.Conflict, "another place is at %s, contains it or lies in it", folder)
 		}
-		if taken {
-			return grant.Errorf(vault.Conflict, "another place is at %s, contains it or lies in it", path)
+		if !registry.ValidPath(folder) { // companies see the path, so it does not spell the name
+			path = mappedPrefix + randomName()
+			t.put(folderOf+path, folder)
+			t.put(folders+folder, path)
 		}
 		return ps.add(t, t.account(passport), place{Holder: passport, ID: id, Path: path, Used: true})
 	})
+	return MappedPlace{Path: path, Folder: folder}, err
 }
 
-// removeAt removes the place at a path, whoever its holder is.
+func checkFolder(folder string) error {
+	first, _, _ := strings.Cut(folder, "/")
+	switch {
+	case strings.Count(folder, "/") > 3 || vault.CheckStoredName(folder) != nil ||
+		!registry.ValidPath(folder) && upstream.CheckPath(folder) != nil:
+		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 names of folders, none of only dots", folder)
+	case folder == placePrefix || first+"/" == vault.PathReserved || first == ".well-known":
+		return grant.Errorf(vault.Conflict, "the gate reserves the path %s", first)
+	}
+	return nil
+}
+
+// overlaps reports whether a row with the prefix names this folder, one above it or one below it.
+func (t *rows) overlaps(prefix, folder string) bool {
+	for above := range pathsIn(folder + "/") {
+		if t.get(prefix+above, new(anyValue)) {
+			return true
+		}
+	}
+	return len(scan[anyValue](t, prefix+folder+"/", "", 1)) > 0
+}
+
+// removeAt removes the place at a path or with that folder, whoever its holder is.
 func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 	var p place
-	found, err := ps.store.read(ctx, places+strings.Trim(path, "/"), &p)
+	path = strings.Trim(path, "/")
+	if _, err := ps.store.read(ctx, folders+path, &path); err != nil {
+		return err
+	}
+	found, err := ps.store.read(ctx, places+path, &p)
 	if err != nil {
 		return err
 	}
@@ -118,5 +154,5 @@ func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 	if err := ps.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
-	return ps.remove(ctx, p)
+	return ps.remove(ctx, p, byProvider)
 }

@@ -35,6 +35,33 @@ func failed(err error) error {
 	return fmt.Errorf("%w: %w", vault.UpstreamFailed, err)
 }
 
+// behind returns a target with the path that its place has at the upstream.
+func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
+	if strings.HasPrefix(at.path, mappedPrefix) {
+		err = p.store.view(ctx, func(t *rows) error { at.path = t.folder(at.path); return nil })
+	}
+	return at, err
+}
+
+// listAll lists a folder.
+func (p proxied) listAll(ctx context.Context, at target) ([]upstream.Item, error) {
+	at, err := p.behind(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	items, err := p.vault.ListAll(ctx, at.route())
+	return items, failed(err)
+}
+
+// delete deletes a file. check may be nil.
+func (p proxied) delete(ctx context.Context, at target, check func(*upstream.File) error) error {
+	at, err := p.behind(ctx, at)
+	if err != nil {
+		return err
+	}
+	return failed(p.vault.Delete(ctx, at.path+"/", at.name, check))
+}
+
 // forward proxies a request. It returns an error if the transfer breaks off; w knows whether a part was sent.
 func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
 	defer func() {
@@ -44,6 +71,9 @@ func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err
 			panic(cause)
 		}
 	}()
+	if at, err = p.behind(r.Context(), at); err != nil {
+		return err
+	}
 	return failed(p.vault.Forward(w, r, at.route()))
 }
 
@@ -58,9 +88,9 @@ func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 }
 
 func (p proxied) list(ctx context.Context, at target, q selection) (l vault.Listing, _ error) {
-	items, err := p.vault.ListAll(ctx, at.route())
+	items, err := p.listAll(ctx, at)
 	if err != nil {
-		return l, failed(err)
+		return l, err
 	}
 	for _, item := range items {
 		if !q.has(item.Name) {
@@ -80,6 +110,10 @@ func (p proxied) list(ctx context.Context, at target, q selection) (l vault.List
 }
 
 func (p proxied) exact(ctx context.Context, at target) (bool, error) {
+	at, err := p.behind(ctx, at)
+	if err != nil {
+		return false, err
+	}
 	found, err := p.vault.Has(ctx, at.path+"/", at.name)
 	return found, failed(err)
 }
@@ -88,7 +122,7 @@ func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *
 	var f upstream.File
 	var created bool
 	if body == nil {
-		err = failed(p.vault.Delete(r.Context(), at.path+"/", at.name, conditions(r.Header)))
+		err = p.delete(r.Context(), at, conditions(r.Header))
 	} else {
 		f, created, err = p.put(r.Context(), at, body, conditions(r.Header))
 	}
@@ -128,6 +162,10 @@ func conditions(h http.Header) func(*upstream.File) error {
 
 func (p proxied) put(ctx context.Context, at target, body *upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
+	at, err := p.behind(ctx, at)
+	if err != nil {
+		return upstream.File{}, false, err
+	}
 	f, created, err := p.vault.Put(ctx, at.path+"/", at.name,
 		upstream.Upload{Body: awaited{body}, Size: body.announced, Type: body.mediaType, Check: check})
 	return f, created, failed(err)
@@ -150,28 +188,32 @@ func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*
 	}
 	err := p.store.update(ctx, at.holder, func(t *rows) error { t.markChange(at); return commit(t) })
 	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
-		_ = p.vault.Delete(context.WithoutCancel(ctx), at.path+"/", at.name, nil)
+		_ = p.delete(context.WithoutCancel(ctx), at, nil)
 	}
 	return err
 }
 
 func (p proxied) remove(ctx context.Context, at target) error {
-	if err := p.vault.Delete(ctx, at.path+"/", at.name, nil); err != nil {
-		return failed(err)
+	if err := p.delete(ctx, at, nil); err != nil {
+		return err
 	}
 	return p.store.markChange(ctx, at)
 }
 
 func (p proxied) clear(ctx context.Context, path string) error {
-	return failed(p.vault.RemoveAll(ctx, path+"/"))
+	at, err := p.behind(ctx, target{path: path})
+	if err != nil {
+		return err
+	}
+	return failed(p.vault.RemoveAll(ctx, at.route()))
 }
 
 func (p proxied) isEmpty(ctx context.Context, at place) (bool, error) {
-	items, err := p.vault.ListAll(ctx, at.Path+"/")
+	items, err := p.listAll(ctx, target{path: at.Path})
 	if errors.Is(err, errors.ErrUnsupported) { // an upstream without listings may have files there
 		return false, nil
 	}
-	return len(items) == 0, failed(err)
+	return len(items) == 0, err
 }
 
 // pinged lets storeHealth check the upstream, if there is one.

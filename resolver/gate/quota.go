@@ -1,30 +1,114 @@
 package gate
 
 import (
+	"cmp"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// admit checks that an account has quota for growth. live is the growth of its current data. held is the growth
-// of all that it stores, including deleted data.
-func (l Limits) admit(a account, live, held usage) error {
-	for _, q := range []struct {
-		what                               string
-		most, live, held, addLive, addHeld int64
-	}{
-		{"places", l.Places, a.Live.Places, a.Held.Places, live.Places, held.Places},
-		{"files", l.Files, a.Live.Files, a.Held.Files, live.Files, held.Files},
-		{"bytes", l.Bytes, a.Live.Bytes, a.Held.Bytes, live.Bytes, held.Bytes},
-	} {
-		if q.addLive > 0 && q.live+q.addLive > q.most {
-			return grant.Errorf(vault.Quota, "a passport may have %d %s here, and this one has %d: delete some", q.most, q.what, q.live)
-		}
-		if q.addHeld > 0 && q.held+q.addHeld > 2*q.most {
-			return grant.Errorf(vault.Quota, "a passport may have %d %s here, including deleted and overwritten ones: "+
-				"each of those counts for four days", 2*q.most, q.what)
+// Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider.
+type Profile struct {
+	Label string `json:"label,omitzero"` // such as her name or her number
+	Plan  string `json:"plan,omitzero"`  // the name of what she pays for
+
+	// Her own Limits.Bytes and Limits.Files. 0 stands for the gate's.
+	QuotaBytes int64 `json:"quotaBytes,omitzero"`
+	QuotaFiles int64 `json:"quotaFiles,omitzero"`
+}
+
+func (p Profile) check() error {
+	for _, text := range []string{p.Label, p.Plan} {
+		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
+			return grant.Errorf(vault.Invalid, "label or plan: expected one line of at most 200 characters")
 		}
 	}
+	if min(p.QuotaBytes, p.QuotaFiles) < 0 || max(p.QuotaBytes, p.QuotaFiles) > 1<<60 {
+		return grant.Errorf(vault.Invalid, "quota: expected 1 to 2^60, or 0 for that of the gate")
+	}
 	return nil
+}
+
+// customerRow stands apart from the account, so that an earlier release leaves it alone.
+type customerRow struct {
+	Profile Profile
+	Since   int64 // when she became a customer, in microseconds; 0 if that was under an earlier release
+}
+
+func (t *rows) customer(passport registry.ID) (c customerRow) {
+	t.get(customerOf+string(passport), &c)
+	return c
+}
+
+// quota has the limits of one customer.
+type quota struct {
+	Limits
+	holder registry.ID
+	now    time.Time
+}
+
+func (t *rows) quota(l Limits, holder registry.ID, now time.Time) quota {
+	own := t.customer(holder).Profile
+	l.Bytes, l.Files = cmp.Or(own.QuotaBytes, l.Bytes), cmp.Or(own.QuotaFiles, l.Files)
+	return quota{l, holder, now}
+}
+
+// admit checks that an account has quota for growth. If only deleted data is in the way, the refusal says when that
+// has gone, also in RetryAfter.
+func (q quota) admit(t *rows, a account, growth usage) error {
+	var over usage
+	for _, l := range []struct {
+		what                    string
+		most, live, held, added int64
+		over                    *int64
+	}{
+		{"places", q.Places, a.Live.Places, a.Held.Places, growth.Places, &over.Places},
+		{"files", q.Files, a.Live.Files, a.Held.Files, growth.Files, &over.Files},
+		{"bytes", q.Bytes, a.Live.Bytes, a.Held.Bytes, growth.Bytes, &over.Bytes},
+	} {
+		if l.added <= 0 {
+			continue
+		}
+		if l.live+l.added > l.most {
+			return grant.Errorf(vault.Quota, "a passport may have %d %s here, and this one has %d: delete some", l.most, l.what, l.live)
+		}
+		*l.over = l.held + l.added - 2*l.most
+	}
+	if !over.positive() {
+		return nil
+	}
+	when := t.freedAt(q.holder, over, q.now)
+	refusal := grant.Errorf(vault.Quota, "deleted and overwritten versions fill the vault, since it keeps each for four days. "+
+		"There is room again from %s. For room sooner, ask the provider to purge them", when.Format("2006-01-02 15:04 MST"))
+	refusal.RetryAfter = when.Sub(q.now)
+	return refusal
+}
+
+func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
+
+// freedAt returns the minute from which Sweep has purged this much of a holder's trash.
+func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
+	last, prefix := t.rollbacks().holdsSince(), deletedOf+string(holder)+"/"
+	for some := scan[deleted](t, prefix, "", page); len(some) > 0; some = scan[deleted](t, prefix, some[len(some)-1].key, page) {
+		for i := 0; i < len(some) && over.positive(); i++ {
+			d, p := some[i].value, place{Usage: usage{Files: 1, Bytes: some[i].value.File.Size}}
+			if d.Name == "" {
+				t.get(places+d.Path, &p)
+			}
+			over.add(-1, p.Usage)
+			last = max(last, d.Time)
+		}
+		if !over.positive() {
+			break
+		}
+	}
+	purge := time.Unix(max(time.Unix(last, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
+	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 
 // count adds change to the usage of a place and to its holder's live usage. It adds held to her total usage.

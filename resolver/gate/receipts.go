@@ -34,7 +34,9 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	text := receipt.Text()
 	row.Seq, row.Prev = row.Seq+1, receipt.Name
 	t.put(grants+string(name), row)
-	t.listReceipt(row.Content.Iss, text, now)
+	if row.Content.Iss != "" { // or else the holder was erased
+		t.listReceipt(row.Content.Iss, text, now)
+	}
 	if !row.Content.Open() {
 		t.lock(row.Content.Grantee.ID)
 		t.listReceipt(row.Content.Grantee.ID, text, now)

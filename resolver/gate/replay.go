@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
-
 	"github.com/dcann/dcann/registry"
 )
 
@@ -22,7 +20,8 @@ type replay struct {
 
 	batch         map[string][]act // by subject
 	size          int
-	endings, rest int // the acts that have changed something
+	erases        bool // an act has erased a customer
+	endings, rest int  // the acts that have changed something
 }
 
 // replayBatch bounds the memory of a replay. Each batch reads all places once, to find those with its aliases.
@@ -42,6 +41,7 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 			}
 			return err
 		}
+		r.erases = r.erases || a.kind == actErase
 		r.batch[a.subject] = append(r.batch[a.subject], a)
 		if r.size++; r.size < replayBatch {
 			return nil
@@ -64,11 +64,16 @@ func (r *replay) flush(ctx context.Context) error {
 	}
 	err := each(ctx, r.store, accounts, func(id string, _ anyValue) error {
 		if acts := r.batch[alias(id)]; acts != nil {
-			return r.block(ctx, registry.ID(id), acts[0])
+			if err := r.block(ctx, registry.ID(id), acts[0]); err != nil {
+				return err
+			}
 		}
-		return nil
+		return r.erase(ctx, registry.ID(id))
 	})
 	if err != nil {
+		return err
+	}
+	if err := r.cancel(ctx); err != nil {
 		return err
 	}
 	return eachReadable(ctx, r.store, places, func(_ string, p place) error {
@@ -88,17 +93,6 @@ func (r *replay) flush(ctx context.Context) error {
 	})
 }
 
-// eachReadable is each, but skips damaged rows. Those serve nobody, and must not keep a replay from the others.
-func eachReadable[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
-	return each(ctx, s, prefix, func(key string, value anyValue) error {
-		var v V
-		if cbor.Unmarshal(value, &v) != nil {
-			return nil
-		}
-		return fn(key, v)
-	})
-}
-
 func (r *replay) block(ctx context.Context, passport registry.ID, last act) error {
 	return r.store.update(ctx, passport, func(t *rows) error {
 		if a := t.account(passport); a.BlockAct < last.counter {
@@ -110,6 +104,39 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last act) erro
 	})
 }
 
+// erase erases a customer again. It leaves an erase that is under way to Sweep, which also deletes at an upstream.
+func (r *replay) erase(ctx context.Context, passport registry.ID) error {
+	if !r.erases {
+		return nil
+	}
+	var erased bool
+	err := r.store.view(ctx, func(t *rows) error {
+		if acts := r.batch[t.customer(passport).alias(passport)]; acts != nil {
+			// A gate of an earlier release sets no Since when she joins again.
+			joined := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > acts[0].counter/1e6 })
+			erased = !t.account(passport).Erasing && (t.customer(passport).Since != 0 || !joined)
+		}
+		return nil
+	})
+	if err != nil || !erased {
+		return err
+	}
+	r.rest++
+	return erasure{r.store, r.trash, r.trash.now, passport}.run(ctx)
+}
+
+// cancel removes the invitations that were cancelled, or whose customer was erased.
+func (r *replay) cancel(ctx context.Context) error {
+	all, err := allInvitations(ctx, r.store)
+	for hash := range all {
+		if err == nil && r.batch[invitationAlias(hash)] != nil {
+			r.rest++
+			err = r.store.update(ctx, invitations, func(t *rows) error { t.dropInvitation(hash, r.trash.now()); return nil })
+		}
+	}
+	return err
+}
+
 func (r *replay) place(ctx context.Context, p place, last act) error {
 	return r.store.update(ctx, p.Holder, func(t *rows) error {
 		var now place
@@ -119,6 +146,9 @@ func (r *replay) place(ctx context.Context, p place, last act) error {
 		switch now.Act = last.counter; {
 		case last.kind == actDelete && now.Deleted == "":
 			r.trash.deletePlace(t, now)
+			if last.version == byProvider {
+				t.dismiss(now.Holder)
+			}
 		case last.kind == actUndelete && now.Deleted != "":
 			r.trash.undeletePlace(t, now)
 		default:

@@ -42,7 +42,17 @@ type Restored struct {
 // After a failure no gate starts on the rows, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
 	revocations ...io.Reader) (Restored, error) {
-	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup)}
+	return (&restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup)}).run(ctx, revocations)
+}
+
+// Migrate is Restore for a single gate that changes its stores. That gate has been read-only since before the backup, so
+// holders are not told of lost writes. The gate must start on the new stores with the same journal, which has what was
+// revoked meanwhile. Migrate refuses a backup that was not made read-only, or that knows of another journal.
+func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
+	return (&restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true}).run(ctx, []io.Reader{journal})
+}
+
+func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, error) {
 	var ids []string
 	var lines []io.Reader
 	for _, f := range revocations {
@@ -72,6 +82,8 @@ type restore struct {
 	blobs  storage.Blobs
 	done   Restored
 	format int // of the backup
+
+	migrating bool
 
 	in *frames.Reader
 
@@ -106,6 +118,9 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 	if err := checkFormat("the backup", h.Format, formatShapes); err != nil {
 		return err
+	}
+	if r.migrating && !h.ReadOnly {
+		return errors.New("the gate took writes after this backup: start it with read-only, and make a new backup")
 	}
 	r.format = h.Format
 	r.done = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
@@ -237,7 +252,9 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 	return r.store.update(ctx, keyGate, func(t *rows) error {
 		var past rollbacks
 		t.get(keyRollbacks, &past)
-		past.lose(r.done.Time.Unix(), r.now()+1)
+		if !r.migrating {
+			past.lose(r.done.Time.Unix(), r.now()+1)
+		}
 		for _, id := range ids {
 			delete(past.Waiting, id)
 		}
@@ -258,6 +275,9 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	})
 	if err != nil || complete {
 		return err
+	}
+	if r.migrating {
+		return errors.New("another journal was in use within the hour before the backup: set revocations to that of the read-only gate")
 	}
 	r.changes = append(r.changes, func(t *rows) {
 		past := t.rollbacks()

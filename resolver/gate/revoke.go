@@ -127,12 +127,12 @@ func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
 	}
 }
 
-// revokeAll revokes every live grant that covers a place.
-func (gs *grantSet) revokeAll(ctx context.Context, p place) error {
-	return each(ctx, gs.store, grantsOf+string(p.Holder)+"/", func(name string, _ anyValue) error {
+// revokeAll revokes every live grant of a holder that covers the place at a path. An empty path stands for any grant.
+func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path string) error {
+	return each(ctx, gs.store, grantsOf+string(holder)+"/", func(name string, _ anyValue) error {
 		var row grantRow
 		_, err := gs.store.read(ctx, grants+name, &row)
-		if err == nil && row.counts() && slices.Contains(row.Content.Paths, p.Path) {
+		if err == nil && row.counts() && (path == "" || slices.Contains(row.Content.Paths, path)) {
 			_, err = gs.end(ctx, ending{Grant: grant.Name(name)})
 		}
 		return err

@@ -20,6 +20,8 @@ type router struct {
 	provider *provider
 	handlers *handlers
 	data     *dataHandlers
+	meter    *meter
+	readOnly readOnly
 	clients  limit.Clients
 	requests *limit.Rates // of each address
 	now      func() time.Time
@@ -32,6 +34,9 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	c := &call{w: w, r: r, from: rt.clients.Source(r), route: "other"}
 	c.resetHeader()
 	err := rt.route(c)
+	if received := c.upload.received(); c.sent+received > 0 {
+		rt.meter.add(c.holder, c.sent, received)
+	}
 	cut := err != nil && c.status != 0
 	var reason grant.Reason
 	unread := false
@@ -71,6 +76,9 @@ func (rt *router) route(c *call) error {
 	}
 	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
 		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address", RetryAfter: wait}
+	}
+	if rt.readOnly && c.r.Method != http.MethodGet && c.r.Method != http.MethodHead && route != vault.PathToken {
+		return rt.readOnly.check()
 	}
 	switch {
 	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):

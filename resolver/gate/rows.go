@@ -25,32 +25,45 @@ const (
 const (
 	keyGate      = "!gate"      // gateRow; sorts first
 	keyIdentity  = "!identity"  // identity
+	keyMonth     = "!month"     // the last month whose usage was begun
 	keyScrub     = "!scrub"     // scrubRow
 	keyRollbacks = "!rollbacks" // rollbacks
 	keyStopped   = "!stopped"   // map[id of a journal]cleanStop
 
-	accounts    = "a/" // + identifier: account
-	subscribers = "b/" // + path + " " + name
-	changesOf   = "c/" // + company + "/" + time: vault.Change; + company + "~": the last such time
-	due         = "d/" // + time + "/" + kind + "/" + subject: work for Sweep
-	uncounted   = "e/" // + path + " " + name: the number of changes that wait for the grant's check
-	files       = "f/" // + path + "/" + name: file
-	grants      = "g/" // + name: grantRow; + name + "/" + path: grant.Accesses
-	placesOf    = "h/" // + passport + "/" + path: the place's id
-	invitations = "i/" // + hash of the code: when it expires
-	texts       = "j/" // + name: grantTexts
-	grantsOf    = "l/" // + passport + "/" + name
-	changes     = "n/" // + name: changeRow
-	openGrants  = "o/" // + path + " " + name
-	places      = "p/" // + path: place
-	receiptsOf  = "r/" // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
-	disclosures = "s/" // + path + " " + digest: its text
-	deletedOf   = "t/" // + passport + "/" + id: deleted
-	assertions  = "u/" // + hash of client and jti: until when it could be used
-	journals    = "v/" // + id of a journal: when its gate last compared it with the store
-	reached     = "w/" // + id of a journal: the byte up to which the store has it; + id + "/" + slot: a stamp
-	marks       = "x/" // + the key of a file or a deleted file: mark
+	accounts        = "a/"  // + identifier: account
+	subscribers     = "b/"  // + path + " " + name
+	changesOf       = "c/"  // + company + "/" + time: vault.Change; + company + "~": the last such time
+	due             = "d/"  // + time + "/" + kind + "/" + subject: work for Sweep
+	uncounted       = "e/"  // + path + " " + name: the number of changes that wait for the grant's check
+	files           = "f/"  // + path + "/" + name: file
+	grants          = "g/"  // + name: grantRow; + name + "/" + path: grant.Accesses
+	placesOf        = "h/"  // + passport + "/" + path: the place's id
+	invitations     = "i/"  // + hash of the code: when it expires
+	texts           = "j/"  // + name: grantTexts
+	invitationNotes = "k/"  // + hash of the code: invitationRow
+	grantsOf        = "l/"  // + passport + "/" + name
+	customerOf      = "m/"  // + passport: customerRow
+	changes         = "n/"  // + name: changeRow
+	openGrants      = "o/"  // + path + " " + name
+	places          = "p/"  // + path: place
+	usageOf         = "q/"  // + passport + "/" + month: Usage
+	receiptsOf      = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
+	disclosures     = "s/"  // + path + " " + digest: its text
+	deletedOf       = "t/"  // + passport + "/" + id: deleted
+	assertions      = "u/"  // + hash of client and jti: until when it could be used
+	journals        = "v/"  // + id of a journal: when its gate last compared it with the store
+	reached         = "w/"  // + id of a journal: the byte up to which the store has it; + id + "/" + slot: a stamp
+	marks           = "x/"  // + the key of a file or a deleted file: mark
+	stripped        = "y/"  // + name of an erased customer's grant: when retention next looks at it
+	folderOf        = "z/"  // + path: the place's folder, if that cannot be a path
+	folders         = "zf/" // + such a folder: the path
 )
+
+// scrubRow is the position of the scrub in the background. Sibling gates share it.
+type scrubRow struct {
+	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
+	Finished int64  // the last pass
+}
 
 type gateRow struct {
 	Format    int
@@ -75,6 +88,8 @@ type account struct {
 	Proved int64
 
 	Customer, Blocked bool  `cbor:",omitempty"`
+	Removed           bool  `cbor:",omitempty"` // the provider has removed her last place
+	Erasing           bool  `cbor:",omitempty"`
 	Live, Held        usage // Held includes what was deleted and can be brought back
 	Grants            int64 // live or paused
 	Day, Deposits     int64 // the day of the last deposit, counted from 1970, and the deposits on that day
@@ -172,7 +187,7 @@ type deleted struct {
 	Instead           bool `cbor:",omitempty"` // a replay has deleted it in place of a newer version that the store has lost
 }
 
-// grantRow is the state of a grant. Content is empty if only a journal knew of the grant.
+// grantRow is the state of a grant. Content is empty if only a journal knew of the grant. See also stripGrant.
 type grantRow struct {
 	Content  grant.Content
 	Deposit  grant.Deposit

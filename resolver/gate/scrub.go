@@ -21,12 +21,6 @@ const (
 	scrubPage    = 100                   // rows between two notes of the position
 )
 
-// scrubRow is the position of the scrub in the background. Sibling gates share it.
-type scrubRow struct {
-	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
-	Finished int64  // the last pass
-}
-
 // scrub reads all files to find damage. It gives what earlier releases have stored its digest or checksum. It is
 // for one goroutine.
 type scrub struct {
@@ -72,7 +66,12 @@ func (s *scrub) resume(ctx context.Context) error {
 		if at.After = next; next == "" {
 			at.Finished = s.now().Unix()
 		}
-		err = s.store.update(ctx, keyScrub, func(t *rows) error { t.put(keyScrub, at); return nil })
+		err = s.store.update(ctx, keyScrub, func(t *rows) error {
+			if next == "" || t.get(next, new(anyValue)) { // the key of a row that has gone may name an erased customer
+				t.put(keyScrub, at)
+			}
+			return nil
+		})
 		if err = errors.Join(failure, err); err != nil {
 			return err
 		}

@@ -86,8 +86,8 @@ func (s *stored) has(ctx context.Context, at target) (found bool, _ error) {
 
 func (p proxied) has(ctx context.Context, at target) (bool, error) {
 	if at.folder() {
-		items, err := p.vault.ListAll(ctx, at.route())
-		return len(items) > 0, failed(err)
+		items, err := p.listAll(ctx, at)
+		return len(items) > 0, err
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodHead, "/", nil)
 	if err != nil {

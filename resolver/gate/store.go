@@ -183,3 +183,14 @@ func each[V any](ctx context.Context, s store, prefix string, fn func(key string
 		}
 	}
 }
+
+// eachReadable is each, but skips damaged rows. Those serve nobody, and must not keep work from the others.
+func eachReadable[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
+	return each(ctx, s, prefix, func(key string, value anyValue) error {
+		var v V
+		if cbor.Unmarshal(value, &v) != nil {
+			return nil
+		}
+		return fn(key, v)
+	})
+}

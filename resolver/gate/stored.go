@@ -196,18 +196,23 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 	commit func(*rows) error) (file, error) {
 	f, began := file{Blob: randomName(), Type: body.mediaType, Size: max(body.announced, 0), Given: given}, s.now()
 	var cleanup string
+	var full error
 	err := s.store.update(ctx, at.holder, func(t *rows) error {
 		room, err := s.admit(t, at, f, check)
 		if err != nil {
 			return err
 		}
 		cleanup = t.schedule(began.Add(day), workBlob, f.Blob)
-		return body.limit(room, grant.Errorf(vault.Quota, "the file is larger than the %d bytes that the passport has left", room))
+		full = grant.Errorf(vault.Quota, "the file is larger than the %d bytes that the passport has left", room)
+		return body.limit(room, full)
 	})
 	if err != nil {
 		return f, err
 	}
 	if err := s.blobs.Put(ctx, f.Blob, body); err != nil {
+		if body.result(err) == full {
+			s.explainFull(ctx, at, body)
+		}
 		return f, err
 	}
 	f.Size, f.Modified, f.SHA256 = body.size, s.now().Unix(), body.hash.Sum(nil)
@@ -231,23 +236,42 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 	return f, err
 }
 
+// explainFull tells an upload of unknown size when there is room again, if deleted versions have taken the room. That
+// time holds for any size within the quota.
+func (s *stored) explainFull(ctx context.Context, at target, body *upload) {
+	err := s.store.view(ctx, func(t *rows) error {
+		a, q := s.quotaFor(t, at)
+		return q.admit(t, a, usage{Bytes: q.Bytes - a.Live.Bytes})
+	})
+	if errors.Is(err, vault.Quota) {
+		body.mu.Lock()
+		defer body.mu.Unlock()
+		body.err = err
+	}
+}
+
+// quotaFor returns the quota of a target's holder, and her account without the file at the target.
+func (s *stored) quotaFor(t *rows, at target) (account, quota) {
+	a := t.account(at.holder)
+	if old := t.file(at); old != nil {
+		a.Live.add(-1, usage{Files: 1, Bytes: old.Size})
+	}
+	return a, t.quota(s.limits, at.holder, s.now())
+}
+
 // admit checks that f may become the file at a target. It returns the greatest size that the quota allows.
 func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) (room int64, _ error) {
 	if err := t.writable(at); err != nil {
 		return 0, err
 	}
-	old, added := t.file(at), usage{Files: 1, Bytes: f.Size}
-	if err := check(old); err != nil {
+	if err := check(t.file(at)); err != nil {
 		return 0, err
 	}
 	if err := t.checkFolders(at); err != nil {
 		return 0, err
 	}
-	a, l := t.account(at.holder), s.limits
-	if old != nil {
-		a.Live.add(-1, usage{Files: 1, Bytes: old.Size})
-	}
-	return max(0, min(l.Bytes-a.Live.Bytes, 2*l.Bytes-a.Held.Bytes)), l.admit(a, added, added)
+	a, q := s.quotaFor(t, at)
+	return max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes)), q.admit(t, a, usage{Files: 1, Bytes: f.Size})
 }
 
 func (s *stored) delete(ctx context.Context, at target, check func(old *file) error) error {

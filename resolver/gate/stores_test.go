@@ -45,8 +45,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 			s := newScene(t, func(c *gate.Config) { connect(t, c, url) })
 			connect(t, &s.vault.Config, url)
 			gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
-			var turn atomic.Int64
-			s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
+			s.takeTurns(gates)
 			test(s, gates)
 		})
 	}

@@ -14,23 +14,27 @@ import (
 
 // upkeep runs the scheduled work (work.go), and deletes expired rows.
 type upkeep struct {
-	store    store
-	blobs    storage.Blobs // nil with an upstream
-	journal  *journal
-	provider *provider
-	grants   *grantSet
-	trash    *trash
-	places   *placeSet
-	now      func() time.Time
+	store     store
+	blobs     storage.Blobs // nil with an upstream
+	journal   *journal
+	provider  *provider
+	grants    *grantSet
+	trash     *trash
+	places    *placeSet
+	customers *Customers
+	meter     *meter
+	retention *retention
+	wiper     storage.Wiper // may be nil
+	now       func() time.Time
 }
 
 var errNotDue = errors.New("not due")
 
 // sweep runs all work that is due. It schedules failed work again for ten minutes later.
 func (up *upkeep) sweep(ctx context.Context) error {
-	var failure error
-	awaited := false        // all purges then stay due for the next sweep
-	for did := true; did; { // work can schedule further work, so repeat until none is due
+	failure := errors.Join(up.meter.save(ctx), up.meter.beginMonth(ctx)) // before purges lower what is kept
+	awaited := false                                                     // all purges then stay due for the next sweep
+	for did := true; did; {                                              // work can schedule further work, so repeat until none is due
 		did = false
 		now := timeKey(up.now().Add(time.Microsecond))
 		err := each(ctx, up.store, due, func(key string, _ anyValue) error {
@@ -61,7 +65,7 @@ func (up *upkeep) sweep(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.Join(failure, up.dropExpired(ctx, assertions), up.dropExpired(ctx, invitations))
+	return errors.Join(failure, up.dropExpired(ctx, assertions), up.dropExpired(ctx, invitations), up.retention.daily(ctx))
 }
 
 func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
@@ -79,6 +83,13 @@ func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 		return up.places.dropUnused(ctx, subject)
 	case workAccept:
 		return up.places.acceptAt(ctx, subject)
+	case workErase:
+		return up.customers.finishErase(ctx, registry.ID(subject))
+	case workWipe:
+		if up.wiper == nil {
+			return nil
+		}
+		return up.wiper.Wipe(ctx)
 	}
 	var row grantRow
 	if found, err := up.store.read(ctx, grants+subject, &row); !found {

@@ -45,6 +45,17 @@ func pathsIn(route string) iter.Seq[string] {
 	}
 }
 
+// mappedPrefix begins the path of a place whose folder has a name that cannot be a path, such as anna@example.org.
+const mappedPrefix = "s/~"
+
+// folder returns the folder of the place at a path.
+func (t *rows) folder(path string) string {
+	if strings.HasPrefix(path, mappedPrefix) {
+		recall(t, folderOf+path, &path)
+	}
+	return path
+}
+
 var errNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
 func (t *rows) file(at target) *file {

@@ -66,7 +66,7 @@ func (t *transfer) Write(b []byte) (int, error) {
 		return 0, t.err
 	}
 	n, err := t.w.Write(b)
-	if t.passed += int64(n); err != nil {
+	if t.passed, t.sent = t.passed+int64(n), t.sent+int64(n); err != nil {
 		t.err = errClientGone
 	}
 	return n, err
@@ -81,6 +81,7 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	for rest.N > 0 && t.mayWrite() {
 		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
 		sent, rest.N, t.passed = sent+n, rest.N-n, t.passed+n
+		t.sent += n
 		if t.err = err; errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.err = errClientGone
 		}

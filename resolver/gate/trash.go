@@ -16,6 +16,8 @@ import (
 type trash struct {
 	store store
 	now   func() time.Time
+
+	byInvitation bool // Config.Invitations
 }
 
 // keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for undelete.
@@ -75,12 +77,20 @@ func (tr *trash) deletePlace(t *rows, p place) {
 	t.put(places+p.Path, p)
 }
 
+// dismiss marks a customer as removed if she has no place left. She then needs a new invitation.
+func (t *rows) dismiss(holder registry.ID) {
+	if a := t.account(holder); a.Customer && a.Live.Places == 0 {
+		a.Removed = true
+		t.putAccount(holder, a)
+	}
+}
+
 // undeletePlace takes a place out of the trash, and stores it.
 func (tr *trash) undeletePlace(t *rows, p place) {
 	t.delete(deletedOf + string(p.Holder) + "/" + p.Deleted)
 	a := t.account(p.Holder)
 	a.Live.add(1, p.Usage)
-	p.Deleted = ""
+	p.Deleted, a.Removed = "", false
 	t.putAccount(p.Holder, a)
 	t.put(places+p.Path, p)
 }
@@ -110,6 +120,9 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 	if who.account.Blocked {
 		return errBlocked
+	}
+	if who.account.Removed && tr.byInvitation {
+		return errRemoved
 	}
 	return tr.store.update(ctx, who.id, func(t *rows) error {
 		var d deleted
@@ -198,6 +211,10 @@ func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 	}
 	for _, s := range p.Strands {
 		t.delete(disclosures + p.Path + " " + string(s.Digest))
+	}
+	if folder := t.folder(p.Path); folder != p.Path {
+		t.delete(folderOf + p.Path)
+		t.delete(folders + folder)
 	}
 	t.delete(placesOf + string(p.Holder) + "/" + p.Path)
 	t.delete(places + p.Path)

@@ -163,6 +163,16 @@ func (u *upload) result(err error) error {
 	return err
 }
 
+// received returns the bytes that were read. u may be nil.
+func (u *upload) received() int64 {
+	if u == nil {
+		return 0
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.size
+}
+
 func (u *upload) digest() registry.Digest { return registry.DigestOf([32]byte(u.hash.Sum(nil))) }
 
 // extension returns the extension for an appended file's name. It is never that of an executable.

@@ -16,6 +16,8 @@ const (
 	workCopy    work = "copy"    // append an ended grant to the journal, as earlier releases ask: its name
 	workJournal work = "journal" // append an act to the journal: its text
 	workReceipt work = "receipt" // sign the last receipt of a grant that a replay has ended: its name
+	workErase   work = "erase"   // finish the erase of a customer: her passport
+	workWipe    work = "wipe"    // overwrite what deleted rows have left in the store's file: none
 )
 
 // schedule adds work, and returns the key of its row.

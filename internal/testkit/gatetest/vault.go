@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -28,6 +29,7 @@ type Vault struct {
 	Gate   *gate.Gate
 
 	handler atomic.Pointer[http.Handler]
+	serving atomic.Int64 // requests
 }
 
 // Vault starts a provider's gate. configure may be nil. Unless it sets other stores, the gate has its own in a
@@ -38,6 +40,8 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 		if w.ahead.Load() != 0 {
 			to.Header().Set("Date", w.Now().UTC().Format(http.TimeFormat))
 		}
+		v.serving.Add(1)
+		defer v.serving.Add(-1)
 		(*v.handler.Load()).ServeHTTP(to, r)
 	}))
 	v.URL = fmt.Sprintf("http://localhost:%d/", server.Listener.Addr().(*net.TCPAddr).Port)
@@ -80,6 +84,13 @@ func (v *Vault) Sibling() *gate.Gate {
 
 // Serve lets h answer at the vault's address from now on. It is safe for concurrent use.
 func (v *Vault) Serve(h http.Handler) { v.handler.Store(&h) }
+
+// Idle waits until all handlers have returned. A client can have its whole answer before that.
+func (v *Vault) Idle() {
+	for v.serving.Load() > 0 {
+		runtime.Gosched()
+	}
+}
 
 // Client discovers the gate. The result has the time as it is now: get another after World.Pass.
 func (v *Vault) Client() *vault.Gate {

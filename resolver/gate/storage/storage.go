@@ -50,6 +50,11 @@ type Reconnector interface {
 // Exclusive is a Rows that only one process can have open. A gate raises the format of such a store by itself.
 type Exclusive interface{ Exclusive() }
 
+// Wiper is a Rows whose file keeps old values until Wipe overwrites them.
+type Wiper interface {
+	Wipe(ctx context.Context) error
+}
+
 // Checker is a Rows or Blobs that can examine its server.
 type Checker interface {
 	// Check returns an error if the server does not serve now, and a warning for each setting that endangers data.

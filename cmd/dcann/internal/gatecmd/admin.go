@@ -23,6 +23,13 @@ import (
 // The calls at the operator's socket. Each is a POST of a call as JSON. A refusal is a line of text.
 const (
 	pathInvite      = "/v1/invite"
+	pathInvitations = "/v1/invitations"
+	pathCancel      = "/v1/invitations/cancel"
+	pathCustomers   = "/v1/customers" // answers with an array of gate.Customer
+	pathCustomer    = "/v1/customers/show"
+	pathSetCustomer = "/v1/customers/set"
+	pathPurge       = "/v1/customers/purge"
+	pathErase       = "/v1/customers/erase"
 	pathPlaces      = "/v1/places" // answers with one gate.PlaceInfo on each line
 	pathAddPlace    = "/v1/places/add"
 	pathRemovePlace = "/v1/places/remove"
@@ -41,20 +48,32 @@ const readerPatience = 2 * time.Minute
 
 // call has the arguments of all calls. Each call reads those that it needs.
 type call struct {
-	Passport     registry.ID `json:"passport,omitzero"`
-	ID           string      `json:"id,omitzero"`
-	Path         string      `json:"path,omitzero"`
-	ValidSeconds int64       `json:"validSeconds,omitzero"`
-	Gone         bool        `json:"gone,omitzero"`
-	Blocked      bool        `json:"blocked,omitzero"`
-	WithoutFiles bool        `json:"withoutFiles,omitzero"`
-	Scrub        bool        `json:"scrub,omitzero"`
+	Passport     registry.ID    `json:"passport,omitzero"`
+	ID           string         `json:"id,omitzero"`
+	Path         string         `json:"path,omitzero"`
+	ValidSeconds int64          `json:"validSeconds,omitzero"`
+	Gone         bool           `json:"gone,omitzero"`
+	Blocked      bool           `json:"blocked,omitzero"`
+	WithoutFiles bool           `json:"withoutFiles,omitzero"`
+	Scrub        bool           `json:"scrub,omitzero"`
+	Month        string         `json:"month,omitzero"`
+	Profile      profileChanges `json:"profile,omitzero"`
 }
 
 // invitation is the answer to pathInvite.
 type invitation struct {
 	Code  string    `json:"code"`
 	Until time.Time `json:"until"`
+	ID    string    `json:"id"`
+}
+
+// addedPlace is the answer to pathAddPlace.
+type addedPlace struct {
+	Passport registry.ID `json:"passport"`
+	ID       string      `json:"id"`
+	Path     string      `json:"path"`
+	Folder   string      `json:"folder,omitzero"` // if that is not Path
+	Warning  string      `json:"warning,omitzero"`
 }
 
 // adminHandler answers the provider's calls. Whoever can open the socket may make all of them.
@@ -63,27 +82,30 @@ func adminHandler(g *gate.Gate) http.Handler {
 	route := func(path string, do func(context.Context, call, io.Writer) error) {
 		mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) { answer(w, r, do) })
 	}
-	change := func(path string, do func(context.Context, call) error) {
+	reply := func(path string, do func(context.Context, call) (any, error)) {
 		route(path, func(ctx context.Context, c call, w io.Writer) error {
-			if err := do(ctx, c); err != nil {
+			result, err := do(ctx, c)
+			if err != nil {
 				return err
 			}
-			return json.MarshalWrite(w, c)
+			return json.MarshalWrite(w, result)
 		})
 	}
-	change(pathAddPlace, func(ctx context.Context, c call) error { return g.AddPlace(ctx, c.Passport, c.ID, c.Path) })
+	change := func(path string, do func(context.Context, call) error) {
+		reply(path, func(ctx context.Context, c call) (any, error) { return c, do(ctx, c) })
+	}
+	customerRoutes(g.Customers(), reply)
+	reply(pathAddPlace, func(ctx context.Context, c call) (any, error) {
+		p, err := g.MapPlace(ctx, c.Passport, c.ID, c.Path)
+		if p.Folder == p.Path {
+			p.Path, p.Folder = c.Path, ""
+		}
+		return addedPlace{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
+	})
 	change(pathRemovePlace, func(ctx context.Context, c call) error { return g.RemovePlace(ctx, c.Path) })
 	change(pathBlock, func(ctx context.Context, c call) error { return g.Block(ctx, c.Passport, c.Blocked) })
 	change(pathRemoveFile, func(ctx context.Context, c call) error { return g.RemoveFile(ctx, c.Path) })
 	change(pathUpgrade, func(ctx context.Context, _ call) error { return g.Upgrade(ctx) })
-	route(pathInvite, func(ctx context.Context, c call, w io.Writer) error {
-		valid := time.Duration(c.ValidSeconds) * time.Second
-		code, err := g.Invite(ctx, valid)
-		if err != nil {
-			return err
-		}
-		return json.MarshalWrite(w, invitation{code, time.Now().Add(valid).UTC().Truncate(time.Second)})
-	})
 	route(pathPlaces, func(ctx context.Context, c call, w io.Writer) error {
 		return g.Places(ctx, gate.PlaceFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.PlaceInfo) error {
 			line, err := json.Marshal(p)
@@ -98,6 +120,65 @@ func adminHandler(g *gate.Gate) http.Handler {
 	return mux
 }
 
+// customerRoutes adds the calls about customers and invitations.
+func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context, call) (any, error))) {
+	reply(pathInvite, func(ctx context.Context, c call) (any, error) {
+		var profile gate.Profile
+		c.Profile.apply(&profile)
+		code, i, err := cs.Invite(ctx, time.Duration(c.ValidSeconds)*time.Second, profile)
+		return invitation{code, i.Until, i.ID}, err
+	})
+	reply(pathInvitations, func(ctx context.Context, _ call) (any, error) { return cs.Invitations(ctx) })
+	reply(pathCancel, func(ctx context.Context, c call) (any, error) { return c, cs.Cancel(ctx, c.ID) })
+	reply(pathCustomers, func(ctx context.Context, c call) (any, error) { return findCustomers(ctx, cs, c) })
+	reply(pathCustomer, func(ctx context.Context, c call) (any, error) { return cs.Get(ctx, c.Passport) })
+	reply(pathSetCustomer, func(ctx context.Context, c call) (any, error) {
+		if err := cs.Change(ctx, c.Passport, c.Profile.apply); err != nil {
+			return nil, err
+		}
+		return cs.Get(ctx, c.Passport)
+	})
+	reply(pathPurge, func(ctx context.Context, c call) (any, error) {
+		if err := cs.Purge(ctx, c.Passport); err != nil {
+			return nil, err
+		}
+		return cs.Get(ctx, c.Passport)
+	})
+	reply(pathErase, func(ctx context.Context, c call) (any, error) {
+		known, err := cs.Erase(ctx, c.Passport)
+		return erased{c.Passport, known}, err
+	})
+}
+
+// findCustomers returns the customer with the call's passport if there is one, or else all with the call's month.
+func findCustomers(ctx context.Context, cs *gate.Customers, c call) (all []gate.Customer, _ error) {
+	if c.Passport != "" {
+		one, err := cs.Get(ctx, c.Passport)
+		if errors.Is(err, vault.NotFound) {
+			return nil, nil
+		}
+		return []gate.Customer{one}, err
+	}
+	err := cs.Each(ctx, func(one gate.Customer) error {
+		one.Months = []gate.Usage{usageIn(one, c.Month)}
+		all = append(all, one)
+		return nil
+	})
+	return all, err
+}
+
+// logged returns a call without what names a customer or a file, since the log outlives an erase.
+func (c call) logged(route string) call {
+	if c.Passport != "" {
+		c.Passport = registry.ID(gate.Alias(c.Passport))
+	}
+	if route == pathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // the gate's own paths are random
+		c.Path = ""
+	}
+	c.Profile.Label = nil
+	return c
+}
+
 // answer reads a call, and passes it to do, which writes the answer.
 func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, call, io.Writer) error) {
 	var c call
@@ -105,11 +186,7 @@ func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, cal
 		server.Text(w, http.StatusBadRequest, "the gate does not understand this call: use the dcann that runs it: "+err.Error())
 		return
 	}
-	logged := c
-	if r.URL.Path == pathRemoveFile {
-		logged.Path = "" // no name of a file gets into the log
-	}
-	arguments, _ := json.Marshal(logged) // it was decoded from JSON
+	arguments, _ := json.Marshal(c.logged(r.URL.Path)) // it was decoded from JSON
 	service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 	out := &answerWriter{w: w}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a call may take long before its first byte
@@ -120,7 +197,7 @@ func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, cal
 	}
 	reason := grant.ReasonOf(err)
 	if reason == "" {
-		service.NoteFailure(r, err)
+		service.NoteFailure(r, errors.New(strings.ReplaceAll(err.Error(), cmp.Or(string(c.Passport), "\x00"), gate.Alias(c.Passport))))
 	} else {
 		service.NoteFailure(r, errors.New(string(reason))) // the text of a refusal can name a file
 	}

@@ -103,7 +103,10 @@ A backup lacks later revocations, deletions and blocks. So the restore replays t
 (--revocations), if that exists, and the journals of --replay. Give it those of all gates that have
 run since the backup, as they were last written: an older copy lets revoked grants live again. If
 the backup knows of a journal that is missing, all grants are paused until their holders confirm
-them. Accesses since the backup are forgotten, so the frequencies of grants count anew.`,
+them. Accesses since the backup are forgotten, so the frequencies of grants count anew.
+
+--migrate moves a single gate to other stores. Make the backup while the gate runs with --read-only,
+and leave it so until it starts on the new stores, with the same journal. No write is lost then.`,
 		Example: `  dcann gate restore --config gate.yaml vault-2026-07-01.backup
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
 		Args: cli.Exactly("BACKUP"),
@@ -112,6 +115,7 @@ them. Accesses since the backup are forgotten, so the frequencies of grants coun
 		"bucket-instance-role")
 	r := s.Role.(*role)
 	replay := c.Flags().StringArray("replay", nil, "another gate's journal; can be repeated")
+	migrate := c.Flags().Bool("migrate", false, "the gate has been read-only since before the backup, so tell no holder of lost writes")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := cmp.Or(s.Configure(), r.stores.check()); err != nil {
 			return err
@@ -119,7 +123,7 @@ them. Accesses since the backup are forgotten, so the frequencies of grants coun
 		if s.Service.Data == "" {
 			return cli.Usagef("expected --config or --data: where the gate will run")
 		}
-		done, err := r.restore(c.Context(), s, args[0], *replay)
+		done, err := r.restore(c.Context(), s, args[0], *replay, *migrate)
 		if err != nil {
 			return cli.ConfigError(err)
 		}
@@ -133,7 +137,9 @@ them. Accesses since the backup are forgotten, so the frequencies of grants coun
 		if !done.Files && r.stores.upstream == "" {
 			a.Say("WARNING: the gate can serve files only if its bucket or its directory of files still has them")
 		}
-		a.Say("frequencies count anew: a company may repeat the accesses that it has made since the backup")
+		if !*migrate {
+			a.Say("frequencies count anew: a company may repeat the accesses that it has made since the backup")
+		}
 		return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked,
 			done.Replayed)
 	}
@@ -141,11 +147,15 @@ them. Accesses since the backup are forgotten, so the frequencies of grants coun
 }
 
 // restore opens all that a restore reads, and only then the stores.
-func (r *role) restore(ctx context.Context, s *server.Settings, path string, replay []string) (_ gate.Restored, err error) {
+func (r *role) restore(ctx context.Context, s *server.Settings, path string, replay []string,
+	migrate bool) (_ gate.Restored, err error) {
 	if err := r.stores.loadUpstream(s.Service.Data); err != nil {
 		return gate.Restored{}, err
 	}
-	if _, err := os.Stat(r.revocationsPath(s)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(r.revocationsPath(s)); migrate && (err != nil || len(replay) > 0) {
+		return gate.Restored{}, cli.Usagef("--migrate takes no --replay, and needs the gate's journal at %s: "+
+			"set revocations to the file that the read-only gate uses, and keep it so", r.revocationsPath(s))
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		replay = append(replay, r.revocationsPath(s))
 	}
 	var inputs []io.Reader // the backup, and then the journals
@@ -171,5 +181,8 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 		return gate.Restored{}, err
 	}
 	defer func() { err = errors.Join(err, to.close()) }()
+	if migrate {
+		return gate.Migrate(ctx, inputs[0], to.rows, to.blobs, inputs[1])
+	}
 	return gate.Restore(ctx, inputs[0], to.rows, to.blobs, inputs[1:]...)
 }

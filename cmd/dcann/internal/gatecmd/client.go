@@ -79,6 +79,11 @@ func (o *operator) call(ctx context.Context, path string, in call, out any) erro
 		ctx, cancel = context.WithTimeout(ctx, o.Timeout+o.Retry)
 		defer cancel()
 	}
+	return o.longCall(ctx, path, in, out)
+}
+
+// longCall is call without a timeout.
+func (o *operator) longCall(ctx context.Context, path string, in call, out any) error {
 	body, err := o.send(ctx, path, in)
 	if err != nil {
 		return err

@@ -38,35 +38,16 @@ func (o *operator) change(ctx context.Context, path string, in call, format stri
 	return o.Did(in, format, args...)
 }
 
-func newInviteCommand(a *cli.Session) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "invite",
-		Short: "print a code with which one new customer gets a place",
-		Long: `Prints a code for one passport. A gate that runs with --invitations gives a passport its first
-place only with such a code. The gate keeps only its hash.`,
-		Example: "  dcann gate invite --config gate.yaml --valid 48h",
-		Args:    cli.Exactly(),
-	}
-	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code can be used")
-	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
-		var i invitation
-		if err := o.call(ctx, pathInvite, call{ValidSeconds: int64(*valid / time.Second)}, &i); err != nil {
-			return err
-		}
-		return a.Show(i, func(w io.Writer) {
-			a.Say("good for one passport, until %s", i.Until.Format(time.RFC3339))
-			fmt.Fprintln(w, i.Code)
-		})
-	})
-}
-
 func newPlaceCommand(a *cli.Session) *cobra.Command {
 	add := atGate(a, &cobra.Command{
 		Use:   "add PASSPORT ID PATH",
 		Short: "give a passport an account that you already have",
 		Long: `Gives the passport a place for its strand ID at PATH, such as a customer's folder in the vault of
 --upstream. Its holder can then read and write all below PATH, so make sure first that the passport
-is your customer's. No place may contain another. The command can be repeated.`,
+is your customer's. No place may contain another. The command can be repeated.
+
+It warns if the upstream has no such folder. If the folder has a name that cannot be the path of a
+strand, such as anna@example.org, the place gets a random path that leads to it.`,
 		Example: "  dcann gate place add --config gate.yaml did:dcann:fr:b… purchases accounts/4711",
 		Args:    cli.Exactly("PASSPORT", "ID", "PATH"),
 	}, func(ctx context.Context, o *operator, args []string) error {
@@ -74,14 +55,26 @@ is your customer's. No place may contain another. The command can be repeated.`,
 		if err != nil {
 			return err
 		}
-		return o.change(ctx, pathAddPlace, call{Passport: id, ID: args[1], Path: args[2]},
-			"%s has the place %s at %s", id, args[1], args[2])
+		var added addedPlace
+		if err := o.call(ctx, pathAddPlace, call{Passport: id, ID: args[1], Path: args[2]}, &added); err != nil {
+			return err
+		}
+		if added.Warning != "" {
+			a.Say("WARNING: %s", added.Warning)
+		}
+		if added.Folder != "" {
+			return a.Did(added, "%s has the place %s at %s, which leads to the folder %s", id, added.ID, added.Path, added.Folder)
+		}
+		return a.Did(added, "%s has the place %s at %s", id, added.ID, added.Path)
 	})
 	remove := atGate(a, &cobra.Command{
 		Use:   "remove PATH",
 		Short: "revoke the grants of a place, and delete it with its files",
 		Long: `Deletes a place as its holder could. The holder can bring it back for four days; the grants stay
-revoked. With --upstream, the files are deleted in that vault at once.`,
+revoked. With --upstream, the files are deleted in that vault at once.
+
+With --invitations, a customer whose last place you remove needs a new invitation, also to bring
+the place back.`,
 		Example: "  dcann gate place remove --config gate.yaml s/k3v…",
 		Args:    cli.Exactly("PATH"),
 	}, func(ctx context.Context, o *operator, args []string) error {
@@ -142,7 +135,10 @@ func printPlaces(w io.Writer, places []gate.PlaceInfo) {
 		if p.Blocked {
 			columns = append(columns, "blocked")
 		}
-		fmt.Fprintln(table, strings.Join(columns, "\t")) // the gate allows only plain characters in all of them
+		if p.Folder != "" {
+			columns = append(columns, "folder "+cli.Visible(p.Folder))
+		}
+		fmt.Fprintln(table, strings.Join(columns, "\t")) // the gate allows only plain characters in the others
 	}
 	_ = table.Flush() // Show returns the error of w
 }

@@ -1,7 +1,6 @@
 package gatecmd
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"time"
@@ -27,14 +26,9 @@ The gate checks it again within an hour. With --upstream, the gate knows of no d
 	}
 	scrub := c.Flags().Bool("scrub", false, "first read all files now, at full speed")
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
-		body, err := o.send(ctx, pathDamaged, call{Scrub: *scrub})
-		if err != nil {
-			return err
-		}
-		defer body.Close()
 		var all []gate.DamagedFile
-		if err := json.UnmarshalRead(body, &all); err != nil {
-			return cmp.Or(body.failure, err)
+		if err := o.longCall(ctx, pathDamaged, call{Scrub: *scrub}, &all); err != nil {
+			return err
 		}
 		return a.Show(all, func(w io.Writer) {
 			if len(all) == 0 {

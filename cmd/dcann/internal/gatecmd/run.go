@@ -36,7 +36,8 @@ Its unit reads secrets such as PGPASSWORD from a file beside the configuration, 
 		Example: `  dcann gate --provider did:dcann:fr:b… --sign-key sign.pem --data ./vault --trust trust.txt
   dcann gate --config /etc/dcann/gate.yaml`,
 	})
-	c.AddCommand(newInviteCommand(a), newPlaceCommand(a), newBlockCommand(a, true), newBlockCommand(a, false),
+	c.AddCommand(newInviteCommand(a), newInvitationCommand(a), newCustomerCommand(a), newPlaceCommand(a),
+		newBlockCommand(a, true), newBlockCommand(a, false),
 		newFileCommand(a), newCheckCommand(a), newBackupCommand(a), newRestoreCommand(a), newUpgradeCommand(a))
 	return c
 }
@@ -71,6 +72,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		Trust: env.Registries.Trust, Resolver: env.Registries.Options, Outage: r.outage,
 		Invitations: r.invitations, Price: r.price, Terms: r.terms,
 		Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
+		KeepGrants: r.keepGrants, ReadOnly: r.readOnly,
 		TrustedProxies: env.Service.TrustedProxies, LimitLoopback: env.Service.LimitLoopback,
 		Log: env.Log, OnAnswer: m.count,
 		HasRoom: func() bool {

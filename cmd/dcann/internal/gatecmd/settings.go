@@ -26,6 +26,8 @@ type role struct {
 	price       string
 	terms       string
 	noNotices   bool
+	readOnly    bool
+	keepGrants  time.Duration
 	minFree     uint64
 	outage      time.Duration
 }
@@ -42,6 +44,9 @@ func (r *role) Add(s *server.Settings) {
 	f.StringVar(&r.price, "price", "", `what wallets show as your price: free, or such as "2.50 EUR/month" or "20 EUR/year"`)
 	f.StringVar(&r.terms, "terms", "", "https URL of your terms for customers, which wallets link to")
 	f.BoolVar(&r.noNotices, "no-notices", false, "never call companies: they learn of revocations and changes only when they ask")
+	f.BoolVar(&r.readOnly, "read-only", false, "take no writes, while you move to another store: holders can still read and revoke")
+	f.DurationVar(&r.keepGrants, "keep-grants", 0,
+		"remove a grant and its receipts this long after its expiry, such as 8760h for a year (default: keep them for good)")
 	process.Mark(f, process.IsPath, "revocations")
 }
 
@@ -65,6 +70,9 @@ func (r *role) addLimits(f *pflag.FlagSet) {
 func (r *role) Check(s *server.Settings) error {
 	if err := gate.CheckOffer(r.price, r.terms); err != nil {
 		return cli.Usagef("%v", err)
+	}
+	if r.keepGrants != 0 && r.keepGrants < 24*time.Hour {
+		return cli.Usagef("keep-grants is %s: expected at least 24h, or 0 to keep grants for good", r.keepGrants)
 	}
 	return cmp.Or(checkLimits(s.Flags), r.stores.check(), server.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }

@@ -126,8 +126,9 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 	if used, err := gate.HasPlaces(ctx, own); !used {
 		return err
 	}
-	return cli.Usagef(`--store has no places, but %s has some. To take them along, run the gate without --store, make a backup `+
-		`with "dcann gate backup", and restore that with --store. To begin without them, move %s away`, path, rowsFile)
+	return cli.Usagef(`--store has no places, but %s has some. To take them along, run the gate with --read-only and without `+
+		`--store, make a backup with "dcann gate backup", and restore that with --migrate and --store. `+
+		`To begin without them, move %s away`, path, rowsFile)
 }
 
 // loadUpstream reads the settings of --upstream, if there is one. It makes no request. Uploads wait in data.

@@ -120,7 +120,7 @@ To ask everybody at once, see dcann offer --help.`,
   dcann gate invite --data ./vault
 
 6. List your customers' places, and make backups.
-  dcann gate place list --data ./vault
+  dcann gate customer list --data ./vault
   dcann gate backup --data ./vault --to vault.backup`,
 }, {
 	name: "operators", singular: "operator", title: "registry operators",

@@ -33,6 +33,8 @@ type Store struct {
 	committing atomic.Pointer[group] // the latest group whose commit has begun
 	waiting    atomic.Int64          // Updates that wait for mu
 
+	views, snapshots sync.RWMutex // each holds its lock for reading; see Wipe
+
 	mu   sync.Mutex
 	open *group // nil, unless an Update waits that will commit it or pass it on
 }
@@ -132,6 +134,8 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	s.views.RLock()
+	defer s.views.RUnlock()
 	tx, err := s.db.Begin(false)
 	if err != nil {
 		return fmt.Errorf("read rows: %w", err)
@@ -147,6 +151,8 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 
 // Snapshot is View. While it lasts, the file grows by all that is written.
 func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
+	s.snapshots.RLock()
+	defer s.snapshots.RUnlock()
 	return s.View(ctx, fn)
 }
 

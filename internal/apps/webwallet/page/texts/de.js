@@ -707,6 +707,9 @@ export default {
   'error.gate.quota':
     'Sie haben eine Grenze Ihres Tresors erreicht. Löschen Sie Dateien, widerrufen Sie unnötige Freigaben oder bitten Sie ihn ' +
     'um mehr.',
+  'error.gate.quota.versions':
+    'Gelöschte und überschriebene Dateien füllen Ihren Tresor, denn er hebt jede vier Tage auf. Ab {time} ist wieder Platz. ' +
+    'Wenn es eilt, bitten Sie Ihren Tresor, sie zu entfernen.',
   'error.gate.too-large': 'Das ist größer, als Ihr Tresor annimmt. Wählen Sie etwas Kleineres.',
   'error.gate.full': 'Der Tresor hat keinen Platz mehr. Versuchen Sie es später oder sagen Sie es dem Tresor.',
   'error.gate.rate': 'Der Tresor bekommt zu viele Anfragen von hier. Versuchen Sie es nach {wait} noch einmal.',

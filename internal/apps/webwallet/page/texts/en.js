@@ -636,6 +636,9 @@ export default {
   'error.gate.quota':
     'You have reached a limit of your vault. Delete files or take back permissions that you no longer need, or ask it for ' +
     'more.',
+  'error.gate.quota.versions':
+    'Deleted and overwritten files fill your vault, which keeps each for four days. There is room again from {time}. For room ' +
+    'sooner, ask your vault to remove them.',
   'error.gate.too-large': 'That is larger than your vault takes. Choose something smaller.',
   'error.gate.full': 'The vault has no room left. Try again later, or tell the vault.',
   'error.gate.rate': 'The vault gets too many requests from here. Try again in {wait}.',

@@ -1,7 +1,7 @@
 // Turns any error into words that say what happened and what to do.
 import { PassportFull, Refusal, RegistryError, SheetError } from '../../../../../registry/client/js/index.js'
 import { Problem, isOutage } from '../model/problem.js'
-import { hasText, span, t } from './text.js'
+import { dateTime, hasText, span, t } from './text.js'
 
 /**
  * No text of a server is shown: it is in another language, and its author may be hostile.
@@ -13,6 +13,9 @@ export function explain(error) {
   if (error instanceof SheetError) return t(`error.sheet.${error.fault}`, { place: error.place, next: (error.place ?? 0) + 1 })
   if (error instanceof PassportFull) return t(`error.full.${error.list}`)
   if (error?.reason === 'damaged' && error.file) return t('error.file.damaged', { name: error.file })
+  if (error?.reason === 'quota' && error.retryAfter > 0) {
+    return t('error.gate.quota.versions', { time: dateTime(Date.now() + error.retryAfter * 1000) })
+  }
   const wait = span((error?.retryAfter || 60) * 1000)
   const key = error instanceof RegistryError ? `error.registry.${error.kind}` : `error.gate.${error?.reason}`
   if (hasText(key)) return t(key, { wait })

@@ -1,0 +1,271 @@
+package gatecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/plumbing/table"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+func newCustomerCommand(a *cli.Session) *cobra.Command {
+	c := cli.Group("customer", "list, bill and erase customers, and set their quotas",
+		"A customer is a passport that has had a place at this gate.",
+		newCustomerListCommand(a), newCustomerShowCommand(a), newCustomerSetCommand(a), newPurgeCommand(a), newEraseCommand(a))
+	c.Example = "  dcann gate customer list --config gate.yaml"
+	return c
+}
+
+// ofCustomer completes a command whose argument is a passport.
+func ofCustomer(a *cli.Session, c *cobra.Command, run func(context.Context, *operator, registry.ID) error) *cobra.Command {
+	c.Args = cli.Exactly("PASSPORT")
+	c.Example = cmp.Or(c.Example, "  dcann gate customer "+c.Name()+" --config gate.yaml did:dcann:fr:b…")
+	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
+		id, err := cli.ParseID(args[0])
+		if err != nil {
+			return err
+		}
+		return run(ctx, o, id)
+	})
+}
+
+// writeCSV writes rows, of which the first is the header. No cell becomes a spreadsheet's formula.
+func writeCSV(a *cli.Session, rows [][]string) error {
+	out := table.NewWriter(a.Stdout, "", rows[0], nil)
+	if a.PrintsToTerminal() {
+		out.Escape = cli.Visible
+	} else if _, err := io.WriteString(a.Stdout, table.Mark); err != nil {
+		return err
+	}
+	for _, row := range rows {
+		if err := out.Write(row, nil); err != nil {
+			return err
+		}
+	}
+	return out.Flush()
+}
+
+var customerColumns = []string{"passport", "label", "plan", "status", "since", "quota_bytes", "quota_files", "places", "grants",
+	"files", "bytes", "deleted_bytes", "month", "peak_bytes", "sent_bytes", "received_bytes"}
+
+func customerCells(c gate.Customer, u gate.Usage) []string {
+	n := func(v int64) string { return strconv.FormatInt(v, 10) }
+	return []string{string(c.Passport), c.Label, c.Plan, c.Status, date(c.Since), unlessZero(c.QuotaBytes), unlessZero(c.QuotaFiles),
+		n(c.Places), n(c.Grants), n(c.Files), n(c.Bytes), n(c.DeletedBytes), u.Month, n(u.Peak), n(u.Sent), n(u.Received)}
+}
+
+func unlessZero(n int64) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.FormatInt(n, 10)
+}
+
+func date(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.Format(time.DateOnly)
+}
+
+func thisMonth() string { return time.Now().UTC().Format("2006-01") }
+
+// usageIn returns a customer's usage in a month, which may be none.
+func usageIn(c gate.Customer, month string) gate.Usage {
+	if i := slices.IndexFunc(c.Months, func(u gate.Usage) bool { return u.Month == month }); i >= 0 {
+		return c.Months[i]
+	}
+	return gate.Usage{Month: month}
+}
+
+func newCustomerListCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "list",
+		Short: "list customers, with what they have used in a month",
+		Long: `Lists each customer with what the gate keeps for her now, and with her usage in one month (UTC): the
+most that the gate has kept, with deleted versions, and the bytes that it has sent and received.
+The traffic of other gates on the same store is up to a minute old. With --upstream, the gate knows
+only the traffic. -o csv and -o json give exact numbers.`,
+		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+	}
+	var month cli.MonthFlag
+	c.Flags().Var(&month, "month", "the month of the usage, such as 2026-07 (default: this month)")
+	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+		var all []gate.Customer
+		in := call{Month: cmp.Or(string(month), thisMonth())}
+		if err := o.longCall(ctx, pathCustomers, in, &all); err != nil {
+			return err
+		}
+		csv := [][]string{customerColumns}
+		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + in.Month, "SENT", "RECEIVED"}}
+		for _, c := range all {
+			u := usageIn(c, in.Month)
+			csv = append(csv, customerCells(c, u))
+			text = append(text, append([]string{string(c.Passport), c.Label, c.Plan, c.Status},
+				byteCounts(c.Bytes, c.DeletedBytes, u.Peak, u.Sent, u.Received)...))
+		}
+		if a.Output == "csv" {
+			return writeCSV(a, csv)
+		}
+		return a.Show(all, func(w io.Writer) { cli.PrintTable(w, text) })
+	})
+}
+
+func byteCounts(sizes ...int64) (cells []string) {
+	for _, n := range sizes {
+		cells = append(cells, cli.ByteCount(n))
+	}
+	return cells
+}
+
+func newCustomerShowCommand(a *cli.Session) *cobra.Command {
+	return ofCustomer(a, &cobra.Command{
+		Use:         "show PASSPORT",
+		Short:       "show a customer, and her usage in each month",
+		Long:        "Shows a customer's label, plan and quota, what the gate keeps for her, and her usage. -o csv gives a row for each month.",
+		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+	}, func(ctx context.Context, o *operator, id registry.ID) error {
+		var c gate.Customer
+		if err := o.call(ctx, pathCustomer, call{Passport: id}, &c); err != nil {
+			return err
+		}
+		return showCustomer(a, c)
+	})
+}
+
+func showCustomer(a *cli.Session, c gate.Customer) error {
+	csv, text := [][]string{customerColumns}, [][]string{{"MONTH", "PEAK", "SENT", "RECEIVED"}}
+	months := c.Months
+	if len(months) == 0 {
+		months = []gate.Usage{{Month: thisMonth()}}
+	}
+	for _, u := range months {
+		csv, text = append(csv, customerCells(c, u)), append(text, append([]string{u.Month}, byteCounts(u.Peak, u.Sent, u.Received)...))
+	}
+	if a.Output == "csv" {
+		return writeCSV(a, csv)
+	}
+	return a.Show(c, func(w io.Writer) {
+		cli.PrintNamed(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
+			{"plan", c.Plan}, {"status", c.Status}, {"since", date(c.Since)}, {"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
+		}, func(row []string) bool { return row[1] == "" }))
+		fmt.Fprintln(w)
+		cli.PrintTable(w, text)
+	})
+}
+
+func describeData(c gate.Customer) string {
+	return fmt.Sprintf("places: %d, live grants: %d, files: %d with %s, deleted versions: %s", c.Places, c.Grants, c.Files,
+		cli.ByteCount(c.Bytes), cli.ByteCount(c.DeletedBytes))
+}
+
+func newCustomerSetCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "set PASSPORT",
+		Short: "change a customer's label, plan or quota",
+		Long: `Changes what its flags name. A quota of 0 gives her that of the gate again. A quota below what she
+keeps deletes nothing: she can add no file until she is below it.`,
+		Example: "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
+	}
+	profile := addProfileFlags(c)
+	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
+		in, changed := call{Passport: id, Profile: profile()}, gate.Customer{}
+		if in.Profile == (profileChanges{}) {
+			return cli.Usagef("expected --label, --plan, --quota or --quota-files")
+		}
+		if err := o.call(ctx, pathSetCustomer, in, &changed); err != nil {
+			return err
+		}
+		return showCustomer(a, changed)
+	})
+}
+
+// confirmFlag adds --yes, and returns a function that asks before something is destroyed.
+func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of gate.Customer, question string) error {
+	prompt := &signing.Prompt{Session: a}
+	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
+	return func(ctx context.Context, of gate.Customer, question string) error {
+		yes, err := prompt.Confirm(ctx, []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}, question)
+		if err == nil && !yes {
+			return errors.New("nothing was changed")
+		}
+		return err
+	}
+}
+
+func newPurgeCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "purge PASSPORT",
+		Short: "remove a customer's deleted and overwritten versions now, at her request",
+		Long: `A gate keeps what a customer deletes or overwrites for four days, and that can fill her quota. This
+removes it at once, so that she can no longer bring it back. Her current files stay.
+
+Check by your own means that the request is hers. Her device cannot purge, because a thief who has
+it could then destroy her data for good.`,
+	}
+	confirm := confirmFlag(a, c)
+	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
+		var before, after gate.Customer
+		if err := o.call(ctx, pathCustomer, call{Passport: id}, &before); err != nil {
+			return err
+		}
+		if err := confirm(ctx, before, "Remove the deleted versions for good?"); err != nil {
+			return err
+		}
+		if err := o.longCall(ctx, pathPurge, call{Passport: id}, &after); err != nil {
+			return err
+		}
+		return a.Did(after, "purged; %s now has %s", id, describeData(after))
+	})
+}
+
+// erased is the answer to pathErase.
+type erased struct {
+	Passport registry.ID `json:"passport"`
+	Known    bool        `json:"known"` // the store had this customer
+}
+
+func newEraseCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "erase PASSPORT",
+		Short: "remove all that the gate has of a customer, for good",
+		Long: `Revokes the customer's grants, and removes her places, files, deleted versions, grants, receipts, label
+and usage. With --upstream, it deletes her folders there. Nothing can be brought back, so save her
+usage for your last bill first. A restore that has the gate's journal erases her again.
+
+With several gates, run it at each: every gate has its own cache of passports. It can be repeated.`,
+	}
+	confirm := confirmFlag(a, c)
+	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
+		var found []gate.Customer
+		if err := o.call(ctx, pathCustomers, call{Passport: id}, &found); err != nil {
+			return err
+		}
+		if len(found) > 0 {
+			if err := confirm(ctx, found[0], "Erase this customer for good?"); err != nil {
+				return err
+			}
+		}
+		var done erased
+		if err := o.longCall(ctx, pathErase, call{Passport: id}, &done); err != nil {
+			return fmt.Errorf("the erase has not finished, so run it again: %w", err)
+		}
+		if !done.Known {
+			return a.Did(done, "the store has no customer %s; this gate's cache no longer has the passport", id)
+		}
+		return a.Did(done, "erased %s; earlier backups still have her data, so keep the journal while you keep them", id)
+	})
+}

@@ -1,0 +1,137 @@
+package gatecmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// profileChanges has the members of gate.Profile that a call sets.
+type profileChanges struct {
+	Label      *string `json:"label,omitzero"`
+	Plan       *string `json:"plan,omitzero"`
+	QuotaBytes *int64  `json:"quotaBytes,omitzero"`
+	QuotaFiles *int64  `json:"quotaFiles,omitzero"`
+}
+
+func (c profileChanges) apply(t *gate.Profile) {
+	setIf(&t.Label, c.Label)
+	setIf(&t.Plan, c.Plan)
+	setIf(&t.QuotaBytes, c.QuotaBytes)
+	setIf(&t.QuotaFiles, c.QuotaFiles)
+}
+
+func setIf[V any](to, from *V) {
+	if from != nil {
+		*to = *from
+	}
+}
+
+// addProfileFlags adds the flags for a customer's profile. The result returns those that were given.
+func addProfileFlags(c *cobra.Command) func() profileChanges {
+	var t gate.Profile
+	f := c.Flags()
+	f.StringVar(&t.Label, "label", "", "your name or number for the customer; only you see it")
+	f.StringVar(&t.Plan, "plan", "", "the name of her plan, for your bills")
+	f.Var(process.Size[int64]{Bytes: &t.QuotaBytes}, "quota", "all her files together, such as 50GiB, in place of the gate's max-bytes")
+	f.Int64Var(&t.QuotaFiles, "quota-files", 0, "the number of her files, in place of the gate's max-files")
+	return func() profileChanges {
+		return profileChanges{given(f.Changed("label"), &t.Label), given(f.Changed("plan"), &t.Plan),
+			given(f.Changed("quota"), &t.QuotaBytes), given(f.Changed("quota-files"), &t.QuotaFiles)}
+	}
+}
+
+func given[V any](changed bool, v *V) *V {
+	if changed {
+		return v
+	}
+	return nil
+}
+
+// describeQuota returns "" for the gate's quota.
+func describeQuota(t gate.Profile) string {
+	var parts []string
+	if t.QuotaBytes != 0 {
+		parts = append(parts, cli.ByteCount(t.QuotaBytes))
+	}
+	if t.QuotaFiles != 0 {
+		parts = append(parts, fmt.Sprintf("%d files", t.QuotaFiles))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func newInviteCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "invite",
+		Short: "print a code with which one new customer gets a place",
+		Long: `Prints a code for one passport. A gate that runs with --invitations gives a passport its first
+place only with such a code. The gate keeps only its hash. The customer who redeems the code gets
+its label, plan and quota.`,
+		Example: `  dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
+		Args:    cli.Exactly(),
+	}
+	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code can be used")
+	profile := addProfileFlags(c)
+	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+		var i invitation
+		if err := o.call(ctx, pathInvite, call{ValidSeconds: int64(*valid / time.Second), Profile: profile()}, &i); err != nil {
+			return err
+		}
+		return a.Show(i, func(w io.Writer) {
+			a.Say("good for one passport, until %s; its id is %s", i.Until.Format(time.RFC3339), i.ID)
+			fmt.Fprintln(w, i.Code)
+		})
+	})
+}
+
+func newInvitationCommand(a *cli.Session) *cobra.Command {
+	list := atGate(a, &cobra.Command{
+		Use:         "list",
+		Short:       "list invitations, and who has redeemed them",
+		Long:        "Lists the invitations of dcann gate invite, oldest first. The gate does not know their codes.",
+		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
+		Args:        cli.Exactly(),
+		Annotations: map[string]string{cli.PrintsCSV: "yes"},
+	}, listInvitations)
+	cancel := atGate(a, &cobra.Command{
+		Use:     "cancel ID",
+		Short:   "cancel an invitation that nobody has redeemed",
+		Long:    "Makes the code invalid, and removes the invitation with its label. ID is as in dcann gate invitation list.",
+		Example: "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
+		Args:    cli.Exactly("ID"),
+	}, func(ctx context.Context, o *operator, args []string) error {
+		return o.change(ctx, pathCancel, call{ID: args[0]}, "cancelled the invitation %s", args[0])
+	})
+	c := cli.Group("invitation", "list and cancel invitations", "dcann gate invite makes an invitation.", list, cancel)
+	c.Example = list.Example
+	return c
+}
+
+func listInvitations(ctx context.Context, o *operator, _ []string) error {
+	var all []gate.Invitation
+	if err := o.longCall(ctx, pathInvitations, call{}, &all); err != nil {
+		return err
+	}
+	csv := [][]string{{"id", "label", "plan", "quota_bytes", "quota_files", "status", "created", "until", "redeemed", "passport"}}
+	text := [][]string{{"ID", "LABEL", "PLAN", "QUOTA", "UNTIL", "STATUS"}}
+	for _, i := range all {
+		csv = append(csv, []string{i.ID, i.Label, i.Plan, unlessZero(i.QuotaBytes), unlessZero(i.QuotaFiles), i.Status,
+			date(i.Created), date(i.Until), date(i.Redeemed), string(i.Passport)})
+		if i.Passport != "" {
+			i.Status += fmt.Sprintf(" on %s by %s", date(i.Redeemed), i.Passport)
+		}
+		text = append(text, []string{i.ID, i.Label, i.Plan, describeQuota(i.Profile), date(i.Until), i.Status})
+	}
+	if o.Output == "csv" {
+		return writeCSV(o.Session, csv)
+	}
+	return o.Show(all, func(w io.Writer) { cli.PrintTable(w, text) })
+}

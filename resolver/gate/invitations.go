@@ -1,0 +1,176 @@
+package gate
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// Invitation is an invitation as its provider sees it. The gate does not keep its code.
+type Invitation struct {
+	ID string `json:"id"`
+	Profile
+	Status   string      `json:"status"` // open, expired or redeemed
+	Created  time.Time   `json:"created,omitzero"`
+	Until    time.Time   `json:"until"`
+	Passport registry.ID `json:"passport,omitzero"` // the customer who has redeemed it
+	Redeemed time.Time   `json:"redeemed,omitzero"`
+}
+
+// invitationRow says what an invitation gives, and who has redeemed it. Only the row below invitations makes a code
+// valid. An invitation of an earlier release has only that one.
+type invitationRow struct {
+	Profile                  Profile
+	Created, Until, Redeemed int64
+	By                       registry.ID
+}
+
+// hashOfCode returns the key of a code's rows. It ignores case, spaces, and quotes or dots around the code.
+func hashOfCode(code string) string {
+	sum := sha256.Sum256([]byte(strings.Trim(strings.ToLower(strings.Join(strings.Fields(code), "")), `"'.`)))
+	return jws.EncodeBase64(sum[:])
+}
+
+// invitationAlias stands for an invitation in the journal. It begins with the invitation's id.
+func invitationAlias(hash string) string { return alias(invitations, hash) }
+
+func timeOrZero(unix int64) time.Time {
+	if unix == 0 {
+		return time.Time{}
+	}
+	return time.Unix(unix, 0).UTC()
+}
+
+func (row invitationRow) shown(hash string, now time.Time) Invitation {
+	status := "open"
+	if row.By != "" {
+		status = "redeemed"
+	} else if now.Unix() >= row.Until {
+		status = "expired"
+	}
+	return Invitation{ID: invitationAlias(hash)[:12], Profile: row.Profile, Status: status, Created: timeOrZero(row.Created),
+		Until: timeOrZero(row.Until), Passport: row.By, Redeemed: timeOrZero(row.Redeemed)}
+}
+
+// allInvitations returns the invitations by the hash of their code.
+func allInvitations(ctx context.Context, s store) (map[string]invitationRow, error) {
+	all := map[string]invitationRow{}
+	err := eachReadable(ctx, s, invitations, func(hash string, until int64) error {
+		all[hash] = invitationRow{Until: until}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return all, eachReadable(ctx, s, invitationNotes, func(hash string, row invitationRow) error { all[hash] = row; return nil })
+}
+
+// dropInvitation makes a code invalid for good, and forgets its profile.
+func (t *rows) dropInvitation(hash string, now time.Time) {
+	t.lock(registry.ID(invitations + hash))
+	t.delete(invitations + hash)
+	t.delete(invitationNotes + hash)
+	t.journal(now, act{kind: actCancel, subject: invitationAlias(hash)})
+}
+
+// invitationSet keeps the invitations, and admits new customers.
+type invitationSet struct {
+	store    store
+	now      func() time.Time
+	required bool // Config.Invitations
+}
+
+func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
+	if valid <= 0 {
+		return "", Invitation{}, grant.Errorf(vault.Invalid, "an invitation is valid for %s: expected more than 0", valid)
+	}
+	if err := profile.check(); err != nil {
+		return "", Invitation{}, err
+	}
+	code, now := randomName(), is.now()
+	hash, row := hashOfCode(code), invitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
+	return code, row.shown(hash, now), is.store.update(ctx, invitations, func(t *rows) error {
+		t.put(invitations+hash, row.Until)
+		t.put(invitationNotes+hash, row)
+		return nil
+	})
+}
+
+// list returns all invitations, oldest first.
+func (is *invitationSet) list(ctx context.Context) (list []Invitation, _ error) {
+	all, err := allInvitations(ctx, is.store)
+	for hash, row := range all {
+		list = append(list, row.shown(hash, is.now()))
+	}
+	order := func(i Invitation) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
+	slices.SortFunc(list, func(a, b Invitation) int { return strings.Compare(order(a), order(b)) })
+	return list, err
+}
+
+// cancel removes the invitation with an id, unless it is redeemed.
+func (is *invitationSet) cancel(ctx context.Context, id string) error {
+	all, err := allInvitations(ctx, is.store)
+	if err != nil {
+		return err
+	}
+	for hash, row := range all {
+		if !strings.EqualFold(row.shown(hash, is.now()).ID, strings.TrimSpace(id)) {
+			continue
+		}
+		return is.store.update(ctx, registry.ID(invitations+hash), func(t *rows) error {
+			if t.get(invitationNotes+hash, &row); row.By != "" {
+				return grant.Errorf(vault.Conflict, "%s has redeemed this invitation: block or erase that customer", row.By)
+			}
+			t.dropInvitation(hash, is.now())
+			return nil
+		})
+	}
+	return grant.Errorf(vault.NotFound, `no invitation has this id: "dcann gate invitation list" shows the ids`)
+}
+
+var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask it for a new invitation")
+
+// admit checks that a passport may get a new place. A new or removed customer redeems an invitation, and gets its profile.
+// A gate that requires no invitation ignores a code that is not valid.
+func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code string) error {
+	if a.Blocked {
+		return errBlocked
+	}
+	if a.Customer && !a.Removed {
+		return nil
+	}
+	var until int64
+	hash, now := hashOfCode(code), is.now()
+	if code != "" {
+		t.lock(registry.ID(invitations + hash))
+		t.get(invitations+hash, &until)
+	}
+	switch {
+	case now.Unix() < until:
+	case !is.required:
+		return nil
+	case code == "" && a.Removed:
+		return errRemoved
+	case code == "":
+		return grant.Errorf(vault.InvitationNeeded, "this vault takes new customers by invitation: ask its provider for one")
+	default:
+		return grant.Errorf(vault.InvitationNeeded, "the invitation is mistyped, used or expired: ask the provider for a new one")
+	}
+	row := invitationRow{Until: until}
+	t.get(invitationNotes+hash, &row)
+	row.By, row.Redeemed = passport, now.Unix()
+	t.delete(invitations + hash)
+	t.put(invitationNotes+hash, row)
+	c := t.customer(passport)
+	c.Profile = row.Profile
+	t.put(customerOf+string(passport), c)
+	return nil
+}

@@ -1,0 +1,102 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Usage is what a customer has used in a month, in bytes. Sent and Received are the contents of files and listings.
+type Usage struct {
+	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
+	Peak     int64  `json:"peakBytes"`      // the most that the gate has kept for her, with deleted versions
+	Sent     int64  `json:"sentBytes"`      // to her, to companies, and under open grants
+	Received int64  `json:"receivedBytes"`  // from her and from companies
+}
+
+const monthLayout = "2006-01"
+
+// meter counts the traffic of each customer in memory, so that no read waits for a write. Each gate adds its counts to
+// the store once a minute, and when it closes.
+type meter struct {
+	store store
+	now   func() time.Time
+
+	saving sync.Mutex // held by save
+
+	mu      sync.Mutex
+	unsaved map[registry.ID]traffic
+}
+
+type traffic struct{ sent, received int64 }
+
+func (m *meter) add(holder registry.ID, sent, received int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	old := m.unsaved[holder]
+	m.unsaved[holder] = traffic{old.sent + sent, old.received + received}
+}
+
+// save adds the counts to the present month. It keeps them for the next call if the store has surely not taken them.
+// If that is unknown it drops them, so that nothing is billed twice.
+func (m *meter) save(ctx context.Context) (failure error) {
+	m.saving.Lock()
+	defer m.saving.Unlock()
+	m.mu.Lock()
+	counts := m.unsaved
+	m.unsaved = map[registry.ID]traffic{}
+	m.mu.Unlock()
+	month := m.now().UTC().Format(monthLayout)
+	for some := range slices.Chunk(slices.Collect(maps.Keys(counts)), 100) {
+		committing := false
+		if failure == nil {
+			failure = m.store.update(ctx, usageOf, func(t *rows) error {
+				for _, holder := range some {
+					t.addUsage(holder, month, counts[holder])
+				}
+				committing = t.err == nil
+				return nil
+			})
+		}
+		if failure != nil && (!committing || errors.Is(failure, storage.ErrFull)) {
+			for _, holder := range some {
+				m.add(holder, counts[holder].sent, counts[holder].received)
+			}
+		}
+	}
+	return failure
+}
+
+// addUsage adds traffic to a month, and notes the bytes that are kept now. The caller holds the lock usageOf.
+func (t *rows) addUsage(holder registry.ID, month string, more traffic) {
+	var u Usage
+	if a, key := t.account(holder), usageOf+string(holder)+"/"+month; a.Customer { // or else she was erased
+		t.get(key, &u)
+		t.put(key, Usage{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
+	}
+}
+
+// beginMonth notes what each customer keeps, once in a month. A customer without traffic would have no row otherwise.
+func (m *meter) beginMonth(ctx context.Context) error {
+	var begun string
+	month := m.now().UTC().Format(monthLayout)
+	if _, err := m.store.read(ctx, keyMonth, &begun); err != nil || begun >= month {
+		return err
+	}
+	err := each(ctx, m.store, accounts, func(id string, a account) error {
+		if a.Held.Bytes > 0 {
+			m.add(registry.ID(id), 0, 0)
+		}
+		return nil
+	})
+	if err := errors.Join(err, m.save(ctx)); err != nil {
+		return err
+	}
+	return m.store.update(ctx, usageOf, func(t *rows) error { t.put(keyMonth, month); return nil })
+}

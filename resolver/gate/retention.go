@@ -1,0 +1,154 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// retention removes old grants with their receipts. A reader takes a chain without its beginning for a fault of the
+// provider, and a list without the whole chain for none. So a chain goes whole, from its end.
+type retention struct {
+	store store
+	now   func() time.Time
+	keep  time.Duration // Config.KeepGrants
+	next  atomic.Int64  // the time of the next pass
+}
+
+// retentionBatch bounds the grants of one round. A round reads the lists of all their holders and grantees once.
+const retentionBatch = 20_000
+
+var errBatchFull = errors.New("the batch is full")
+
+// daily makes a pass if the last one is a day ago.
+func (rt *retention) daily(ctx context.Context) error {
+	now := rt.now()
+	if now.Unix() < rt.next.Load() {
+		return nil
+	}
+	for more := true; more; {
+		old, err := rt.findOld(ctx, now)
+		if more = err == errBatchFull; err != nil && !more {
+			return err
+		}
+		if err := rt.drop(ctx, old, now); err != nil {
+			return err
+		}
+	}
+	rt.next.Store(now.Add(day).Unix())
+	return nil
+}
+
+// oldGrant is what drop needs to know of a grant.
+type oldGrant struct {
+	holder, grantee registry.ID // either may be empty
+	expires         int64
+}
+
+func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name]oldGrant, error) {
+	old := map[grant.Name]oldGrant{}
+	add := func(name string, c *grant.Content) error {
+		if old[grant.Name(name)] = (oldGrant{c.Iss, c.Grantee.ID, c.Exp}); len(old) >= retentionBatch {
+			return errBatchFull
+		}
+		return nil
+	}
+	err := eachReadable(ctx, rt.store, stripped, func(name string, until int64) error {
+		var row grantRow
+		if until >= now.Unix() {
+			return nil
+		}
+		if _, err := rt.store.read(ctx, grants+name, &row); err != nil {
+			return err
+		}
+		return add(name, &row.Content)
+	})
+	if err != nil || rt.keep == 0 {
+		return old, err
+	}
+	return old, each(ctx, rt.store, grants, func(key string, value anyValue) error {
+		var row grantRow
+		if strings.Contains(key, "/") || decodeRow(grants+key, value, &row) != nil || row.Content.Iss == "" || row.counts() ||
+			now.Sub(time.Unix(row.Content.Exp, 0)) < rt.keep {
+			return nil
+		}
+		return add(key, &row.Content)
+	})
+}
+
+// drop first unlists the grants, since a wallet expects all receipts of a listed one. Their rows go last, so that the next
+// pass finishes an interrupted one.
+func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now time.Time) error {
+	var unlisted []string
+	parties := map[registry.ID]bool{}
+	for name, g := range old {
+		parties[g.holder], parties[g.grantee] = true, true
+		unlisted = append(unlisted, grantsOf+string(g.holder)+"/"+string(name))
+	}
+	if err := rt.store.deleteAll(ctx, unlisted); err != nil {
+		return err
+	}
+	delete(parties, "")
+	for id := range parties {
+		var keys []string
+		list := receiptsOf + string(id) + "/"
+		err := eachReadable(ctx, rt.store, list, func(cursor, text string) error {
+			if r, err := grant.ParseReceipt(text); err == nil {
+				if _, ok := old[r.Grant]; ok {
+					keys = append(keys, list+cursor)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		slices.Reverse(keys)
+		if err := rt.store.deleteAll(ctx, keys); err != nil {
+			return err
+		}
+	}
+	for name, g := range old {
+		if err := rt.store.update(ctx, g.holder, func(t *rows) error { g.drop(t, string(name), now); return nil }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g oldGrant) drop(t *rows, name string, now time.Time) {
+	if c := (changeRow{}); t.get(changes+name, &c) {
+		t.delete(changesOf + string(g.grantee) + "/" + c.Cursor)
+		t.delete(changes + name)
+	}
+	if until := time.Unix(g.expires, 0).Add(day); now.Before(until) { // without its row, it could be deposited again
+		t.put(stripped+name, until.Unix())
+		return
+	}
+	t.deleteSome(grants + name + "/")
+	for _, prefix := range []string{grants, texts, stripped} {
+		t.delete(prefix + name)
+	}
+}
+
+// deleteAll deletes rows in this order, a page in each update.
+func (s store) deleteAll(ctx context.Context, keys []string) error {
+	for some := range slices.Chunk(keys, page) {
+		err := s.update(ctx, stripped, func(t *rows) error {
+			for _, key := range some {
+				t.delete(key)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,64 @@
+package boltdb
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// wipePages is how many pages Wipe checks while it holds up the Updates.
+const wipePages = 1024
+
+// Wipe implements storage.Wiper. bbolt never changes a page in place, so old values stay in its free pages. Wipe
+// overwrites those with zeros. It waits for the Snapshots under way.
+func (s *Store) Wipe(ctx context.Context) error {
+	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
+	if err != nil {
+		return fmt.Errorf("wipe free pages: %w", err)
+	}
+	for first := 0; err == nil; first += wipePages {
+		err = s.wipeFrom(ctx, f, first)
+	}
+	if err == io.EOF {
+		err = f.Sync()
+	}
+	if err := errors.Join(err, f.Close()); err != nil {
+		return fmt.Errorf("wipe free pages: %w", err)
+	}
+	return nil
+}
+
+// wipeFrom wipes the free ones of wipePages pages. It returns io.EOF at the end of the file.
+func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
+	s.snapshots.Lock() // before the Update, so that no other Update waits for a backup
+	defer s.snapshots.Unlock()
+	return s.Update(ctx, func(storage.Tx) error {
+		// A View that began before the last commit may still read a free page. Later ones cannot.
+		s.views.Lock()
+		size := s.db.Info().PageSize
+		s.views.Unlock()
+		page, zeros := make([]byte, size), make([]byte, size)
+		for id := first; id < first+wipePages; id++ {
+			info, err := s.open.tx.Page(id) // nil beyond the last page in use, where a failed commit may have written
+			if err != nil {
+				return err
+			}
+			if info != nil && info.Type != "free" {
+				continue
+			}
+			at := int64(id) * int64(size)
+			if _, err = f.ReadAt(page, at); err == nil && !bytes.Equal(page, zeros) {
+				_, err = f.WriteAt(zeros, at)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

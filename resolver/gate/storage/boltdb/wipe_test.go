@@ -1,0 +1,72 @@
+package boltdb
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
+	path, ctx := filepath.Join(t.TempDir(), "rows"), t.Context()
+	s, err := Open(path)
+	storagetest.Must(t, err)
+	defer s.Close()
+	const n = 3000 // more than wipePages
+	value := func(kind string) []byte { return bytes.Repeat([]byte(kind), 400) }
+	change := func(kind string, fn func(tx storage.Tx, key string) error) {
+		storagetest.Must(t, s.Update(ctx, func(tx storage.Tx) (err error) {
+			for i := range n {
+				err = errors.Join(err, fn(tx, fmt.Sprint(i, kind)))
+			}
+			return err
+		}))
+	}
+	whole := func(r storage.Reader, kind string) error {
+		for i := range n {
+			if got, err := r.Get(fmt.Sprint(i, kind)); !bytes.Equal(got, value(kind)) {
+				return fmt.Errorf("row %d%s has changed: %v", i, kind, err)
+			}
+		}
+		return nil
+	}
+	for _, kind := range []string{"secret", "kept"} {
+		change(kind, func(tx storage.Tx, key string) error { return tx.Put(key, value(kind)) })
+	}
+	var reader sync.WaitGroup
+	began := make(chan struct{})
+	reader.Go(func() {
+		err := s.View(ctx, func(r storage.Reader) error {
+			for close(began); s.views.TryRLock(); { // until Wipe waits for this View
+				s.views.RUnlock()
+				if err := whole(r, "secret"); err != nil {
+					return err
+				}
+			}
+			return whole(r, "secret")
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	})
+	<-began
+	change("secret", func(tx storage.Tx, key string) error { return tx.Delete(key) })
+	hasSecret := func() bool {
+		file, err := os.ReadFile(path)
+		storagetest.Must(t, err)
+		return bytes.Contains(file, []byte("secret"))
+	}
+	before := hasSecret()
+	storagetest.Must(t, s.Wipe(ctx))
+	reader.Wait()
+	if !before || hasSecret() {
+		t.Errorf("the file has deleted rows: %v before the wipe, and %v after it", before, hasSecret())
+	}
+	storagetest.Must(t, s.View(ctx, func(r storage.Reader) error { return whole(r, "kept") }))
+}
