@@ -242,12 +242,13 @@ test('a new phone names each change, mends the number, and says what an undo cos
   await chooseVault(old, 'Vault Two');
   await press(old, 'Move now');
   await shows(old, 'You have moved to Vault Two');
+  await addFolder(old, 'Notes', { vault: 'Vault Two' });
   const titles = (/** @type {Phone} */ on) => on.page.locator('.choice .row-title').allInnerTexts();
-  const named = ['Added at Vault One: Diary', 'Moved to Vault Two: Diary', 'All of them were mine'];
+  const named = ['Added at Vault One: Diary', 'Moved to Vault Two: Diary', 'Added at Vault Two: Notes', 'All of them were mine'];
   await visit(old, '#/recover', 'Get your passport back');
   await typeSheet(old, sheet);
   await shows(old, 'Were these changes yours?');
-  assert.deepEqual([await titles(old), await old.page.getByText('Yours', { exact: true }).count()], [named, 2]);
+  assert.deepEqual([await titles(old), await old.page.getByText('Yours', { exact: true }).count()], [named, 3]);
 
   await p.open();
   await follow(p, 'Help');
@@ -284,11 +285,15 @@ test('a new phone names each change, mends the number, and says what an undo cos
   await press(p, 'Continue');
   await p.page.getByLabel('Moved to Vault Two').check();
   await press(p, 'Continue');
-  await says(p, /^Diary: back at the vault before.*from Vault Two/);
+  await says(p, /^Diary: back at Vault One.*from Vault Two/);
+  await says(p, /^Notes: taken out.*stay at Vault Two/);
   await check(p.page, 'recover-cost');
   await createPasskey(p, true);
   await follow(p, 'See what was deleted');
   await press(p, 'Bring back: Diary');
   await p.page.getByText('“Diary” is back').waitFor();
+  await press(p, 'Bring back: Notes');
+  await answer(p, 'Yes, that is all');
+  await p.page.getByText('“Notes” is back').waitFor();
   await visit(p, '#/move-vault', 'Your move was undone');
 });

@@ -10,6 +10,7 @@ import { isHandover, sheetOf } from './passport.js'
  * @property {number} [count]
  * @property {string[]} [names] of strands
  * @property {string} [vault] their provider afterwards, or before if they were removed
+ * @property {string} [from] their provider before
  */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
@@ -63,18 +64,18 @@ export function strandEffects(base, record, known) {
   const [before, after] = [digestsOf(base), digestsOf(record)]
   const strands = (/** @type {string[]} */ digests) => digests.flatMap((d) => known.find((k) => k.digest === d)?.strand ?? [])
   const [came, went] = [strands(without(after, before)), strands(without(before, after))]
-  /** @type {Map<string, Required<Effect>>} */
+  /** @type {Map<string, Effect>} */
   const groups = new Map()
-  /** @type {(kind: string, strand: Disclosure['strand']) => void} */
-  const add = (kind, { id, provider }) => {
-    const names = [...(groups.get(kind + provider)?.names ?? []), id].sort()
-    groups.set(kind + provider, { kind: `strand.${kind}`, names, count: names.length, vault: provider })
+  /** @type {(kind: string, strand: Disclosure['strand'], from?: string) => void} */
+  const add = (kind, { id, provider }, from = '') => {
+    const names = [...(groups.get(kind + from + provider)?.names ?? []), id].sort()
+    groups.set(kind + from + provider, { kind: `strand.${kind}`, names, vault: provider, from })
   }
   for (const strand of came) {
     const old = went.find(({ id }) => id === strand.id)
     const kind = !old ? 'added' : old.provider !== strand.provider ? 'moved' : old.path !== strand.path ? 'replaced' : 'edited'
     const published = strand.visibility === 'public' && old?.visibility !== 'public'
-    if (kind !== 'edited' || !published) add(kind, strand)
+    if (kind !== 'edited' || !published) add(kind, strand, old?.provider)
     if (published) add('published', strand)
   }
   for (const strand of went) if (!came.some(({ id }) => id === strand.id)) add('removed', strand)

@@ -13,8 +13,10 @@ import { folderName, listOf } from '../ui/words.js'
 export const evidenceOf = ({ host, passport, device, known }) => gatherEvidence(host, passport, device.rotation, known)
 
 /** @type {(effect: import('../model/history.js').Effect, evidence: Evidence) => Record<string, unknown>} */
-const parameters = ({ count, names = [], vault = '' }, { vaults }) =>
-  ({ count, names: listOf(names.map((name) => folderName(name))), vault: vaults.get(vault) ?? t('change.unknownVault') })
+function parameters({ count, names = [], vault, from }, { vaults }) {
+  const nameOf = (provider = '') => vaults.get(provider) ?? t('change.unknownVault')
+  return { count, names: listOf(names.map((name) => folderName(name))), vault: nameOf(vault), from: nameOf(from) }
+}
 
 /** @type {(change: Change, evidence: Evidence) => string} */
 export const whatChanged = (change, evidence) =>

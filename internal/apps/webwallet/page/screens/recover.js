@@ -1,5 +1,6 @@
 // The sheet puts this device into a passport: beside the others (#/add-device), or in their place (#/recover).
 import { readDisclosure } from '../../../../../registry/client/js/index.js'
+import { effects } from '../model/history.js'
 import { finalAt } from '../model/passport.js'
 import { firstSuspect, gatherEvidence, isFamiliar } from '../model/recent.js'
 import { baseFor, listDevice, openSheet } from '../model/recovery.js'
@@ -76,7 +77,10 @@ function changesStep(context, opened, chosen) {
     })),
     { value: '', label: t('recover.changes.none'), detail: t('recover.changes.final') },
   ]
-  const advice = suggested ? t('recover.suggest', { change: whatChanged(suggested, evidence) }) : t('recover.suggest.none')
+  const unnamed = open.some((change) => effects(change, evidence.known).some(({ kind }) => kind === 'strands'))
+  const advice = suggested
+    ? t('recover.suggest', { change: whatChanged(suggested, evidence) })
+    : t(unnamed ? 'recover.suggest.unnamed' : 'recover.suggest.none')
   return page({ title: t('recover.changes'), lead: t('recover.changes.lead') },
     mendedNumber(opened),
     notice('info', h('strong', null, advice), ' ', t('recover.suggest.time')),

@@ -507,12 +507,14 @@ export default {
     'Wählen Sie die erste Änderung, die nicht von Ihnen war. Sie wird rückgängig gemacht, samt allen darunter.',
   'recover.suggest': 'Vorschlag: ab „{change}“ rückgängig machen.',
   'recover.suggest.none': 'Vorschlag: alle behalten. Die Wallet sieht darin kein Zeichen eines Diebs.',
+  'recover.suggest.unnamed':
+    'Das Register hat nicht zu allen gezeigt, was sie bewirkt haben. Behalten Sie sie, wenn Sie Ihre Geräte damals hatten.',
   'recover.suggest.time': 'Achten Sie auf die Zeiten: Ein Dieb, der Ihr Telefon entsperren kann, erscheint hier als Ihr Gerät.',
   'recover.changes.first': 'Die erste Änderung, die wegfallen soll',
   'recover.changes.none': 'Alle waren von mir',
   'recover.changes.final': 'Sie werden endgültig',
   'recover.changes.note': 'Schließen Sie vor dem {time} ab. Danach lässt sich nicht mehr alles rückgängig machen.',
-  'recover.fits': 'Ihr Blatt stimmt. Es fehlt noch ein Schritt.',
+  'recover.fits': 'Ihre Wörter passen. Es fehlt noch ein Schritt.',
   'recover.confirm': 'Mit Passkey bestätigen',
   'recover.listed': 'Dieses Gerät behält seinen Passkey.',
   'recover.undone': { one: 'Eine Änderung wird rückgängig gemacht', other: '{count} Änderungen werden rückgängig gemacht' },
@@ -528,8 +530,8 @@ export default {
     '{names}: nicht mehr in Ihrem Pass, kein Unternehmen kann dort lesen. Die Dateien bleiben bei {vault}, unter „Kürzlich ' +
     'gelöscht“.',
   'undo.strand.moved':
-    '{names}: wieder beim früheren Tresor. Holen Sie die Dateien dort binnen vier Tagen nach dem Umzug unter „Kürzlich ' +
-    'gelöscht“ zurück. „Tresor wechseln“ bietet dann die neueren von {vault} an.',
+    '{names}: wieder bei {from}. Holen Sie die Dateien dort binnen vier Tagen nach dem Umzug unter „Kürzlich gelöscht“ ' +
+    'zurück. „Tresor wechseln“ bietet dann die neueren von {vault} an.',
   'undo.strand.replaced':
     '{names}: wieder mit den früheren Dateien. Wurden sie gelöscht, sehen Sie unter „Kürzlich gelöscht“ nach.',
   'undo.strand.removed':
@@ -574,7 +576,7 @@ export default {
   'change.nothing': 'Nichts geändert',
   'change.by.passkey': '{time}, mit Ihrem Passkey',
   'change.by.sheet': '{time}, mit dem Notfallblatt',
-  'change.by.device': '{time}, auf Ihrem Gerät vom {added}',
+  'change.by.device': '{time}, auf Ihrem Gerät (hinzugefügt am {added})',
   'change.by.unknown': '{time}, auf einem Gerät, das Ihr Blatt nicht hinzugefügt hat',
   'change.hers': 'Von Ihnen',
   'change.foreign': 'Unbekanntes Gerät',
@@ -607,7 +609,7 @@ export default {
   'help.what.answer':
     'Mit ihm bewahren Sie Ihre Daten an einem Ort auf und entscheiden, welches Unternehmen sie lesen darf. Ein Tresor Ihrer ' +
     'Wahl speichert die Daten. Diese Seite ist Ihre Wallet: Hier sagen Sie Ja oder Nein und sehen, wer zugegriffen hat.',
-  'help.travel': 'Hat er mit meinem Reisepass zu tun?',
+  'help.travel': 'Ist er so etwas wie mein Reisepass?',
   'help.travel.answer':
     'Nein. Er hat weder Namen noch Foto und beweist nicht, wer Sie sind. Seine Nummer beginnt mit did:dcann. Sie finden sie ' +
     'unter Sicherheit und auf Ihrem Notfallblatt.',

@@ -472,12 +472,14 @@ export default {
   'recover.changes.lead': 'Choose the first change that was not yours. It is undone, with all below it.',
   'recover.suggest': 'Suggested: undo from “{change}” on.',
   'recover.suggest.none': 'Suggested: keep them all. The wallet sees no sign of a thief in them.',
+  'recover.suggest.unnamed':
+    'The registry has not shown what all of these did. Keep them if you had your devices at those times.',
   'recover.suggest.time': 'Check the times: a thief who can unlock your phone appears here as your device.',
   'recover.changes.first': 'The first change to undo',
   'recover.changes.none': 'All of them were mine',
   'recover.changes.final': 'They become final',
   'recover.changes.note': 'Finish before {time}. Afterwards, not all of this can be undone.',
-  'recover.fits': 'Your sheet is right. One step is left.',
+  'recover.fits': 'Your words fit. One step is left.',
   'recover.confirm': 'Confirm with your passkey',
   'recover.listed': 'This device keeps its passkey.',
   'recover.undone': { one: 'One change will be undone', other: '{count} changes will be undone' },
@@ -492,8 +494,8 @@ export default {
   'undo.strand.added':
     '{names}: taken out of your passport, so no company can read there. The files stay at {vault}, under “Recently deleted”.',
   'undo.strand.moved':
-    '{names}: back at the vault before. Bring the files back there under “Recently deleted”, within four days of the move. ' +
-    '“Move to another vault” then offers the newer ones from {vault}.',
+    '{names}: back at {from}. Restore the files there under “Recently deleted”, within four days of the move. “Move to ' +
+    'another vault” then offers the newer ones from {vault}.',
   'undo.strand.replaced': '{names}: back to the earlier files. If those were deleted, look under “Recently deleted”.',
   'undo.strand.removed': '{names}: back in your passport. If the files were deleted, look under “Recently deleted” at once.',
   'undo.strand.edited': '{names}: kinds of data, tags and listing as before. The files stay as they are.',
@@ -536,7 +538,7 @@ export default {
   'change.nothing': 'Nothing changed',
   'change.by.passkey': '{time}, with your passkey',
   'change.by.sheet': '{time}, with the recovery sheet',
-  'change.by.device': '{time}, on your device of {added}',
+  'change.by.device': '{time}, on your device (added {added})',
   'change.by.unknown': '{time}, on a device that your sheet did not add',
   'change.hers': 'Yours',
   'change.foreign': 'Unknown device',
@@ -567,7 +569,7 @@ export default {
   'help.what.answer':
     'It lets you keep your data in one place, and decide which company may read it. A vault of your choice stores the data. ' +
     'This site is your wallet: here you say yes or no, and see who looked.',
-  'help.travel': 'Has it to do with my travel passport?',
+  'help.travel': 'Is it like my travel passport?',
   'help.travel.answer':
     'No. It has no name and no photo, and does not prove who you are. Its number begins with did:dcann. You find it under ' +
     'Safety, and on your recovery sheet.',
