@@ -19,7 +19,8 @@ export async function firefox(t) {
   const nowhere = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1'); // the proxy for all but localhost
   let base = `http://127.0.0.1:${port}/session`;
   const call = async (path, body, method = body ? 'POST' : 'GET') => {
-    const { value } = await (await fetch(base + path, { method, body: JSON.stringify(body) })).json();
+    const headers = { 'content-type': 'application/json' };
+    const { value } = await (await fetch(base + path, { method, headers, body: JSON.stringify(body) })).json();
     if (value?.error) throw new Error(`${path}: ${value.error}: ${value.message}`);
     return value;
   };

@@ -69,6 +69,8 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
     await tap(button(p, 'Test Wallet'), () => shows(p, 'Tea Shop asks for your data'));
     await p.page.getByLabel('Full name').fill('Ada Example');
     await p.page.getByLabel('Email address').fill('ada@example.org');
+    const [line, yes] = await Promise.all([p.page.getByText('A yes makes').boundingBox(), button(p, 'Yes, allow').boundingBox()]);
+    assert.ok(line.y + line.height < yes.y, 'her country and vault are in view with Yes');
     await tap(button(p, 'Yes, allow'), arrived);
   });
   assert.ok(new Set(read.toLowerCase().match(nouns)).size <= 3, read);
@@ -113,7 +115,6 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     await button(p, 'Test Wallet').click();
     await form();
   };
-  const verified = (isUserVerified) => p.cdp.send('WebAuthn.setUserVerified', { authenticatorId: p.authenticatorId, isUserVerified });
   await arrive();
   await press(p, 'Yes, allow');
   await complains(p, 'Fill in what they ask for');
@@ -122,12 +123,20 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await press(p, 'Yes, allow');
   await complains(p, /email address/i);
   await p.page.getByLabel('Email address').fill('ada@example.org');
+  await check(p.page, 'first-yes');
+  await p.page.getByLabel('Language').selectOption('de');
+  await shows(p, 'Flaky Shop bittet um Ihre Daten');
+  await check(p.page, 'first-yes-de');
+  await p.page.getByLabel('Sprache').selectOption('en');
+  await form();
   await p.page.goBack();
   await arrive();
-  await verified(false);
+  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt.
+  await p.page.evaluate(() => {
+    navigator.credentials.create = () => delete navigator.credentials.create && Promise.reject(new DOMException('', 'NotAllowedError'));
+  });
   await press(p, 'Yes, allow');
   await complains(p, /passkey/);
-  await verified(true);
   assert.equal(await passkeys(p), 0);
 
   // Each write fails before it arrives, and then after it has arrived. She reloads after the latter, and retries after the former.
@@ -158,6 +167,8 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await complains(p, 'The vault does not answer');
   fault = undefined;
   await p.page.reload();
+  await shows(p, 'Sign in to Flaky Shop');
+  await check(p.page, 'login-locked');
   await press(p, 'Sign in');
   await p.page.getByText('ada@example.org"').waitFor();
   assert.equal(await passkeys(p), 1);
@@ -213,7 +224,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   assert.equal(await passkeys(p), 0);
 
   await p.open(await requestLink({ by, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }));
-  await says(p, /kept at Vault One · Free, which this wallet suggests/);
+  await says(p, 'data at Vault One · Free, which this wallet suggests');
   const pick = (name, text) => p.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
   await pick('photo.csv', '\0\x01\x02');
   await complains(p, 'photo.csv');

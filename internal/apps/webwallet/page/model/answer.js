@@ -44,8 +44,9 @@ export async function emptyStrand(session, request, name, { provider, invitation
   }
 }
 
-/** Whether she has given a permission to another company than this. @param {Session} session @param {string} company */
-export const hasOtherCompany = async (session, company) =>
+/** Whether a yes to a company must wait for her sheet: another company has a permission already.
+ * @param {Session} session @param {string} company */
+export const waitsForSheet = async (session, company) => !session.hasSheet &&
   (await allGrants(session)).grants.some(({ ended, content }) => !ended && !isOpen(content) && content.grantee.id !== company)
 
 // The browser notes at which vault a yes was begun, under a part of the request's signature.

@@ -1,4 +1,5 @@
 // Her answer to a coalition's questions. The first one also needs her permission.
+import { waitsForSheet } from '../model/answer.js'
 import { coalitionOf, giveAnswer, membership } from '../model/compare.js'
 import { Problem } from '../model/problem.js'
 import { actions, form } from '../ui/actions.js'
@@ -10,6 +11,7 @@ import { t } from '../ui/text.js'
 import { days, terms } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { linkChoices } from './link-choices.js'
+import { needSheet } from './add-sheet.js'
 import { isFault } from './request.js'
 
 /** @param {import('../ui/router.js').Context} context */
@@ -18,6 +20,8 @@ export default async function answerQuestions({ session, host, params: [id] }) {
   const { offer, questions, company: { record: { name: company } } } = coalition
   const { strand, answer, grant } = await membership(session, coalition)
   const head = { title: t('compare.yours'), lead: t('compare.answer.lead', { company }), back: `#/compare/${id}` }
+  const sheetFirst = !grant && (await waitsForSheet(session, id)) && needSheet({ session }, 'company', () => go(head.back))
+  if (sheetFirst) return sheetFirst
   const links = grant ? undefined : await linkChoices(session, offer)
   if (links?.missing) return page(head, links.element, actions(links.missing))
 

@@ -31,15 +31,16 @@ export function homeChoice(host, vaults, saved, more) {
   const element = h('details', { class: 'home' },
     h('summary', null, line, ' ', h('span', { class: 'change' }, t('first.change'))),
     h('div', { class: 'stack' },
-      field({ label: t('begin.country') }, country),
+      field({ label: t('first.countries') }, country),
       vaults.length > 0 &&
         [vaultList(vaults, t('firstVault.legend'), [saved.vault]), note(t('firstVault.note')), invitationField(saved.invitation)],
       more))
   const chosen = () => vaults.find(({ id }) => id === /** @type {any} */ (element.querySelector('[name=vault]:checked'))?.value)
   const draw = async () => {
     const vault = chosen()
-    const write = (/** @type {string | false} */ price) => replace(line, t('first.country', { country: countryName(country.value) }),
-      vault && [' ', t(vault.suggested ? 'first.suggested' : 'first.vault', { vault: dotted(vault.name, price) })])
+    const write = (/** @type {string | false} */ price) => replace(line,
+      t(!vault ? 'first.country' : vault.suggested ? 'first.suggested' : 'first.vault',
+        { country: countryName(country.value), vault: dotted(vault?.name, price) }))
     write(false)
     const offer = vault && (await offerOf(vault).catch(() => undefined))
     if (vault !== chosen()) return

@@ -81,10 +81,10 @@ export async function firstYes(context, request, company, { open, ways }) {
   const given = (names.length > 0 || picked.element) && card(
     names.map((name) => detailField(name, saved[name])), picked.element,
     !permission.shapes && note(t('first.whole')))
-  const more = [home.element, note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
+  const more = [note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
   const screen = await consentPage(host, request, company, { lead, above: top, answer: form })
-  // Her fields come before the terms, so that they are in view with Yes.
-  form.prepend(h('div', { class: 'stack' }, given, [...screen.querySelectorAll(':scope > .section')], more))
+  // What her yes makes comes before the terms, so that it is in view with Yes.
+  form.prepend(h('div', { class: 'stack' }, given, home.element, [...screen.querySelectorAll(':scope > .section')], more))
   return screen
 }
 
@@ -129,7 +129,7 @@ class FirstYes {
     const { request, context: { host, signal } } = this
     const all = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
     const step = (/** @type {string} */ name, text = t(`first.step.${name}`)) => {
-      signal.throwIfAborted()
+      if (signal.aborted) throw new Problem('error.first.stopped')
       say(`${t('step', { at: all.indexOf(name) + 1, of: all.length })}: ${text}`)
     }
     step('passport')

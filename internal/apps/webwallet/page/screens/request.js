@@ -1,6 +1,6 @@
 // A company's request. Nothing of it is shown, and she is sent nowhere, unless it has passed every check.
 import { GrantRequest, Refusal } from '../../../../../registry/client/js/index.js'
-import { checkRequest, earlierYes, emptyStrand, fitting, hasOtherCompany, sayYes } from '../model/answer.js'
+import { checkRequest, earlierYes, emptyStrand, fitting, sayYes, waitsForSheet } from '../model/answer.js'
 import { hasKey, signedIn, signerFor, withoutConsent } from '../model/company-login.js'
 import { nameOf, party } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
@@ -147,7 +147,7 @@ export async function answerForm(session, request, company, signal) {
   if (links?.missing) return onlyNo(links.element, links.missing)
   const folders = request.permission.class.length > 0 ? await folderChoices(session, request, signal) : undefined
   if (folders?.impossible) return onlyNo(folders.impossible, button(t('again'), redraw))
-  const isSecond = !session.hasSheet && (await hasOtherCompany(session, request.company))
+  const isSecond = await waitsForSheet(session, request.company)
   const yes = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
     const sheetFirst = isSecond && needSheet({ session }, 'company', redraw)
     if (sheetFirst) return show(sheetFirst)

@@ -475,7 +475,7 @@ export default {
   'login.alone': 'They get none of your files by this.',
   'login.covered': 'You have allowed what they ask for. Signing in changes nothing in that.',
   'login.maybe': 'Anything new needs your yes.',
-  'login.same': 'They learn your passport number. All companies see the same one.',
+  'login.same': 'They learn your passport number, the same for all companies.',
   'login.yes': 'Sign in',
   'login.note':
     'A yes also signs you in, and tells the company your passport number. All companies see the same one. ' +
