@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -20,6 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate"
@@ -90,7 +92,15 @@ func TestAnErasedCustomerIsInNoFile(t *testing.T) {
 	for _, trace := range traces {
 		s.equal(filesWith(data, trace) != "", true)
 	}
+	// Later writes overwrite a few free pages of the store anyway, but not this many.
+	s.is("", g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
+	cached := func() bool { // compressed, so filesWith cannot see it
+		key := resolver.SubjectKey(s.alice.ID.Country(), merkle.RecordKey(string(s.alice.ID)))
+		return must(s.vault.Config.Resolver.Cache.Get(resolver.Answers, key)) != nil
+	}
+	s.equal(cached(), true)
 	s.equal(must(cs.Erase(ctx, s.alice.ID)), true)
+	s.equal(cached(), false)
 	s.equal(must(cs.Erase(ctx, s.alice.ID)), false)
 	s.is("", errors.Join(g.Backup(ctx, &after, true), os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600)))
 	isErased := func(data string) {

@@ -510,7 +510,7 @@ components:
         status: {type: integer}
         detail: {type: string}
         reason: {$ref: "#/components/schemas/Reason"}
-        retryAfter: {type: integer, description: Seconds}
+        retryAfter: {type: integer, description: "Seconds. With `quota`: until deleted versions have made room."}
         provider: {$ref: "#/components/schemas/ID"}
         successor: {$ref: "#/components/schemas/Name"}
     TokenError:
