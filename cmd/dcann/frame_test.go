@@ -59,7 +59,7 @@ func TestEveryServer(t *testing.T) {
 		"texts": {"en": {"title": "Ages", "age": "Age", "value": "Years at work"}}}`)
 	const allShort = "CONFIG DATA HTTP LISTEN KEY NAME DIR URL ONCE TLS_CERT LOG_LEVEL READY_FILE SHUTDOWN_GRACE TRUSTED_PROXIES"
 	resolves := "trust: ../trust.txt\nregistry: " + w.registry + "\n"
-	signs := resolves + "sign-key: ../sign.pem\nadmin: off\nmonitor: 127.0.0.1:0\n"
+	signs := resolves + "sign-key: ../sign.pem\nadmin: off\nmonitor: 127.0.0.1:0\ncontact: a@b.example\n"
 	cosigns := "trust: ../trust.txt\nkey: ../sign.pem\nname: cosigner.example\n"
 	for _, s := range []framed{
 		{name: "gate", command: "gate", alias: "listen", ignored: "LISTEN", probes: "/dcann", organisation: w.vault,
@@ -225,7 +225,7 @@ func (s framed) probe(ready server.Readiness, serial int64) error {
 	if s.organisation != "" {
 		patterns[ready.Monitor+"/metrics"], patterns[ready.HTTP+"/metrics"] = patterns[ready.HTTP+"/metrics"], `^4`
 		patterns[ready.Monitor+"/readyz"] = `^200 ok\n`
-		patterns[ready.HTTP+"/.well-known/dcann-organisation"] = `^200 ` + s.organisation + `\n$`
+		patterns[ready.HTTP+"/.well-known/dcann-organisation"] = `^200 ` + s.organisation + `\ncontact: a@b.example\n$`
 	}
 	for url, pattern := range patterns {
 		if err := expectAnswer(url, pattern, serial); err != nil {

@@ -105,7 +105,8 @@ func TestQueue(t *testing.T) {
 	if strings.Join(got, "") != want || a.asked.Load() != 1 {
 		t.Errorf("after %d requests to the domain, the queue is\n%s", a.asked.Load(), got)
 	}
-	a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`, "org", "accredit", "--accreditation-key", a.key, twin)
+	a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
+		"org", "accredit", "--accreditation-key", a.key, twin)
 
 	csv := a.must("org", "queue", "--wait", "1m", "-o", "csv")
 	if !strings.Contains(csv, ",'=SUM(A1),") {
@@ -137,7 +138,8 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 	a.expect(cli.ExitUsage, "no accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
 	text, _ := os.ReadFile(unsigned)
 	a.expect(cli.ExitUsage, "not a whole file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
-	early := a.must("sign", "--key", a.key, "--send-in", "2h", a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
+	early := a.must("sign", "--key", a.key, "--send-in", "2h",
+		a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
 	a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.save("early.json", early))
 	a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
 
@@ -216,7 +218,8 @@ func TestDesk(t *testing.T) {
 	browse(t, link, nil, 200, "Domain not checked yet")
 	open := func(id, verdict, note string) (string, url.Values) {
 		page, form := link+"application?id="+id, url.Values{"verdict": {verdict}, "note": {note}}
-		for _, field := range regexp.MustCompile(`name="(read|warned)" value="(\w+)"`).FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
+		hidden := regexp.MustCompile(`name="(read|warned)" value="(\w+)"`)
+		for _, field := range hidden.FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
 			form.Set(field[1], field[2])
 		}
 		return page, form
@@ -247,12 +250,16 @@ func TestDesk(t *testing.T) {
 		t.Errorf("the link has changed to %s", again)
 	}
 	browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
-	browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
+	csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
+	a.expect(cli.ExitRefused, `refused +Firm 1 .*"declined"`, "org", "accredit", "--unsigned", a.file("unsigned.json"),
+		a.save("queue.csv", regexp.MustCompile(`.*,Silent,.*\n`).ReplaceAllString(csv, "")))
 	a.apply("Buyer Ltd")
-	a.expect(cli.ExitOK, `(?s)since the decision: its name looks like.*epoch rises to 2.*not signed, declined: "Firm 1"`, "sign", "--key", a.key,
-		"--out", a.file("signed.json"), a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
+	a.expect(cli.ExitOK, `(?s)since the decision: its name looks like.*epoch rises to 2.*not signed, declined: "Firm 1"`,
+		"sign", "--key", a.key, "--out", a.file("signed.json"),
+		a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
 	a.must("submit", a.file("signed.json"))
 	a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
 	a.update(firm, "--name", "Firm 2")
 	browse(t, link, nil, 200, "Changed since your decision")
+	browse(t, link+"application?id="+firm, nil, 200, "CHANGED, was &#34;Firm 1")
 }

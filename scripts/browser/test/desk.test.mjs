@@ -9,9 +9,9 @@ import { check, phone, test } from '../lib/index.mjs';
 import { Server, bin, build, freePorts, world } from '../lib/world.mjs';
 
 const hostile = '<img src=x onerror=alert(1)> & Co';
-const honest = ['Firm 1', 'Sparkasse Nord', hostile, '=HYPERLINK("x")', 'Apotheke am Markt', 'Bergbahn', 'City Bikes', 'Delta Foods',
-  'Eiscafé Roma', 'Fjord Line', 'Garden Tools', 'Hotel Adler', 'Isar Energie', 'Jazz Club', 'Kino Central', 'Lakeside Books',
-  'Metro Tickets', 'Nova Health'];
+const honest = ['Firm 1', 'Sparkasse Nord', hostile, '=HYPERLINK("x")', 'Apotheke am Markt', 'Bergbahn', 'City Bikes',
+  'Delta Foods', 'Eiscafé Roma', 'Fjord Line', 'Garden Tools', 'Hotel Adler', 'Isar Energie', 'Jazz Club', 'Kino Central',
+  'Lakeside Books', 'Metro Tickets', 'Nova Health'];
 const imitators = ['Firm l GmbH', 'Sparkase Nord'];
 
 test('a clerk decides 20 applications, and one offline run signs them', async (t) => {
@@ -21,15 +21,16 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
   const dcann = (args, url = registry) => promisify(execFile)(join(bin, 'dcann'), [...args, '--registry', url],
     { cwd: world.dir, env: { XDG_DATA_HOME: world.dir, DCANN_PROOF_WAIT: '0' } });
   const link = () => readFileSync(join(data, 'link.txt'), 'utf8').trim();
-  const country = new Server('clerks', ['dcann', 'serve', '--dev', '--data', join(world.dir, 'clerks'), '--http', `127.0.0.1:${node}`,
-    '--admin', 'off', '--min-free', '32MiB'], async () => (await fetch(`${registry}/readyz`)).ok);
+  const country = new Server('clerks', ['dcann', 'serve', '--dev', '--data', join(world.dir, 'clerks'),
+    '--http', `127.0.0.1:${node}`, '--admin', 'off', '--min-free', '32MiB'], async () => (await fetch(`${registry}/readyz`)).ok);
   const desk = new Server('desk', ['dcann', 'org', 'desk', '--registry', registry, '--data', data, '--http', `127.0.0.1:${port}`],
     async () => (await fetch(link())).ok);
   /** @type {Record<string, string>} */
   const ids = {};
   const domain = createServer((asked, answer) => {
     if (asked.url === '/') {
-      return answer.setHeader('content-type', 'text/html').end(`<form method="post" action="${link()}application?id=${ids.Bergbahn}">
+      return answer.setHeader('content-type', 'text/html').end(`<form method="post"
+        action="${link()}application?id=${ids.Bergbahn}">
         <button name="verdict" value="approved">Win a prize</button></form>`);
     }
     answer.end([...honest.map((name) => ids[name]), 'contact: anna@firm.example'].join('\n'));
@@ -91,7 +92,8 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
   const decisions = await download('Save the decisions');
 
   await dcann(['org', 'update', '--key', 'applicant.pem', '--name', 'Central Bank', ids['Kino Central']]);
-  const signed = await dcann(['sign', '--key', 'clerks/accreditation.pem', '--out', 'decided.json', decisions], `http://127.0.0.1:${closed}`);
+  const signed = await dcann(['sign', '--key', 'clerks/accreditation.pem', '--out', 'decided.json', decisions],
+    `http://127.0.0.1:${closed}`);
   assert.match(signed.stderr, /18 approvals to sign, 3 with warnings; 1 declined, 1 asked for papers/);
   for (const result of [/^accredited /gm, /^already-accredited /gm]) {
     const sent = await dcann(['submit', 'decided.json']).catch((error) => error);
@@ -103,6 +105,6 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
   await click('link', 'To decide (0)');
   await page.getByRole('link', { name: 'Approved (0)' }).waitFor();
   await click('link', 'Central Bank');
-  await page.getByText('Changed since your decision').waitFor();
+  await page.getByText('CHANGED, was "Kino Central"').waitFor();
   await check(page, 'desk-changed');
 }, { world: false });

@@ -86,13 +86,24 @@ func (p *Application) Entry() *Entry {
 type Detail struct {
 	Name, Value string
 	Use         *registry.Purpose // if the value is a use
-	Change      string            // since the last accreditation; empty if there is none
+	Change      string            // empty if there is none
 }
 
 // Details returns what an active status would confirm.
-func (p *Application) Details() (all []Detail) {
-	record := p.Head.Record
-	was := cmp.Or(p.accredited, record)
+func (p *Application) Details() []Detail {
+	return compare(cmp.Or(p.accredited, p.Head.Record), p.Head.Record)
+}
+
+// ChangesSince returns the details that have changed since an earlier decision.
+func (p *Application) ChangesSince(d Decision) ([]Detail, error) {
+	then, err := registry.ReplayOperation([]byte(d.Operation))
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(compare(then.Record, p.Head.Record), func(d Detail) bool { return d.Change == "" }), nil
+}
+
+func compare(was, record *registry.Record) (all []Detail) {
 	before := identityOf(was)
 	for i, now := range identityOf(record) {
 		if now != before[i] {

@@ -26,6 +26,9 @@ const (
 	PapersAsked Verdict = "papers-asked"
 )
 
+// Known reports whether v is one of the verdicts.
+func (v Verdict) Known() bool { return v == Approved || v == Declined || v == PapersAsked }
+
 // Decision is a verdict on an application as it was read.
 type Decision struct {
 	Verdict   Verdict       `json:"verdict"`
@@ -70,7 +73,7 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 		case err != nil:
 		case head.Record == nil || head.Record.Kind != registry.Organisation:
 			err = fmt.Errorf("%s is no organisation", head.ID)
-		case !slices.Contains([]Verdict{Approved, Declined, PapersAsked}, d.Verdict):
+		case !d.Verdict.Known():
 			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, PapersAsked)
 		case d.Verdict == Approved:
 			err = CheckName(head.Record.Name)

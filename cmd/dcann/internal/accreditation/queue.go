@@ -131,8 +131,11 @@ func (x Index) Queue(all []*Entry) (waiting []*Entry) {
 	return waiting
 }
 
-// HeadColumn is the column of the CSV file that names the operation which the reader has seen.
-const HeadColumn = "head"
+// The columns of the CSV file that dcann org accredit reads beside the identifier.
+const (
+	HeadColumn     = "head"     // the operation that the reader has seen
+	DecisionColumn = "decision" // a Verdict, or empty; only the desk adds it
+)
 
 // WriteCSV writes entries for a spreadsheet. more returns the cells of the added columns, and can be nil.
 func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) []string) error {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/mail"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
@@ -112,7 +111,7 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 		return "The application has changed since you opened it. Read it again."
 	case v.Waits == "":
 		return "Nothing of this organisation waits for a decision."
-	case !slices.Contains([]accreditation.Verdict{accreditation.Approved, accreditation.Declined, accreditation.PapersAsked, ""}, verdict):
+	case verdict != "" && !verdict.Known():
 		return "There is no such decision."
 	case len([]rune(v.Typed)) > maxNote:
 		return fmt.Sprintf("The note is too long. Shorten it to %d characters.", maxNote)

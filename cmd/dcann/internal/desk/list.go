@@ -2,10 +2,10 @@ package desk
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"embed"
 	"errors"
+	"fmt"
 	"html/template"
 	"net/http"
 	"slices"
@@ -119,7 +119,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 		if len(words) == 0 {
 			return row.Decided().Verdict != verdict
 		}
-		text := names.Fold(strings.Join([]string{row.Name, row.Domain, row.LEI, string(row.ID), row.Check.Contact, row.Decided().Note}, " "))
+		text := names.Fold(fmt.Sprintln(row.Name, row.Domain, row.LEI, row.ID, row.Check.Contact, row.Decided().Note))
 		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 	})
 	from, _ := strconv.Atoi(q.Get("from"))
@@ -152,8 +152,8 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 		entries[i], decided[row.ID] = &row.Entry, row.Decided()
 	}
 	d.offer(w, "text/csv; charset=utf-8", "queue", ".csv")
-	_ = accreditation.WriteCSV(w, entries, []string{"decision", "note"}, func(e *accreditation.Entry) []string {
-		return []string{cmp.Or(string(decided[e.ID].Verdict), "open"), decided[e.ID].Note}
+	_ = accreditation.WriteCSV(w, entries, []string{accreditation.DecisionColumn, "note"}, func(e *accreditation.Entry) []string {
+		return []string{string(decided[e.ID].Verdict), decided[e.ID].Note}
 	}) // an error means that the browser has gone
 	return nil
 }

@@ -97,7 +97,7 @@ func (q *queue) check(ctx context.Context, e *accreditation.Entry, again bool) a
 	if recent && !again || e.Domain == "" {
 		return c
 	}
-	c = accreditation.DomainCheck{Result: accreditation.Unreachable, Detail: e.Domain + " has not answered within " + checkWait.String()}
+	c = accreditation.DomainCheck{Result: accreditation.Unreachable, Detail: e.Domain + " has not answered in time"}
 	waiting, cancel := context.WithTimeout(ctx, checkWait)
 	defer cancel()
 	q.domains.Check(waiting, []*accreditation.Entry{e}, func(_ *accreditation.Entry, found accreditation.DomainCheck) { c = found })

@@ -22,7 +22,7 @@ import (
 // applicant is a row of a list for dcann org accredit.
 type applicant struct {
 	accreditation.Outcome        // has a Result once nothing is left to do
-	head                  string // as the list has it; may be empty
+	head, verdict         string // as the list has them; may be empty
 	asked                 *accreditation.Application
 	entry                 *accreditation.Entry
 }
@@ -47,12 +47,14 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		case seen[item.ID]:
 			continue
 		}
-		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}}
-		if l.Table != nil {
-			if column := slices.Index(l.Table.Header.Cells, accreditation.HeadColumn); column >= 0 {
-				a.head = strings.TrimSpace(item.Cell(column))
+		cell := func(name string) string {
+			if l.Table == nil || !slices.Contains(l.Table.Header.Cells, name) {
+				return ""
 			}
+			return strings.TrimSpace(item.Cell(slices.Index(l.Table.Header.Cells, name)))
 		}
+		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}, head: cell(accreditation.HeadColumn),
+			verdict: cell(accreditation.DecisionColumn)}
 		all, seen[item.ID] = append(all, a), true
 	}
 }
@@ -71,6 +73,8 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 		a.Fail(errors.New("it is suspended: to end that, accredit it alone"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already
+	case a.verdict != "" && !strings.EqualFold(a.verdict, string(accreditation.Approved)):
+		a.Fail(fmt.Errorf("the list has the decision %q", a.verdict))
 	case a.head != "" && a.head != string(a.entry.Head):
 		a.Fail(errors.New("it has changed since the list was made: read it again"))
 	}
@@ -125,7 +129,8 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 }
 
 // finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
-func (o *accreditOptions) finish(ctx context.Context, key cli.Signer, approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
+func (o *accreditOptions) finish(ctx context.Context, key cli.Signer,
+	approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
 	s, c := o.session, o.examiner.client
 	if len(approvals) == 0 {
 		s.Say("there is nothing to sign")
@@ -146,7 +151,7 @@ func (o *accreditOptions) finish(ctx context.Context, key cli.Signer, approvals 
 		s.Say("nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.json %s", o.unsigned)
 		return nil, nil
 	}
-	if err := o.confirm(ctx, fmt.Sprintf("Accredit %s?", render.Counted(len(approvals), "organisation", "organisations"))); err != nil {
+	if err := o.confirm(ctx, "Accredit "+render.Counted(len(approvals), "organisation", "organisations")+"?"); err != nil {
 		return nil, err
 	}
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {

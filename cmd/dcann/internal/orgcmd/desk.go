@@ -44,7 +44,8 @@ For a new token, delete that file and start the command again.`,
 
 func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
 	if host, _, _ := net.SplitHostPort(o.http); !desk.IsLoopback(host) {
-		return cli.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; from another machine, use an SSH tunnel", o.http)
+		return cli.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; "+
+			"from another machine, use an SSH tunnel", o.http)
 	}
 	if err := o.open(s); err != nil {
 		return err

@@ -53,9 +53,9 @@ func runQueue(ctx context.Context, s *cli.Session, o *queueOptions) error {
 	if err != nil {
 		return err
 	}
-	queue := accreditation.NewIndex(all).Queue(all)
 	checking, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
+	queue := accreditation.NewIndex(all).Queue(all)
 	o.domains.Fill(checking, queue...)
 	err = showEntries(s, queue, "SINCE\tWAITS\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
 		func(e *accreditation.Entry) []string {
