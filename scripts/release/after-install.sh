@@ -2,13 +2,28 @@
 # dpkg and rpm run this after an installation or an upgrade. It starts and restarts nothing: the nodes of a registry
 # must be restarted one by one.
 set -e
-directories='@DIRECTORIES@'
-if ! getent passwd dcann >/dev/null; then
-  getent group dcann >/dev/null || groupadd --system dcann
-  useradd --system --gid dcann --home-dir / --no-create-home --shell /usr/sbin/nologin --comment DCANN dcann
+users='@USERS@'
+directories='@DIRECTORIES@' # each is USER:MODE:PATH
+
+# The first releases had only the user dcann, who owns their files. So their servers keep that user, by the package's
+# systemd generator. The node's user is made last, so an interrupted first installation does not look like an upgrade.
+shared=/etc/dcann/shared-user
+if getent passwd dcann >/dev/null && ! getent passwd dcann-wallet >/dev/null; then
+  echo "$users" | tr ' ' '\n' >$shared
+  chmod 0644 $shared
+  echo 'dcann: its servers keep the user dcann. To give each its own, see /usr/share/doc/dcann/docs/installing.md'
 fi
+for user in $users; do
+  getent group "$user" >/dev/null || groupadd --system "$user"
+  getent passwd "$user" >/dev/null ||
+    useradd --system --gid "$user" --home-dir / --no-create-home --shell /usr/sbin/nologin --comment DCANN "$user"
+done
 for directory in $directories; do
-  [ -e "$directory" ] || install -d -o dcann -g dcann -m 0700 "$directory"
+  IFS=: read -r user mode path <<END
+$directory
+END
+  if grep -qsx "$user" $shared; then user=dcann; fi
+  [ -e "$path" ] || install -d -o "$user" -g "$user" -m "$mode" "$path"
 done
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || true

@@ -10,10 +10,10 @@ import (
 )
 
 // compress returns content as gzip, without a name or a time.
-func compress(content []byte) []byte {
+func compress(content []byte, level int) []byte {
 	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	_, _ = w.Write(content) // a buffer has no errors
+	w, _ := gzip.NewWriterLevel(&b, level) // the level is one of gzip's constants
+	_, _ = w.Write(content)                // a buffer has no errors
 	_ = w.Close()
 	return b.Bytes()
 }
@@ -50,7 +50,7 @@ func (r *release) writeTar(t target, files []file) error {
 	if err != nil {
 		return err
 	}
-	return r.write(r.name(t)+".tar.gz", compress(archive))
+	return r.write(r.name(t)+".tar.gz", compress(archive, gzip.DefaultCompression))
 }
 
 // writeZip writes the program for Windows, with the documents beside it.

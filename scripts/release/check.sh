@@ -1,12 +1,18 @@
 #!/usr/bin/env bash
 # Makes the release of this commit for linux/amd64, makes it again elsewhere and compares, then installs it in each way.
-# It needs root, rpm, skopeo, umoci, man, curl and systemd-analyze.
+# It needs root, lintian, skopeo, umoci, man, systemd-nspawn, and a system that machine.sh has made.
+#
+#   check.sh SYSTEM
 set -euo pipefail
+system=$(realpath -e "$1")
 cd "$(dirname "$0")/../.."
+one_user=443de071f0cef60520578c6b53efa23b473af93b # the last release whose servers all have the user dcann
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap 'wait; rm -rf "$work"' EXIT
 
 scripts/release.sh --out "$work/first" linux/amd64
+lintian --allow-root --fail-on error "$work"/first/*.deb >"$work/lintian" 2>&1 &
+lintian=$!
 
 echo '-- the same from another path, at another time, with other settings'
 git clone --quiet . "$work/other clone"
@@ -18,9 +24,33 @@ mkdir "$work/temporary"
 )
 diff "$work/first/SHA256SUMS" "$work/second/SHA256SUMS"
 
-echo '-- a later version'
+echo '-- an earlier and a later version'
+git clone --quiet --no-checkout . "$work/earlier clone"
+git -C "$work/earlier clone" checkout --quiet $one_user
+"$work/earlier clone/scripts/release.sh" --out "$work/earlier" linux/amd64 >/dev/null
 scripts/release.sh --out "$work/later" --version v1.999.0 linux/amd64 >/dev/null
 
 # The mounts and all processes end with this command, also if it fails.
 unshare --mount --net --pid --fork --kill-child --mount-proc \
-  scripts/release/check-install.sh "$work/first" "$work/later" "$work/other clone"
+  scripts/release/check-install.sh "$work/first" "$work/typed" "$work/other clone"
+
+# on_new_machine FORMAT STEP... boots one machine for each step of check-packages.sh.
+on_new_machine() {
+  local step machine=$work/machine
+  cp -a "$system" "$machine"
+  cp -r "$work"/{earlier,first,later} "$work/other clone/docs" scripts/release/{blocks,check-packages}.sh "$machine/root/"
+  for step in "${@:2}"; do scripts/release/machine.sh run "$machine" ./check-packages.sh "$step" "$1"; done
+  cat "$machine/root/typed" >>"$work/typed"
+  rm -rf "$machine"
+}
+for format in deb rpm; do
+  on_new_machine $format new
+  on_new_machine $format upgraded rebooted
+done
+
+echo '-- lintian'
+wait $lintian || { cat "$work/lintian" && false; }
+
+# Each block of the page was typed, up to Containers. The tests of scripts/deploy type that section.
+[ "$(sort -u "$work/typed" | wc -l)" = "$(sed '/^## Containers$/,$d' "$work/other clone/docs/installing.md" | grep -c '^```sh$')" ]
+echo 'all ways to install work'

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -84,7 +85,7 @@ func (r *release) image(t target, own []file) (v1.Image, error) {
 		if err != nil {
 			return nil, err
 		}
-		archive = compress(archive)
+		archive = compress(archive, gzip.DefaultCompression)
 		layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil },
 			tarball.WithMediaType(types.OCILayer))
 		if err != nil {

@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	homepage = "https://github.com/dcann/dcann"
-	licence  = "Apache-2.0"
-	summary  = "registry, vault gate, resolver and wallet for data passports"
+	homepage   = "https://github.com/dcann/dcann"
+	maintainer = "The DCANN project"
+	licence    = "Apache-2.0"
+	summary    = "registry, vault gate, resolver and wallet for data passports"
 )
 
 // target is a system and a processor, as Go names them.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"compress/gzip"
 	"fmt"
 	"regexp"
 	"slices"
@@ -17,7 +18,7 @@ var completions = [][2]string{
 // sharedFiles returns manual pages, completions, documents and examples.
 func (r *release) sharedFiles(program string, commands []command) (files []file, err error) {
 	for _, c := range commands {
-		files = append(files, text("share/man/man1/"+pageName(c.path)+".1.gz", compress(r.manualPage(c))))
+		files = append(files, text("share/man/man1/"+pageName(c.path)+".1.gz", compress(r.manualPage(c), gzip.BestCompression)))
 	}
 	for _, c := range completions {
 		script, err := ask(program, "completion", c[0])

@@ -22,6 +22,8 @@ var (
 	beforeRemoval string
 	//go:embed after-removal.sh
 	afterRemoval string
+	//go:embed generator.sh
+	generator []byte
 )
 
 const about = summary + `
@@ -31,23 +33,26 @@ program dcann, and a systemd unit for each of its servers. It starts none.`
 
 // writePackages writes the deb and the rpm.
 func (r *release) writePackages(t target, all []file) error {
+	all = append(slices.Clip(all), file{path: "lib/systemd/system-generators/dcann-shared-user", content: generator, mode: 0o755})
 	for _, u := range r.units {
-		all = append(slices.Clip(all), text("lib/systemd/system/"+u.name, []byte(u.content)))
+		all = append(all, text("lib/systemd/system/"+u.name+".service", []byte(u.content)))
 	}
 	for format, packager := range map[string]nfpm.Packager{"deb": deb.Default, "rpm": rpm.DefaultRPM} {
 		info := &nfpm.Info{
 			Name: "dcann", Arch: t.arch, Version: packageVersion(r.version), VersionSchema: "none", MTime: r.time,
-			Section: "net", Priority: "optional", Maintainer: "The DCANN project", Homepage: homepage, License: licence,
+			Section: "net", Priority: "optional", Maintainer: maintainer, Homepage: homepage, License: licence,
 			Description: about, DisableGlobbing: true,
 		}
 		info.Recommends = []string{"ca-certificates"}
 		info.RPM.BuildHost, info.RPM.Summary = "localhost", summary
+		contents := all
 		if format == "deb" {
-			info.Depends = []string{"passwd"}
+			info.Depends, contents = []string{"passwd"}, r.forDebian(all)
 		} else {
+			info.Depends = []string{"/usr/bin/awk", "/usr/bin/find"} // for the generator
 			info.RPM.Requires.Post = []string{"/usr/sbin/useradd"}
 		}
-		if err := r.stage(info, format, all); err != nil {
+		if err := r.stage(info, format, contents); err != nil {
 			return err
 		}
 		var b bytes.Buffer
@@ -86,9 +91,6 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	}
 	own := []string{"/etc/dcann"} // rpm removes only the directories that a package names
 	for _, f := range below("/usr/", all) {
-		if format == "deb" { // Debian's zsh looks elsewhere
-			f.path = strings.Replace(f.path, "/zsh/site-functions/", "/zsh/vendor-completions/", 1)
-		}
 		info.Contents = append(info.Contents, &files.Content{Source: save(f.content), Destination: f.path,
 			FileInfo: &files.ContentFileInfo{Mode: fs.FileMode(f.mode)}})
 		if parent := path.Dir(f.path); strings.Contains(parent+"/", "/dcann/") && !slices.Contains(own, parent) {
@@ -98,13 +100,28 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	for _, name := range own {
 		info.Contents = append(info.Contents, &files.Content{Destination: name, Type: files.TypeDir})
 	}
-	var names, dirs []string
-	for _, u := range r.units {
-		names, dirs = append(names, u.name), append(dirs, u.dirs...)
-	}
-	fill := strings.NewReplacer("@UNITS@", strings.Join(names, " "), "@DIRECTORIES@", strings.Join(dirs, " "))
+	fill := r.scriptValues()
 	info.Scripts.PostInstall = save([]byte(fill.Replace(afterInstall)))
 	info.Scripts.PreRemove = save([]byte(fill.Replace(beforeRemoval)))
 	info.Scripts.PostRemove = save([]byte(afterRemoval))
 	return err
+}
+
+// scriptValues fills the units, their users and their directories into the package's scripts.
+func (r *release) scriptValues() *strings.Replacer {
+	var users, dirs []string
+	for _, u := range r.units {
+		users = append(users, u.name)
+		for i, dir := range u.dirs {
+			mode := "0755" // what the server publishes
+			if i == 0 {
+				mode = "0700"
+			}
+			dirs = append(dirs, u.name+":"+mode+":"+dir)
+		}
+	}
+	slices.Sort(users)
+	slices.Reverse(users) // after-install.sh makes dcann last
+	return strings.NewReplacer("@UNITS@", strings.Join(users, ".service ")+".service", "@USERS@", strings.Join(users, " "),
+		"@DIRECTORIES@", strings.Join(dirs, " "))
 }

@@ -93,11 +93,14 @@ func (c *component) readNotices(dirs []string) error {
 	return nil
 }
 
+// noticeRule stands above the licence of each component.
+var noticeRule = strings.Repeat("=", 79)
+
 // notices returns the licences of all components as one text.
 func notices(all []component) []byte {
 	b := []byte("dcann is made of the following. The source of each is the Go module of that name and version.\n")
 	for _, c := range all {
-		b = fmt.Appendf(b, "\n%s\n%s %s (%s)\n\n%s", strings.Repeat("=", 79), c.path, c.version, strings.Join(c.licences, ", "), c.notices)
+		b = fmt.Appendf(b, "\n%s\n%s %s (%s)\n\n%s", noticeRule, c.path, c.version, strings.Join(c.licences, ", "), c.notices)
 	}
 	return b
 }

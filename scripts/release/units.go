@@ -12,8 +12,9 @@ import (
 
 // unit is the systemd unit of one server. The program prints it for the server's file in examples.
 type unit struct {
-	name, content string
-	dirs          []string // that it may write to
+	name    string // without .service; its user has the same name
+	content string
+	dirs    []string // that it may write to; the first has its data
 }
 
 type flagUnit struct{ name, what, command, dir string }
@@ -32,6 +33,8 @@ var (
 	execStart   = regexp.MustCompile(`(?m)^ExecStart=.*$`)
 	nodeName    = regexp.MustCompile(`(?m)^(Description=.*, node) .*$`)
 	writable    = regexp.MustCompile(`(?m)^ReadWritePaths=(.+)$`)
+	userName    = regexp.MustCompile(`(?m)^User=.*$`)
+	hiddenFiles = regexp.MustCompile(`(?m)^#.*\n(InaccessiblePaths=.*\n)+`)
 	ownTemp     = regexp.MustCompile(`(?m)^Environment="TMPDIR=.*\n`)
 )
 
@@ -75,13 +78,15 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 }
 
 // packaged adapts a printed unit. The package takes the steps that its first lines ask for. And its files are not in
-// a temporary directory, as they were when it was printed.
+// a temporary directory, as they were when it was printed. It hides no files: it has its own user, or else generator.sh
+// hides what this machine's settings allow.
 func packaged(name, config, printed string) unit {
+	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
 	printed = strings.Replace(ownTemp.ReplaceAllString(printed, ""), "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)
 	printed = firstLines.ReplaceAllLiteralString(printed, fmt.Sprintf(
 		"# Needs /etc/dcann/%s: /usr/share/dcann/examples has one. For other directories or ports, see\n"+
 			"# /usr/share/doc/dcann/docs/installing.md. An upgrade replaces this file.\n", config))
-	u := unit{name: name + ".service", content: printed}
+	u := unit{name: name, content: printed}
 	for _, line := range writable.FindAllStringSubmatch(printed, -1) {
 		u.dirs = append(u.dirs, strings.Fields(strings.ReplaceAll(line[1], `"`, ""))...)
 	}

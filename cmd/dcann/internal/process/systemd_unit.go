@@ -44,7 +44,10 @@ func NewUnitCommand(a *cli.Session, server, words string, describe func(file str
 		Short: "print a systemd unit that keeps the " + server + " running",
 		Long: "Prints a unit that runs dcann " + words + ` with this file, and restarts it when it ends.
 The settings decide where it may write, and whether it may listen on a port below 1024. Print the
-unit again when they change.`,
+unit again when they change.
+
+Give each server on a machine its own user. Without --user, the unit has the user of the deb's or
+the rpm's unit on this machine, or else dcann.`,
 		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
 			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
 		Args: cli.Exactly(),
@@ -61,7 +64,10 @@ unit again when they change.`,
 		if err != nil {
 			return err
 		}
-		u.Name, u.User, u.Reads = name, *user, append([]string{file}, u.Reads...)
+		u.Name, u.Reads = name, append([]string{file}, u.Reads...)
+		if c.Flag("user").Changed {
+			u.User = *user
+		}
 		u.Arguments = CommandQuote(append(strings.Fields(words), "--config", file)...)
 		if u.Watchdog > 0 { // scripts match the form that each unit has had
 			u.Arguments = words + " --config " + CommandQuote(file)
@@ -72,8 +78,11 @@ unit again when they change.`,
 	return c
 }
 
-// Write writes a unit that runs this program.
+// Write writes a unit that runs this program. Without a User, it has that of the package's unit, or else dcann.
 func (u Unit) Write(w io.Writer) error {
+	if u.User == "" {
+		u.User = defaultUser(u.Name)
+	}
 	program, err := os.Executable()
 	if err != nil {
 		return err
@@ -89,7 +98,8 @@ func (u Unit) write(w io.Writer, program string) error {
 	}
 	values := u.values()
 	maps.Copy(values, map[string]any{
-		"Unit": u, "Program": unitQuote(program), "Secrets": strings.ReplaceAll(u.Secrets, "%", "%%"),
+		"Hidden": u.hidden(),
+		"Unit":   u, "Program": unitQuote(program), "Secrets": strings.ReplaceAll(u.Secrets, "%", "%%"),
 		"Temporary": unitQuote("TMPDIR=" + u.Data), // for backups, if /tmp is read-only
 		"Watchdog":  int(u.Watchdog / time.Second), "Stop": int(u.Grace/time.Second) + 30,
 	})
@@ -147,6 +157,8 @@ ReadWritePaths={{.Writes}}
 {{if .Runtime}}RuntimeDirectory={{.Runtime}}
 # Other services may use it too.
 RuntimeDirectoryPreserve=yes
+{{end}}# The usual files of other servers. A user for each server protects them better.
+{{range .Hidden}}InaccessiblePaths=-{{.}}
 {{end}}ProtectHome=read-only
 PrivateTmp={{.PrivateTmp}}
 PrivateDevices=yes

@@ -63,7 +63,7 @@ older backup, it signs nothing, and says so. With --http it serves the zone at /
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
 	})
-	unit, run := c.Flags().Bool("systemd-unit", false, "print a unit that runs this command as the user dcann, and end"), c.RunE
+	unit, run := c.Flags().Bool("systemd-unit", false, "print a unit that runs this command, and end"), c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *unit {
 			return printUnit(s, c)
@@ -97,7 +97,7 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 	}
 	return process.Unit{Name: "dcann-zone", Description: Keeper.Title,
 		Arguments: process.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
-		Needs: process.Needs{User: "dcann", Data: data, Writes: []string{dir}, Reads: []string{key.File},
+		Needs: process.Needs{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},
 	}.Write(s.Stdout)
 }

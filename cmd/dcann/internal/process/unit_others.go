@@ -1,0 +1,44 @@
+package process
+
+import (
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	// nodeUnit is the name of the node's unit and of its user. Other servers run as that user if they have none of their own.
+	nodeUnit = "dcann"
+
+	// sharedUserFile lists the units that still run as the node's user. The package writes it at an upgrade.
+	sharedUserFile = "/etc/dcann/shared-user"
+)
+
+// packageFiles are the packages' data directories, and the node's keys where the manual puts them.
+var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/lib/dcann-audit /var/lib/dcann-coalition
+	/var/lib/dcann-connector /var/lib/dcann-gate /var/lib/dcann-resolver /var/lib/dcann-wallet /var/lib/dcann-witness
+	/var/lib/dcann-zone /etc/dcann/checkpoint-key.pem /etc/dcann/key.pem`)
+
+// defaultUser returns the user that the package's unit of this name has on this machine.
+func defaultUser(unit string) string {
+	shared, _ := os.ReadFile(sharedUserFile) // a new installation has no such file
+	if _, err := user.Lookup(unit); err != nil || slices.Contains(strings.Fields(string(shared)), unit) {
+		return nodeUnit
+	}
+	return unit
+}
+
+// hidden returns the paths in packageFiles that the server does not use. Servers with one user could read them otherwise.
+func (n Needs) hidden() []string {
+	used := slices.Concat([]string{n.Data}, n.Writes, n.Reads)
+	for _, path := range used {
+		if target, err := filepath.EvalSymlinks(path); err == nil {
+			used = append(used, target)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(packageFiles), func(other string) bool {
+		return slices.ContainsFunc(used, func(path string) bool { return strings.HasPrefix(filepath.Clean(path)+"/", other+"/") })
+	})
+}

@@ -1,0 +1,200 @@
+#!/usr/bin/env bash
+# Types the commands of docs/installing.md for the deb or the rpm under a real systemd. check.sh runs it in a machine of
+# machine.sh, whose /root has the releases earlier, first and later, and the docs.
+#
+#   check-packages.sh new|upgraded|rebooted deb|rpm
+set -Eeuo pipefail
+[[ $(uname -n) = dcann-* && -d /root/earlier ]] || { echo 'run scripts/release/check.sh instead' >&2 && exit 2; }
+exec 3>&2
+trap '{ echo "failed in line $LINENO (${FUNCNAME[*]:-} from ${BASH_LINENO[*]}): $BASH_COMMAND"; tail -n 20 /run/printed
+  journalctl --no-pager -n 30 -u "dcann*"; } >&3' ERR
+format=$2 page=/root/docs/installing.md typed=/root/typed
+# shellcheck source=scripts/release/blocks.sh
+. /root/blocks.sh
+export DEBIAN_FRONTEND=noninteractive
+running=(dcann dcann-gate dcann-wallet dcann-witness dcann-resolver)
+
+# On Debian, rpm knows of no installed package.
+rpm() { command rpm --nodeps "$@"; }
+
+# install_from RELEASE installs it, or upgrades to it.
+install_from() {
+  cd "/root/$1"
+  if [ "$format" = deb ]; then block 'Debian and Ubuntu'; else block 'Fedora and RHEL'; fi
+  is_version "$(version_in .)"
+  cd /root
+}
+
+eventually() {
+  local end=$((SECONDS + 120))
+  until "$@" >/run/printed 2>&1; do
+    [ $SECONDS -lt $end ] || return 1
+    sleep 0.2
+  done
+}
+
+pid() { systemctl show --value -p MainPID "$1"; }
+
+runs_as() { [ "$(stat -c %U "/proc/$(pid "$1")")" = "$2" ]; }
+
+# all_work waits until each server is ready, and the registry and the resolver know the passport.
+all_work() {
+  local address
+  for address in 7400/readyz 7410/livez 7431/readyz 7440/readyz {7400,7420}"/1.0/identifiers/$(cat /root/alice)"; do
+    eventually curl -sSf "http://localhost:$address"
+  done
+  expect "$(systemctl is-active "${running[@]}" | sort -u)" active
+}
+
+# within UNIT COMMAND... runs a command with the mounts, the user and the groups of a running server.
+within() {
+  local status
+  status=/proc/$(pid "$1")/status
+  ids() { awk -v name="$1:" '$1 == name { print $2 }' "$status"; }
+  nsenter --target "$(pid "$1")" --mount setpriv --reuid "$(ids Uid)" --regid "$(ids Gid)" --groups "$(ids Groups)" "${@:2}" \
+    >/dev/null 2>&1
+}
+
+# reach UNIT prints which secrets a server can read, and whether it can call the node's socket.
+reach() {
+  local found=() what
+  for what in checkpoint-key=/etc/dcann/checkpoint-key.pem node-key=/etc/dcann/key.pem gate-key=/etc/dcann/gate-sign.pem \
+    "witness-key=$witness_key" gate-store=/var/lib/dcann-gate/LOCK "resolver-store=$resolver_data/LOCK" \
+    "node-root=/proc/$(pid dcann)/root/etc/dcann/checkpoint-key.pem"; do
+    if within "$1" head -c 1 "${what#*=}"; then found+=("${what%=*}"); fi
+  done
+  if within "$1" curl --unix-socket /var/lib/dcann/admin.sock http://node/; then found+=(socket); fi
+  echo "${found[*]}"
+}
+
+expect() { [ "$1" = "$2" ] || { echo "got \"$1\", expected \"$2\"" >&3 && false; }; }
+
+check_isolated() {
+  expect "$(reach dcann)" 'checkpoint-key node-key node-root socket'
+  expect "$(reach dcann-gate)" 'gate-key gate-store'
+  expect "$(reach dcann-witness)" witness-key
+  expect "$(reach dcann-resolver)" resolver-store
+  expect "$(reach dcann-wallet)" ''
+}
+
+check_kill() {
+  local unit killed=()
+  echo '-- kill -9'
+  for unit in "${running[@]}"; do killed+=("$(pid "$unit")"); done
+  kill -9 "${killed[@]}"
+  for unit in "${killed[@]}"; do eventually test ! -e "/proc/$unit"; done
+  all_work
+}
+
+# start_servers GATE-USER registers a passport and a provider, and starts a gate, a wallet's host and a resolver. The
+# resolver has a printed unit.
+start_servers() {
+  local name provider shared=$'trust: trust.txt\nregistry: http://127.0.0.1:7400'
+  for name in alice.pem provider.pem /etc/dcann/gate-sign.pem; do dcann key new --out $name; done
+  dcann --retry 2m passport create --rotation alice.pem >alice
+  provider=$(dcann org create --rotation provider.pem --sign-key /etc/dcann/gate-sign.pem --name Vault --role provider \
+    --endpoint http://localhost:7430/)
+  dcann org status --accreditation-key D/accreditation.pem --status active "$provider"
+  printf '%s\n' "$shared" 'data: /var/lib/dcann-gate' "provider: $provider" 'sign-key: gate-sign.pem' 'http: 127.0.0.1:7430' \
+    'monitor: 127.0.0.1:7431' 'refresh: 1s' 'min-free: 32MiB' >/etc/dcann/gate.yaml
+  printf '%s\n' "$shared" 'data: /var/lib/dcann-wallet' 'listen: 127.0.0.1:7440' >/etc/dcann/wallet.yaml
+  printf '%s\n' "$shared" "data: $resolver_data" 'listen: 127.0.0.1:7420' >/etc/dcann/resolver.yaml
+  chown "$1" /etc/dcann/gate-sign.pem
+  dcann resolver systemd-unit --config /etc/dcann/resolver.yaml >/etc/systemd/system/dcann-resolver.service
+  sed -n 's/^#   \(install .*\)/\1/p' /etc/systemd/system/dcann-resolver.service | sh
+  systemctl enable --now dcann-gate dcann-wallet dcann-resolver
+} >/run/printed 2>&1
+
+# check_files looks at what a new installation has.
+check_files() {
+  local unit name example found
+  for unit in /usr/lib/systemd/system/dcann*.service; do
+    name=$(basename "$unit" .service)
+    grep -qF "| \`$name\`" "$page"
+    expect "$(grep ^User= "$unit") $(stat -c '%U %G %a' "/var/lib/$name")" "User=$name $name $name 700"
+    example=$(sed -n 's,^EnvironmentFile=/etc/dcann/,/usr/share/dcann/examples/,p' "$unit")
+    bash -c ". ${example:-/dev/null} && $(sed -n 's/^ExecStart=//p' "$unit") --help" >/dev/null # all its flags exist
+  done
+  expect "$(stat -c '%U %a' /var/lib/dcann-zone-public)" 'dcann-zone 755'
+  found=$(systemd-analyze verify /usr/lib/systemd/system/dcann*.service 2>&1)
+  expect "$found" ''
+  diff -r -x examples /root/docs/deploy /usr/share/dcann
+  check_manual /usr
+  [ "$format" = deb ] || rpm --verify dcann
+}
+
+check_removal() {
+  if [ "$format" = deb ]; then block Remove; else block Remove 2; fi
+  expect "$(systemctl is-active "${running[@]}" | sort -u)" inactive
+  rm /etc/systemd/system/dcann-resolver.service
+  expect "$(find /usr/bin /usr/share/doc /usr/lib/systemd /etc/systemd /run/systemd/generator -name 'dcann*')" ''
+  ls /etc/dcann/checkpoint-key.pem /var/lib/dcann/* /var/lib/dcann-gate/* >/dev/null
+}
+
+new() {
+  local unit ignored='^#|Description|RequiresMounts|Capabilit|InaccessiblePaths'
+  install_from first
+  check_files
+  block 'Run a server'
+  diff <(dcann systemd-unit --config /etc/dcann/node.yaml | grep -vE "$ignored") \
+    <(grep -vE "$ignored" /usr/lib/systemd/system/dcann.service)
+  block Users
+  start_servers dcann-gate
+  all_work
+  check_isolated
+  if [ "$format" = deb ]; then cd later && block Upgrade; else install_from later && systemctl restart dcann; fi
+  is_version v1.999.0
+  expect "$(readlink "/proc/$(pid dcann)/exe")" /usr/bin/dcann # not the deleted one
+  expect "$(systemctl is-enabled "${running[@]}" | sort -u)" enabled
+  check_kill
+  for unit in "${running[@]}"; do runs_as "$unit" "$unit"; done
+  check_removal
+}
+
+# The witness's key has a name of the operator's choice, and only a file that witness.env names has that name.
+upgraded() {
+  local unit before
+  install_from earlier
+  block 'Run a server'
+  install -o dcann -m 0600 D/trust.txt /etc/dcann/
+  install -d -o dcann "${witness_key%/*}"
+  runuser -u dcann -- dcann key new --out "$witness_key" >/run/printed 2>&1
+  echo 'OPTIONS="--config /etc/dcann/cosigner.yaml"' >/etc/dcann/witness.env
+  printf '%s\n' 'trust: trust.txt' 'key: keys/2026' 'name: example.org/witness' 'http: 127.0.0.1:7410' >/etc/dcann/cosigner.yaml
+  systemctl enable --quiet --now dcann-witness
+  start_servers dcann
+  all_work
+  expect "$(reach dcann-resolver)" 'checkpoint-key node-key gate-key witness-key gate-store resolver-store node-root socket'
+  before=$(pid dcann)
+  install_from first
+  expect "$(pid dcann)" "$before"
+  check_kill
+  for unit in "${running[@]}"; do runs_as "$unit" dcann; done
+  check_isolated
+  expect "$(dcann gate systemd-unit --config /etc/dcann/gate.yaml | grep ^User=)" User=dcann
+}
+
+# The machine of upgraded has booted again.
+rebooted() {
+  all_work
+  check_isolated
+  block 'From one user to several'
+  install_from later
+  systemctl restart "${running[@]}"
+  all_work
+  runs_as dcann-gate dcann-gate
+  runs_as dcann-wallet dcann
+  check_isolated
+  expect "$(dcann gate systemd-unit --config /etc/dcann/gate.yaml | grep ^User=)" User=dcann-gate
+  check_removal
+}
+
+witness_key=/etc/dcann/keys/2026 resolver_data=/srv/resolver
+[ "$1" != new ] || witness_key=/etc/dcann/witness.pem
+umask 022
+echo "== $format, $1"
+case $1 in
+  new) new ;;
+  upgraded) upgraded ;;
+  rebooted) rebooted ;;
+esac

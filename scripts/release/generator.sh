@@ -1,0 +1,75 @@
+#!/bin/sh
+# A systemd generator (systemd.generator(7)) for machines whose servers still share the user dcann. Each unit in the list
+# below gets a drop-in that keeps this user, and hides what belongs to the other servers.
+set -euf
+list=/etc/dcann/shared-user
+[ -s $list ] || exit 0
+export LC_ALL=C PATH=/usr/bin:/bin
+output=$1
+
+# own_files UNIT prints the operator's files for a unit.
+own_files() {
+  find -L "/etc/systemd/system/$1.service" "/etc/systemd/system/$1.service.d" -type f 2>/dev/null | sort
+}
+
+unit_files() {
+  [ -e "/etc/systemd/system/$1.service" ] || echo "/usr/lib/systemd/system/$1.service"
+  own_files "$1"
+}
+
+# paths_in reads names of files, and prints the paths that those files name. A word can be a secret, so only a word
+# that names a file becomes the argument of a program. /var may not be mounted yet.
+paths_in() {
+  while read -r file; do
+    [ -n "$(find -L "$file" -maxdepth 0 -type f -size -128 2>/dev/null)" ] || continue
+    cd "${file%/*}/"
+    sed -E '/^InaccessiblePaths=/d; s/(^|\s)#.*//; s/^\s*[a-z-]+:\s//; s,=-/,=/,' "$file" | tr -cs 'A-Za-z0-9._/@+~-' '\n' |
+      while read -r word; do
+        case $word in /*) printf '%s\n' "$word" ;; esac
+        [ ! -e "$word" ] || { realpath -s -- "$word" && realpath -- "$word"; }
+      done
+  done | sort -u
+}
+
+# used_by UNIT prints what a unit names. A unit can name an .env file, which names a YAML file, which names a key.
+used_by() {
+  first=$(unit_files "$1" | paths_in)
+  second=$(printf '%s\n' "$first" | paths_in)
+  printf '%s\n' "$first" "$second"
+  printf '%s\n' "$second" | paths_in
+}
+
+# private_paths prints all servers' data directories, and the files of theirs that not every user may read.
+private_paths() {
+  find /usr/lib/systemd/system /etc/systemd/system -maxdepth 1 -name 'dcann*.service' -printf '%f\n' | sort -u |
+    while read -r service; do
+      unit_files "${service%.service}" | xargs -r -d '\n' sed -n 's/^ReadWritePaths=//p' | tr -d '"' |
+        awk '{ for (i = 1; i <= NF; i++) if (i == 1 || $i ~ /dcann/) print $i }' # others may be the system's, such as /run
+      used_by "${service%.service}" | while read -r path; do
+        [ ! -f "$path" ] || find "$path" -type f ! -perm -o=r
+      done
+    done
+  find /etc/dcann/ -type f ! -perm -o=r
+}
+
+# without USED reads paths, and prints those that are not in USED, above one in it, or in a server's directory in it.
+without() {
+  USED=$1 awk 'BEGIN { split(ENVIRON["USED"], used, "\n") }
+    { for (i in used) if (index(used[i] "/", $0 "/") == 1 || split(used[i], parts, "/") > 3 && index($0, used[i] "/") == 1) next
+      print }'
+}
+
+private=$(private_paths | grep -xE '/[A-Za-z0-9._/@+~-]+' | sort -u)
+grep -oE '^dcann[a-z-]*' $list | while read -r unit; do
+  settings=$(own_files "$unit" | xargs -r -d '\n' grep -hE '^(User|Group)=' || true)
+  user=$(echo "$settings" | sed -n 's/^User=//p' | tail -n 1)
+  [ -n "$user" ] || [ -e "/etc/systemd/system/$unit.service" ] || user=dcann
+  [ "$user" = dcann ] || continue # the operator has chosen another
+  mkdir -p "$output/$unit.service.d"
+  {
+    printf '%s\n' "# $list names this unit: see /usr/share/doc/dcann/docs/installing.md" '[Service]' User=dcann
+    # A process with the same user and group could open the hidden files through /proc/PID/root of another server.
+    case $settings in *Group=*) ;; *) printf '%s\n' "Group=$unit" SupplementaryGroups=dcann ;; esac
+    echo "$private" | without "$(used_by "$unit")" | sed 's/^/InaccessiblePaths=-/'
+  } >"$output/$unit.service.d/00-shared-user.conf"
+done
