@@ -4,9 +4,9 @@
 //   node links.mjs DCANN NODE ATTESTOR DOMAIN KEY-FILE COMPANY KEY-FILE
 import { deepStrictEqual, match, ok, rejects, strictEqual } from 'node:assert'
 import { execFile, spawn } from 'node:child_process'
-import { createHash, verify } from 'node:crypto'
+import { createHash, generateKeyPairSync, verify } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -26,7 +26,11 @@ const alice = {
   account_iban: 'GB82 WEST 1234 5698 7654 32',
 }
 /** @type {Record<string, object>} */
-const accounts = { alice, unverified: { ...alice, phone_number_verified: false } }
+const accounts = {
+  alice,
+  unverified: { ...alice, phone_number_verified: false },
+  unflagged: { ...alice, phone_number_verified: undefined },
+}
 const attested = {
   passport: { given_name: 'Zoë', family_name: 'Martin', birthdate: '1990-12-31', age_over_18: true },
   mobile: { phone_number: '+33639980123' },
@@ -34,13 +38,20 @@ const attested = {
   bank: { name: 'Zoë Martin', iban: 'GB82WEST12345698765432' },
 }
 
-/** @returns {Promise<string>} the issuer of a provider with its own pages for login and consent, which demands PKCE */
-async function startProvider() {
+const secret = { client_secret: 'a secret/+' }
+
+/**
+ * @param {object} client how the attestor is registered
+ * @param {object} features
+ * @returns {Promise<string>} the issuer of a provider with its own pages for login and consent, which demands PKCE
+ */
+async function startProvider(client, features = {}) {
   const server = createServer().listen(0, '127.0.0.1').unref()
   await once(server, 'listening')
   const issuer = `http://127.0.0.1:${/** @type {any} */ (server.address()).port}`
   server.on('request', new Provider(issuer, {
-    clients: [{ client_id: 'dcann', client_secret: 'a secret/+', redirect_uris: [`http://${domain}/dcann/attestor/callback`] }],
+    clients: [{ client_id: 'dcann', redirect_uris: [`http://${domain}/dcann/attestor/callback`], ...client }],
+    features,
     pkce: { required: () => true },
     claims: {
       openid: ['sub'], profile: ['given_name', 'family_name', 'name', 'birthdate', 'account_iban'], address: ['address'],
@@ -113,14 +124,68 @@ async function verified(text) {
 const claimsOf = payload => Object.fromEntries(Object.entries(payload)
   .filter(([name]) => !['iss', 'sub', 'vct', 'assurance', 'iat', 'exp', '_sd_alg'].includes(name)))
 
-writeFileSync('secret.txt', 'a secret/+\r\n')
-const server = spawn(program, ['attestor', '--attestor', attestor, '--sign-key', attestorKey, '--data', 'attestor', '--admin', 'off',
-  '--http', domain, '--ready-file', 'attestor.ready', '--kind', Object.keys(attested).join(), '--oidc-issuer', await startProvider(),
-  '--oidc-client-id', 'dcann', '--oidc-client-secret-file', 'secret.txt', '--oidc-claim', 'iban=account_iban'], { stdio: 'inherit' })
-try {
-  for (const end = Date.now() + 120_000; !existsSync('attestor.ready'); await pause(50)) {
-    ok(server.exitCode === null && Date.now() < end, 'the attestor gets ready')
+/**
+ * Runs dcann attestor during work.
+ * @param {string[]} flags
+ * @param {() => Promise<void>} work
+ */
+async function withAttestor(flags, work) {
+  rmSync('attestor.ready', { force: true })
+  const server = spawn(program, ['attestor', '--attestor', attestor, '--sign-key', attestorKey, '--data', 'attestor', '--admin', 'off',
+    '--http', domain, '--ready-file', 'attestor.ready', '--kind', Object.keys(attested).join(), '--oidc-client-id', 'dcann',
+    '--oidc-claim', 'iban=account_iban', ...flags], { stdio: ['ignore', 'inherit', 'pipe'] })
+  const ended = once(server, 'close')
+  let log = ''
+  server.stderr.on('data', text => { log += text })
+  try {
+    for (const end = Date.now() + 120_000; !existsSync('attestor.ready'); await pause(50)) {
+      ok(server.exitCode === null && Date.now() < end, 'the attestor gets ready')
+    }
+    await work()
+  } finally {
+    server.kill()
+    await ended
+    console.error(log)
   }
+  strictEqual(log.includes('set oidc-require-verified'), !flags.includes('--oidc-require-verified'), 'it warns without the setting')
+}
+
+/** Logs in at providers that demand private_key_jwt or pushed requests. */
+async function asBanksDemand() {
+  const gets = () => getLink('mobile', 'alice')
+  const byKey = (/** @type {string} */ alg, /** @type {object} */ keys) =>
+    ({ token_endpoint_auth_method: 'private_key_jwt', token_endpoint_auth_signing_alg: alg, ...keys })
+
+  // All clients must push, and assertions follow FAPI 2.0. The operator registers the key that the attestor publishes.
+  await dcann('key', 'new', '--alg', 'ES256', '--out', 'client.pem')
+  let jwks
+  await withAttestor(['--oidc-issuer', await startProvider(secret), '--oidc-client-key', 'client.pem', '--oidc-push'], async () => {
+    jwks = await (await fetch(`http://${domain}/dcann/attestor/jwks`)).json()
+    deepStrictEqual(Object.keys(jwks.keys[0]).sort(), ['crv', 'kid', 'kty', 'use', 'x', 'y'])
+    await rejects(gets(), /could not begin your login/) // this provider does not know the key
+  })
+  const strict = await startProvider(byKey('ES256', { jwks }),
+    { pushedAuthorizationRequests: { requirePushedAuthorizationRequests: true }, fapi: { enabled: true, profile: '2.0' } })
+  await withAttestor(['--oidc-issuer', strict, '--oidc-client-key', 'client.pem', '--oidc-require-verified'], async () => {
+    await rejects(getLink('mobile', 'unflagged'), /nothing to confirm/)
+    await gets()
+  })
+
+  // An RSA key with the operator's kid, at a provider without pushed requests.
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 })
+  writeFileSync('rsa.pem', rsa.privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 })
+  const plain = await startProvider(byKey('PS256', { jwks: { keys: [{ ...rsa.publicKey.export({ format: 'jwk' }), kid: 'bank-1' }] } }),
+    { pushedAuthorizationRequests: { enabled: false } })
+  await withAttestor(['--oidc-issuer', plain, '--oidc-client-key', 'rsa.pem', '--oidc-client-key-id', 'bank-1'], gets)
+
+  // Only this client must push, with its secret.
+  const pushing = await startProvider({ ...secret, require_pushed_authorization_requests: true })
+  await withAttestor(['--oidc-issuer', pushing, '--oidc-client-secret-file', 'secret.txt', '--oidc-push'], gets)
+}
+
+writeFileSync('secret.txt', 'a secret/+\r\n')
+await asBanksDemand()
+await withAttestor(['--oidc-issuer', await startProvider(secret), '--oidc-client-secret-file', 'secret.txt'], async () => {
   await rejects(getLink('mobile', 'unverified'), /nothing to confirm/)
   for (const [kind, claims] of Object.entries(attested)) {
     await getLink(kind, 'alice')
@@ -139,6 +204,4 @@ try {
   ok(shown.every(payload => payload.sub === grant.iss))
   await rejects(verified(grant.links[0].replace(/\.[\w-]+~/, `.${'A'.repeat(86)}~`)), /signature/i)
   console.log('oidc-provider logged her in for four kinds; @sd-jwt/sd-jwt-vc verified four attestations and four presentations')
-} finally {
-  server.kill()
-}
+})

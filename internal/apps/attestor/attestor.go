@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -49,6 +50,7 @@ type Attestor struct {
 	mux     *http.ServeMux
 	cookies cipher.AEAD
 	codes   codes
+	noInfo  sync.Once // logs that userinfo refuses
 	state   atomic.Pointer[state]
 }
 
@@ -90,6 +92,10 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == attest.PathMetadata || r.URL.Path == attest.PathToken {
 		h.Set("Access-Control-Allow-Origin", "*")
 		h.Set("Access-Control-Expose-Headers", "Date")
+	}
+	if r.URL.Path == pathKeys && a.Provider.Key != nil { // also before it is ready: the operator registers this key first
+		reply(w, http.StatusOK, map[string]any{"keys": []any{a.Provider.publicKey()}})
+		return
 	}
 	if a.NotReady() != nil {
 		http.Error(w, "This attestor cannot work now. Please try again later.", http.StatusServiceUnavailable)

@@ -3,6 +3,7 @@ package attestor
 import (
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -60,9 +61,15 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s := a.state.Load()
+	address, err := s.login.address(r.Context(), s.origin, p, a.Now())
+	if err != nil {
+		a.Log.Warn("the provider did not take a pushed authorization request", "error", err)
+		a.back(w, r, p, "", refuse("server_error", "the attestor could not begin your login: try again, or tell its staff"))
+		return
+	}
 	plain, _ := json.Marshal(p) // all its texts are ASCII
 	a.setCookie(w, jws.EncodeBase64(a.cookies.Seal(nil, nil, plain, nil)), int(loginLife/time.Second))
-	http.Redirect(w, r, s.login.address(s.origin, p), http.StatusSeeOther)
+	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
 // complete checks the parameters whose faults the wallet is told, and sets the passport and the kind.
@@ -137,24 +144,51 @@ func (a *Attestor) callback(w http.ResponseWriter, r *http.Request) {
 	s := a.state.Load()
 	person, err := s.login.finish(r.Context(), s.origin, p, r.URL.Query(), a.Now)
 	if err != nil {
-		no, hers := errors.AsType[*refusal](err)
-		if !hers {
-			a.Log.Warn("the provider's answer was refused", "error", err)
-			no = refuse("server_error", "the attestor could not verify your login: try again, or tell its staff")
-		}
-		a.back(w, r, p, "", no)
+		a.back(w, r, p, "", a.refusalFor(err))
 		return
 	}
-	claims, wrong := attest.Claims(p.Kind, person.claims, a.Now())
+	claims, no := a.claimsOf(person, p.Kind)
+	code := ""
+	if no == nil {
+		code, no = a.codes.add(issued{pending: p, account: person.account, claims: claims, until: a.Now().Add(codeLife)})
+	}
+	a.back(w, r, p, code, no)
+}
+
+// refusalFor returns what the person is told of a failed login. It logs what only the operator can mend.
+func (a *Attestor) refusalFor(err error) *refusal {
+	if no, hers := errors.AsType[*refusal](err); hers {
+		return no
+	}
+	if errors.Is(err, errNoAuthTime) {
+		a.Log.Error("nobody can get a link with this provider", "error", err)
+		return refuse("server_error", "the attestor's login does not say when you logged in (auth_time), so it cannot give links. "+
+			"Trying again does not help: tell its staff")
+	}
+	a.Log.Warn("the provider's answer was refused", "error", err)
+	return refuse("server_error", "the attestor could not verify your login: try again, or tell its staff")
+}
+
+// claimsOf returns what a link of this kind says of a person.
+func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *refusal) {
+	claims, wrong := attest.Claims(kind, her.claims, a.Now())
 	if wrong != nil {
 		a.Log.Warn("the provider gave claims of a wrong form, which are left out", "error", wrong)
 	}
-	if len(claims) == 0 {
-		a.back(w, r, p, "", refuse("invalid_scope", "your account has nothing to confirm for a link of the kind %s", p.Kind))
-		return
+	unflagged := slices.DeleteFunc(her.unflagged, func(name string) bool { return !slices.Contains(kind.Claims(), name) })
+	if len(unflagged) > 0 {
+		a.Log.Warn("the provider gave claims without NAME_verified: true, which are left out", "claims", unflagged)
 	}
-	code, no := a.codes.add(issued{pending: p, account: person.account, claims: claims, until: a.Now().Add(codeLife)})
-	a.back(w, r, p, code, no)
+	switch {
+	case len(claims) > 0:
+		if her.noInfo != nil {
+			a.noInfo.Do(func() { a.Log.Warn("claims are taken from the ID token alone", "error", her.noInfo) })
+		}
+		return claims, nil
+	case her.noInfo != nil:
+		return nil, a.refusalFor(fmt.Errorf("%w, and the ID token has no usable claim of the kind %s", her.noInfo, kind))
+	}
+	return nil, refuse("invalid_scope", "your account has nothing to confirm for a link of the kind %s", kind)
 }
 
 // back sends the browser to the wallet, with a code or a refusal.

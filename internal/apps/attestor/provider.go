@@ -1,11 +1,10 @@
 package attestor
 
 import (
-	"cmp"
 	"context"
+	"crypto"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -24,6 +23,12 @@ type Provider struct {
 	Issuer, ClientID, Secret string
 	Client                   *http.Client // with a time-out
 
+	Key   crypto.Signer // for private_key_jwt, in place of Secret: RSA, P-256 or Ed25519
+	KeyID string        // its kid, if that is not its thumbprint
+	Push  bool          // push authorization requests, also if the provider does not demand that of all clients
+
+	RequireVerified bool // a number or an e-mail address counts only with NAME_verified: true
+
 	Scopes []string          // in place of the standard scopes of the kind
 	Levels []string          // values of acr, one of which a login must have; none for any
 	Names  map[string]string // by our name of a claim, the provider's, where that differs
@@ -37,15 +42,32 @@ var standardScopes = map[grant.LinkKind][]string{
 // login is a Provider whose metadata is known.
 type login struct {
 	Provider
-	oidc *oidc.Provider
+	oidc   *oidc.Provider
+	offers struct {
+		PushURL    string   `json:"pushed_authorization_request_endpoint"`
+		MustPush   bool     `json:"require_pushed_authorization_requests"`
+		Algorithms []string `json:"token_endpoint_auth_signing_alg_values_supported"`
+	}
 }
 
 func (p Provider) discover(ctx context.Context) (*login, error) {
-	found, err := oidc.NewProvider(oidc.ClientContext(ctx, p.Client), p.Issuer)
+	l := &login{Provider: p}
+	var err error
+	if l.oidc, err = oidc.NewProvider(oidc.ClientContext(ctx, p.Client), p.Issuer); err == nil {
+		err = l.oidc.Claims(&l.offers)
+	}
+	l.Push = l.Push || l.offers.MustPush
+	switch algorithms := l.offers.Algorithms; {
+	case err != nil:
+	case l.Push && l.offers.PushURL == "":
+		err = errors.New("its metadata has no pushed_authorization_request_endpoint, which oidc-push needs")
+	case l.Key != nil && len(algorithms) > 0 && !slices.Contains(algorithms, string(l.algorithm())):
+		err = fmt.Errorf("oidc-client-key is a key for %s: expected one for %s", l.algorithm(), strings.Join(algorithms, ", "))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("the OpenID Connect provider at %s: %.300s", p.Issuer, err)
 	}
-	return &login{p, found}, nil
+	return l, nil
 }
 
 func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
@@ -53,25 +75,42 @@ func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
 	if len(scopes) == 0 {
 		scopes = standardScopes[kind]
 	}
-	return &oauth2.Config{ClientID: l.ClientID, ClientSecret: l.Secret, Endpoint: l.oidc.Endpoint(),
+	endpoint := l.oidc.Endpoint()
+	if l.Key != nil {
+		endpoint.AuthStyle = oauth2.AuthStyleInParams // or the library would first try an empty password
+	}
+	return &oauth2.Config{ClientID: l.ClientID, ClientSecret: l.Secret, Endpoint: endpoint,
 		RedirectURL: origin + attest.PathCallback, Scopes: append([]string{oidc.ScopeOpenID}, scopes...)}
 }
 
 // address returns where the browser logs in. The person must do that anew: otherwise any program on her machine could
 // have her session attest another passport, unseen.
-func (l *login) address(origin string, p pending) string {
+func (l *login) address(ctx context.Context, origin string, p pending, now time.Time) (string, error) {
 	options := []oauth2.AuthCodeOption{oidc.Nonce(p.Nonce), oauth2.S256ChallengeOption(p.Verifier),
 		oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0")}
 	if len(l.Levels) > 0 {
 		options = append(options, oauth2.SetAuthURLParam("acr_values", strings.Join(l.Levels, " ")))
 	}
-	return l.config(origin, p.Kind).AuthCodeURL(p.OwnState, options...)
+	config := l.config(origin, p.Kind)
+	if !l.Push {
+		return config.AuthCodeURL(p.OwnState, options...), nil
+	}
+	page, separator := config.Endpoint.AuthURL, "?"
+	if strings.Contains(page, "?") {
+		separator = "&"
+	}
+	form, _ := url.ParseQuery(strings.TrimPrefix(config.AuthCodeURL(p.OwnState, options...), page+separator)) // it was just encoded
+	uri, err := l.push(ctx, form, now)
+	return page + separator + url.Values{"client_id": {l.ClientID}, "request_uri": {uri}}.Encode(), err
 }
 
 // person is who has logged in.
 type person struct {
 	account string
 	claims  map[string]any // under our names
+
+	unflagged []string // the claims that were left out for lack of NAME_verified
+	noInfo    error    // why the claims are only those of the ID token, or nil
 }
 
 // finish verifies the provider's answer. The error is a *refusal if its cause is the person's business.
@@ -85,7 +124,7 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 		return nil, fmt.Errorf("the provider says %.60q: %.200q", answer.Get("error"), answer.Get("error_description"))
 	}
 	ctx = oidc.ClientContext(ctx, l.Client)
-	token, err := l.config(origin, p.Kind).Exchange(ctx, answer.Get("code"), oauth2.VerifierOption(p.Verifier))
+	token, err := l.exchange(ctx, origin, p, answer.Get("code"), now())
 	if err != nil {
 		return nil, fmt.Errorf("redeem the code: %.300s", err)
 	}
@@ -107,11 +146,28 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	if acr, _ := claims["acr"].(string); len(l.Levels) > 0 && !slices.Contains(l.Levels, acr) {
 		return nil, refuse("access_denied", "this way to log in is too weak for a link: use a stronger one")
 	}
-	if err := l.addUserInfo(ctx, token, id.Subject, claims); err != nil {
+	her := &person{account: id.Subject, noInfo: l.addUserInfo(ctx, token, id.Subject, claims)}
+	if her.noInfo != nil && !errors.Is(her.noInfo, errUserInfoRefused) {
+		return nil, her.noInfo
+	}
+	her.claims, her.unflagged = l.renamed(claims)
+	return her, nil
+}
+
+func (l *login) exchange(ctx context.Context, origin string, p pending, code string, now time.Time) (*oauth2.Token, error) {
+	assertion, err := l.assertion(now)
+	if err != nil {
 		return nil, err
 	}
-	return &person{id.Subject, l.renamed(claims)}, nil
+	options := []oauth2.AuthCodeOption{oauth2.VerifierOption(p.Verifier)}
+	for name := range assertion {
+		options = append(options, oauth2.SetAuthURLParam(name, assertion.Get(name)))
+	}
+	return l.config(origin, p.Kind).Exchange(ctx, code, options...)
 }
+
+var errNoAuthTime = errors.New("the ID token has no auth_time in seconds, so nothing shows that the person has logged in anew: " +
+	"add that claim to the ID tokens of this client, or use a provider that honours max_age")
 
 // clockSkew is how far the provider's clock may be behind.
 const clockSkew = time.Minute
@@ -121,39 +177,10 @@ func checkAuthTime(claims map[string]any, begun time.Time) error {
 	seconds, ok := claims["auth_time"].(float64)
 	switch {
 	case !ok:
-		return errors.New("the ID token has no auth_time in seconds: the provider must give it when it gets max_age")
+		return errNoAuthTime
 	case seconds < float64(begun.Add(-clockSkew).Unix()):
 		return fmt.Errorf("auth_time is %.0f s before the login began: the provider has not asked anew, or a clock is wrong",
 			float64(begun.Unix())-seconds)
 	}
 	return nil
-}
-
-// addUserInfo adds the claims that many providers keep out of the ID token.
-func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
-	if l.oidc.UserInfoEndpoint() == "" {
-		return nil
-	}
-	info, err := l.oidc.UserInfo(ctx, oauth2.StaticTokenSource(token))
-	switch {
-	case err != nil:
-		return fmt.Errorf("userinfo: %.300s", err)
-	case info.Subject != account:
-		return errors.New("userinfo is about another account than the ID token")
-	}
-	return info.Claims(&claims)
-}
-
-// renamed returns the claims under our names. It leaves out those that the provider calls unverified.
-func (l *login) renamed(theirs map[string]any) map[string]any {
-	ours := maps.Clone(theirs)
-	for name, their := range l.Names {
-		ours[name] = theirs[their]
-	}
-	unverified := func(their string) bool { v := theirs[their+"_verified"]; return v == false || v == "false" }
-	maps.DeleteFunc(ours, func(name string, _ any) bool {
-		// The flag under our name counts too, unless it is about another claim of the provider.
-		return unverified(cmp.Or(l.Names[name], name)) || theirs[name] == nil && unverified(name)
-	})
-	return ours
 }

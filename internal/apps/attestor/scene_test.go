@@ -1,6 +1,7 @@
 package attestor_test
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -40,6 +41,9 @@ type provider struct {
 	claims map[string]any // in place of those of an honest ID token
 	answer url.Values     // in place of those of an honest redirect
 	asked  url.Values
+
+	infoStatus int            // of userinfo, if it fails
+	info       map[string]any // the claims of userinfo, beside sub
 }
 
 func newKey() *ecdsa.PrivateKey { return rogue.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
@@ -49,6 +53,20 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 	keys := &oidctest.Server{Algorithms: []string{oidc.ES256},
 		PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: "k", Algorithm: oidc.ES256}}}
 	mux.Handle("/", keys)
+	mux.HandleFunc("/.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.MarshalWrite(w, map[string]any{"issuer": p.issuer, "authorization_endpoint": p.issuer + "/auth",
+			"token_endpoint": p.issuer + "/token", "userinfo_endpoint": p.issuer + "/userinfo", "jwks_uri": p.issuer + "/keys",
+			"id_token_signing_alg_values_supported":            []string{oidc.ES256},
+			"token_endpoint_auth_signing_alg_values_supported": []string{"PS256"}})
+	})
+	mux.HandleFunc("/userinfo", func(w http.ResponseWriter, _ *http.Request) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		info := map[string]any{"sub": cmp.Or(p.claims["sub"], any("customer-1"))}
+		maps.Copy(info, p.info)
+		w.WriteHeader(cmp.Or(p.infoStatus, http.StatusOK))
+		_ = json.MarshalWrite(w, info)
+	})
 	mux.HandleFunc("/auth", func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -76,7 +94,6 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	p.issuer = server.URL
-	keys.SetIssuer(p.issuer)
 	return p
 }
 
@@ -100,7 +117,8 @@ type scene struct {
 	result   atomic.Value // of the last login
 }
 
-func newScene(t *testing.T) *scene {
+// newScene starts an attestor. Changes to its settings come before its first call to the provider.
+func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 	t.Parallel()
 	s := &scene{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
 	s.provider = newProvider(t, s.Now)
@@ -112,6 +130,9 @@ func newScene(t *testing.T) *scene {
 		Provider: attestor.Provider{Issuer: s.provider.issuer, ClientID: "client", Client: &http.Client{Transport: s.Transport},
 			Levels: []string{"strong"}, Names: map[string]string{"phone_number": "msisdn"}},
 		Resolver: s.Resolver(), Log: slog.New(slog.DiscardHandler), Now: s.Now, OnLogin: func(result string) { s.result.Store(result) }}))
+	for _, change := range changes {
+		change(&s.server.Config)
+	}
 	t.Cleanup(func() { s.server.Accounts.Close() })
 	site.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat))

@@ -49,7 +49,7 @@ with the redirect URI https://DOMAIN/dcann/attestor/callback. One account gets l
 passport at a time. For checks in person, see dcann attest.`,
 		Example: `  dcann attestor --attestor did:dcann:fr:b… --sign-key sign.pem --data ./attestor --trust trust.txt --kind mobile \
       --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
-      --wallet-url https://wallet.example/
+      --oidc-require-verified --wallet-url https://wallet.example/
   dcann attestor --config /etc/dcann/attestor.yaml`,
 	})
 	c.AddCommand(newReleaseCommand(a))
@@ -84,6 +84,7 @@ type role struct {
 	config                attestor.Config
 	kinds, names          []string
 	assurance, secretFile string
+	keyFile               string
 	days                  int
 }
 
@@ -97,11 +98,17 @@ func (r *role) Add(s *server.Settings) {
 	f.StringVar(&p.Issuer, "oidc-issuer", "", "`URL` of your OpenID Connect provider")
 	f.StringVar(&p.ClientID, "oidc-client-id", "", "the attestor's client id there")
 	f.StringVar(&r.secretFile, "oidc-client-secret-file", "", "file with its client secret (default: none, for a public client)")
+	f.StringVar(&r.keyFile, "oidc-client-key", "",
+		"`file` with a key for private_key_jwt, in place of a secret: P-256, Ed25519 or RSA")
+	f.StringVar(&p.KeyID, "oidc-client-key-id", "", "that key's kid at the provider (default: its thumbprint)")
+	f.BoolVar(&p.Push, "oidc-push", false, "push authorization requests (default: if the provider demands it of all clients)")
+	f.BoolVar(&p.RequireVerified, "oidc-require-verified", false,
+		"attest a number or an e-mail address only if the provider's NAME_verified is true")
 	f.StringSliceVar(&p.Scopes, "oidc-scope", nil,
 		"scopes to ask for beside openid (default: profile, phone or address, by the kind)")
 	f.StringSliceVar(&p.Levels, "oidc-acr", nil, "values of acr, one of which a login must have (default: any login)")
 	f.StringSliceVar(&r.names, "oidc-claim", nil, "OURS=THEIRS: the provider's name of a claim, such as iban=account_iban")
-	process.Mark(f, process.IsPath, "oidc-client-secret-file")
+	process.Mark(f, process.IsPath, "oidc-client-secret-file", "oidc-client-key")
 }
 
 func (r *role) Check(*server.Settings) (err error) {
@@ -139,6 +146,12 @@ func (r *role) checkProvider() error {
 	if _, err := webURL("oidc-issuer", p.Issuer); err != nil {
 		return err
 	}
+	if r.keyFile != "" && r.secretFile != "" {
+		return cli.Usagef("oidc-client-key and oidc-client-secret-file are both set: expected one of them")
+	}
+	if r.keyFile == "" && p.KeyID != "" {
+		return cli.Usagef("oidc-client-key-id needs oidc-client-key")
+	}
 	for _, pair := range r.names {
 		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
@@ -149,8 +162,13 @@ func (r *role) checkProvider() error {
 	return nil
 }
 
-func (r *role) Load(*server.Settings) error {
+func (r *role) Load(s *server.Settings) (err error) {
 	p := &r.config.Provider
+	if r.keyFile != "" {
+		if p.Key, err = readClientKey(s.Session.Keyring(), r.keyFile); err != nil {
+			return cli.Usagef("--oidc-client-key: %w", err)
+		}
+	}
 	if r.secretFile == "" {
 		return nil
 	}
@@ -187,6 +205,9 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	logins.WithLabelValues("server_error")
 	env.Metrics.MustRegister(logins)
 	c := r.config
+	if slices.Contains(c.Kinds, grant.LinkMobile) && !c.Provider.RequireVerified {
+		env.Log.Warn("a number is attested although the provider may not have verified it: set oidc-require-verified")
+	}
 	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
 	c.Signer, c.Resolver, c.Log, c.Now = env.Signer, env.Resolver, env.Log, time.Now
 	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }

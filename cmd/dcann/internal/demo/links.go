@@ -26,7 +26,7 @@ func (s *grantStory) startAttestor(ctx context.Context) error {
 	}
 	p := s.newProcess("telecom", "attestor", "--attestor", s.vars["telecom"], "--http", free[0], "--data", s.path("telecom"),
 		"--sign-key", s.path("telecom-sign.pem"), "--ready-file", s.path("telecom.ready"), "--kind", "mobile,passport,broadband,bank",
-		"--oidc-issuer", issuer, "--oidc-client-id", "attestor", "--wallet-url", s.walletURL())
+		"--oidc-issuer", issuer, "--oidc-client-id", "attestor", "--oidc-require-verified", "--wallet-url", s.walletURL())
 	s.fleet.others = append(s.fleet.others, p)
 	return start(ctx, p)
 }

@@ -116,7 +116,7 @@ func (l madeUpLogin) authorize(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	claims := map[string]any{"iss": l.issuer, "aud": q.Get("client_id"), "nonce": q.Get("nonce"), "iat": time.Now().Unix(),
-		"auth_time": time.Now().Unix(), "exp": time.Now().Add(time.Minute).Unix()}
+		"auth_time": time.Now().Unix(), "exp": time.Now().Add(time.Minute).Unix(), "phone_number_verified": true}
 	for _, f := range loginFields() {
 		claims[f.Name] = cmp.Or(r.PostFormValue(f.Name), f.Value)
 	}

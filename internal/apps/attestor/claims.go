@@ -1,0 +1,77 @@
+package attestor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"regexp"
+
+	"golang.org/x/oauth2"
+)
+
+// refusedStatus matches the error of go-oidc for an answer that refuses the access token. That error has no type.
+var refusedStatus = regexp.MustCompile(`^40[013]\b`)
+
+var errUserInfoRefused = errors.New("userinfo refuses the access token")
+
+// addUserInfo adds the claims that many providers keep out of the ID token. AD FS and Entra ID can refuse their own access
+// token there: the error is then errUserInfoRefused. An outage is another error, since it would give her half a link.
+func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
+	if l.oidc.UserInfoEndpoint() == "" {
+		return nil
+	}
+	info, err := l.oidc.UserInfo(ctx, oauth2.StaticTokenSource(token))
+	switch {
+	case err != nil && refusedStatus.MatchString(err.Error()):
+		return fmt.Errorf("%w with status %.3s", errUserInfoRefused, err)
+	case err != nil:
+		return fmt.Errorf("userinfo: %.300s", err)
+	case info.Subject != account:
+		return errors.New("userinfo is about another account than the ID token")
+	}
+	var more map[string]any
+	if err := info.Claims(&more); err != nil {
+		return err
+	}
+	for name, value := range more {
+		if flag := name + "_verified"; isTrue(claims[flag]) && !reflect.DeepEqual(value, claims[name]) {
+			delete(claims, flag) // it was about the ID token's value
+		}
+	}
+	maps.Copy(claims, more)
+	return nil
+}
+
+// Some providers send flags as strings.
+func isTrue(flag any) bool  { return flag == true || flag == "true" }
+func isFalse(flag any) bool { return flag == false || flag == "false" }
+
+// hasFlag reports whether OpenID Connect defines NAME_verified for a claim.
+func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
+
+// renamed returns the claims under our names, without those that the provider calls unverified. With RequireVerified, it also
+// leaves out a number or an e-mail address that the provider does not call verified, and returns their names as unflagged.
+func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged []string) {
+	ours = maps.Clone(theirs)
+	for name, their := range l.Names {
+		ours[name] = theirs[their]
+	}
+	for name, value := range ours {
+		their := cmp.Or(l.Names[name], name)
+		flag, otherFlag := theirs[their+"_verified"], theirs[name+"_verified"]
+		if theirs[name] != nil { // the flag under our name is about the provider's claim of that name
+			otherFlag = nil
+		}
+		switch {
+		case isFalse(flag) || isFalse(otherFlag):
+			delete(ours, name)
+		case l.RequireVerified && value != nil && (hasFlag(name) || hasFlag(their)) && !isTrue(flag) && !isTrue(otherFlag):
+			delete(ours, name)
+			unflagged = append(unflagged, name)
+		}
+	}
+	return ours, unflagged
+}

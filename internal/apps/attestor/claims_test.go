@@ -1,0 +1,70 @@
+package attestor_test
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/apps/attestor"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+)
+
+func TestWhichNumberIsAttested(t *testing.T) {
+	type claims = map[string]any
+	const number, other, nothing, failed = "+33612345678", "+33639980123", "nothing to confirm", "could not verify"
+	var log strings.Builder // written before a login is answered
+	s := newScene(t, func(c *attestor.Config) {
+		c.Provider.RequireVerified, c.Log = true, slog.New(slog.NewTextHandler(&log, nil))
+	})
+	verified := claims{"msisdn_verified": true}
+	for _, c := range []struct {
+		name         string
+		token, info  claims
+		status       int
+		want, logged string
+	}{
+		{name: "verified", token: verified, want: number},
+		{name: "verified, as a string under our name", token: claims{"phone_number_verified": "true"}, want: number},
+		{name: "verified by userinfo", info: verified, want: number},
+		{name: "no flag", want: nothing, logged: "claims=[phone_number]"},
+		{name: "a null flag", token: claims{"msisdn_verified": nil}, want: nothing, logged: "NAME_verified"},
+		{name: "another claim's flag", token: claims{"phone_number": other, "phone_number_verified": true}, want: nothing},
+		{name: "userinfo has another number", token: verified, info: claims{"msisdn": other}, want: nothing},
+		{name: "userinfo verifies another number", token: verified, info: claims{"msisdn": other, "msisdn_verified": true}, want: other},
+		{name: "userinfo refuses", token: verified, status: 401, want: number, logged: "ID token alone"},
+		{name: "userinfo forbids", token: verified, status: 403, info: claims{"msisdn": other}, want: number},
+		{name: "userinfo refuses, and had the number", token: claims{"msisdn": nil}, status: 401, want: failed, logged: "status 401"},
+		{name: "userinfo is down", token: verified, status: 503, want: failed, logged: "userinfo: 503"},
+		{name: "userinfo of another", token: verified, info: claims{"sub": "other"}, want: failed, logged: "another account"},
+		{name: "no auth_time", token: claims{"auth_time": nil}, want: "(auth_time)", logged: `ERROR msg="nobody can get a link`},
+	} {
+		log.Reset()
+		s.provider.mu.Lock()
+		s.provider.claims, s.provider.info, s.provider.infoStatus = c.token, c.info, c.status
+		s.provider.mu.Unlock()
+		link, err := s.link(s.alice)
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprint(link.Claims)
+		}
+		if !strings.Contains(got, c.want) || !strings.Contains(log.String(), c.logged) {
+			t.Errorf("%s: %s, and the log has %q: expected %s, and %q", c.name, got, &log, c.want, c.logged)
+		}
+	}
+}
+
+func TestSettingsThatTheProviderCannotServe(t *testing.T) {
+	s := newScene(t)
+	for want, change := range map[string]func(*attestor.Provider){
+		"no pushed_authorization_request_endpoint": func(p *attestor.Provider) { p.Push = true },
+		"a key for ES256: expected one for PS256":  func(p *attestor.Provider) { p.Key = newKey() },
+	} {
+		c := s.server.Config
+		change(&c.Provider)
+		a := rogue.Must(attestor.New(c))
+		if a.Refresh(t.Context()); !strings.Contains(fmt.Sprint(a.NotReady()), want) {
+			t.Errorf("%v: expected %s", a.NotReady(), want)
+		}
+	}
+}
