@@ -4,7 +4,7 @@
 #
 #   check-packages.sh new|upgraded|rebooted deb|rpm
 set -Eeuo pipefail
-[[ $(uname -n) = dcann-* && -d /root/earlier ]] || { echo 'run scripts/release/check.sh instead' >&2 && exit 2; }
+[[ $(systemd-detect-virt --container) = systemd-nspawn && -d /root/earlier ]] || { echo 'run scripts/release/check.sh instead' >&2 && exit 2; }
 exec 3>&2
 trap '{ echo "failed in line $LINENO (${FUNCNAME[*]:-} from ${BASH_LINENO[*]}): $BASH_COMMAND"; tail -n 20 /run/printed
   journalctl --no-pager -n 30 -u "dcann*"; } >&3' ERR
@@ -46,13 +46,14 @@ all_work() {
   expect "$(systemctl is-active "${running[@]}" | sort -u)" active
 }
 
-# within UNIT COMMAND... runs a command with the mounts, the user and the groups of a running server.
+# within UNIT COMMAND... runs a command with the mounts, the user, the groups and the capability of a running server.
 within() {
-  local status
-  status=/proc/$(pid "$1")/status
-  ids() { awk -v name="$1:" '$1 == name { print $2 }' "$status"; }
-  nsenter --target "$(pid "$1")" --mount setpriv --reuid "$(ids Uid)" --regid "$(ids Gid)" --groups "$(ids Groups)" "${@:2}" \
-    >/dev/null 2>&1
+  local process caps=-all
+  process=$(pid "$1")
+  field() { sed -n "s/^$1:\s*//p" "/proc/$process/status" | xargs | tr ' ' ,; }
+  [ $((0x$(field CapAmb))) = 0 ] || caps=+net_bind_service
+  nsenter --target "$process" --mount setpriv --reuid "$(field Uid | cut -d, -f1)" --regid "$(field Gid | cut -d, -f1)" \
+    --groups "$(field Groups)" --inh-caps $caps --ambient-caps $caps "${@:2}" >/dev/null 2>&1
 }
 
 # reach UNIT prints which secrets a server can read, and whether it can call the node's socket.
@@ -107,7 +108,7 @@ start_servers() {
 
 # check_files looks at what a new installation has.
 check_files() {
-  local unit name example found
+  local unit name example
   for unit in /usr/lib/systemd/system/dcann*.service; do
     name=$(basename "$unit" .service)
     grep -qF "| \`$name\`" "$page"
@@ -116,8 +117,7 @@ check_files() {
     bash -c ". ${example:-/dev/null} && $(sed -n 's/^ExecStart=//p' "$unit") --help" >/dev/null # all its flags exist
   done
   expect "$(stat -c '%U %a' /var/lib/dcann-zone-public)" 'dcann-zone 755'
-  found=$(systemd-analyze verify /usr/lib/systemd/system/dcann*.service 2>&1)
-  expect "$found" ''
+  expect "$(systemd-analyze verify /usr/lib/systemd/system/dcann*.service 2>&1 || echo failed)" ''
   diff -r -x examples /root/docs/deploy /usr/share/dcann
   check_manual /usr
   [ "$format" = deb ] || rpm --verify dcann
@@ -125,7 +125,7 @@ check_files() {
 
 check_removal() {
   if [ "$format" = deb ]; then block Remove; else block Remove 2; fi
-  expect "$(systemctl is-active "${running[@]}" | sort -u)" inactive
+  expect "$(systemctl list-units --no-legend --state active 'dcann*')" ''
   rm /etc/systemd/system/dcann-resolver.service
   expect "$(find /usr/bin /usr/share/doc /usr/lib/systemd /etc/systemd /run/systemd/generator -name 'dcann*')" ''
   ls /etc/dcann/checkpoint-key.pem /var/lib/dcann/* /var/lib/dcann-gate/* >/dev/null
@@ -138,6 +138,7 @@ new() {
   block 'Run a server'
   diff <(dcann systemd-unit --config /etc/dcann/node.yaml | grep -vE "$ignored") \
     <(grep -vE "$ignored" /usr/lib/systemd/system/dcann.service)
+  systemctl reload dcann
   block Users
   start_servers dcann-gate
   all_work
@@ -164,7 +165,7 @@ upgraded() {
   systemctl enable --quiet --now dcann-witness
   start_servers dcann
   all_work
-  expect "$(reach dcann-resolver)" 'checkpoint-key node-key gate-key witness-key gate-store resolver-store node-root socket'
+  expect "$(reach dcann-wallet)" 'checkpoint-key node-key gate-key witness-key gate-store resolver-store node-root socket'
   before=$(pid dcann)
   install_from first
   expect "$(pid dcann)" "$before"

@@ -21,14 +21,19 @@ unit_files() {
 # that names a file becomes the argument of a program. /var may not be mounted yet.
 paths_in() {
   while read -r file; do
-    [ -n "$(find -L "$file" -maxdepth 0 -type f -size -128 2>/dev/null)" ] || continue
-    cd "${file%/*}/"
-    sed -E '/^InaccessiblePaths=/d; s/(^|\s)#.*//; s/^\s*[a-z-]+:\s//; s,=-/,=/,' "$file" | tr -cs 'A-Za-z0-9._/@+~-' '\n' |
-      while read -r word; do
-        case $word in /*) printf '%s\n' "$word" ;; esac
-        [ ! -e "$word" ] || { realpath -s -- "$word" && realpath -- "$word"; }
-      done
-  done | sort -u
+    case $file in /usr/bin/* | /bin/* | *.pem | *.key | *.crt) continue ;; esac
+    [ -f "$file" ] || continue
+    head -c 65536 "$file" | sed -E '/^InaccessiblePaths=/d; s/(^|\s)#.*//; s/^\s*[a-z-]+:\s//; s,=-/,=/,' |
+      tr -cs 'A-Za-z0-9._/@+~-' '\n' | while read -r word; do
+      case $word in
+        /*) printf '%s\n' "$word" ;;
+        ?*) [ ! -e "${file%/*}/$word" ] || realpath -s "${file%/*}/$word" ;;
+      esac
+    done
+  done | sort -u | while read -r path; do
+    printf '%s\n' "$path"
+    [ ! -e "$path" ] || realpath "$path"
+  done
 }
 
 # used_by UNIT prints what a unit names. A unit can name an .env file, which names a YAML file, which names a key.
@@ -36,19 +41,15 @@ used_by() {
   first=$(unit_files "$1" | paths_in)
   second=$(printf '%s\n' "$first" | paths_in)
   printf '%s\n' "$first" "$second"
-  printf '%s\n' "$second" | paths_in
+  [ -z "$second" ] || printf '%s\n' "$second" | paths_in
 }
 
 # private_paths prints all servers' data directories, and the files of theirs that not every user may read.
 private_paths() {
-  find /usr/lib/systemd/system /etc/systemd/system -maxdepth 1 -name 'dcann*.service' -printf '%f\n' | sort -u |
-    while read -r service; do
-      unit_files "${service%.service}" | xargs -r -d '\n' sed -n 's/^ReadWritePaths=//p' | tr -d '"' |
-        awk '{ for (i = 1; i <= NF; i++) if (i == 1 || $i ~ /dcann/) print $i }' # others may be the system's, such as /run
-      used_by "${service%.service}" | while read -r path; do
-        [ ! -f "$path" ] || find "$path" -type f ! -perm -o=r
-      done
-    done
+  for unit in $units; do unit_files "$unit"; done | xargs -r -d '\n' sed -n 's/^ReadWritePaths=//p' | tr -d '"' |
+    awk '{ for (i = 1; i <= NF; i++) if (i == 1 || $i ~ /dcann/) print $i }' # others may be the system's, such as /run
+  printf '%s\n' "$used" | while read -r _ path; do [ ! -f "$path" ] || printf '%s\n' "$path"; done |
+    sort -u | xargs -r -I PATH find PATH -type f ! -perm -o=r
   find /etc/dcann/ -type f ! -perm -o=r
 }
 
@@ -59,6 +60,9 @@ without() {
       print }'
 }
 
+units=$(find /usr/lib/systemd/system /etc/systemd/system -maxdepth 1 -name 'dcann*.service' -printf '%f\n' |
+  sed 's/\.service$//' | sort -u)
+used=$(for unit in $units; do used_by "$unit" | sed "/./!d; s|^|$unit |"; done)
 private=$(private_paths | grep -xE '/[A-Za-z0-9._/@+~-]+' | sort -u)
 grep -oE '^dcann[a-z-]*' $list | while read -r unit; do
   settings=$(own_files "$unit" | xargs -r -d '\n' grep -hE '^(User|Group)=' || true)
@@ -70,6 +74,6 @@ grep -oE '^dcann[a-z-]*' $list | while read -r unit; do
     printf '%s\n' "# $list names this unit: see /usr/share/doc/dcann/docs/installing.md" '[Service]' User=dcann
     # A process with the same user and group could open the hidden files through /proc/PID/root of another server.
     case $settings in *Group=*) ;; *) printf '%s\n' "Group=$unit" SupplementaryGroups=dcann ;; esac
-    echo "$private" | without "$(used_by "$unit")" | sed 's/^/InaccessiblePaths=-/'
+    echo "$private" | without "$(printf '%s\n' "$used" | sed -n "s/^$unit //p")" | sed 's/^/InaccessiblePaths=-/'
   } >"$output/$unit.service.d/00-shared-user.conf"
 done

@@ -47,7 +47,7 @@ func (r *release) writePackages(t target, all []file) error {
 		info.RPM.BuildHost, info.RPM.Summary = "localhost", summary
 		contents := all
 		if format == "deb" {
-			info.Depends, contents = []string{"passwd"}, r.forDebian(all)
+			info.Depends, contents = []string{"passwd", "procps"}, r.forDebian(all) // systemctl reload runs /bin/kill
 		} else {
 			info.Depends = []string{"/usr/bin/awk", "/usr/bin/find"} // for the generator
 			info.RPM.Requires.Post = []string{"/usr/sbin/useradd"}
