@@ -239,6 +239,19 @@ test('a passport that somebody else has changed before the handover is not used'
   assert.notEqual(await finish(p), taken);
 });
 
+test('an attempt whose create has become too old begins again', async () => {
+  const p = await phone({ synced: true });
+  await openBegin(p);
+  await p.page.clock.setSystemTime(Date.now() - 11 * 60_000);
+  await p.page.route('**/v1/operations', (route) => route.abort(), { times: 1 });
+  await press(p, start);
+  await complains(p, 'may or may not have gone through');
+  await openBegin(p);
+  await press(p, start);
+  await finish(p);
+  assert.deepEqual(operations(p).map((op) => op.act), ['create', 'create', 'update']);
+});
+
 test('a secret as an array, only at the first use, or after a fresh tap gives the same keys later', async () => {
   for (const [odd, prompts] of [['array', 2], ['late', 3], ['tap', 2]]) {
     const p = await phone({ synced: true });
