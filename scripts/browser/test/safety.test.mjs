@@ -1,8 +1,8 @@
 // A stolen phone, a move to another country, and leaving.
 import assert from 'node:assert/strict';
 import { check, phone, test, until, world } from '../lib/index.mjs';
-import { addFolder, says } from './steps-grants.mjs';
-import { chooseVault } from './steps-move.mjs';
+import { addFolder, filesUnder, says } from './steps-grants.mjs';
+import { chooseVault, grantOne } from './steps-move.mjs';
 import {
   answer, begin, comeBack, complains, follow, otherWays, press, shows, signedIn, typeSheet, visit,
 } from './steps-passport.mjs';
@@ -73,8 +73,10 @@ for (const prf of [true, false]) {
     await createPasskey(tablet, prf);
     await signedIn(tablet);
 
-    const { reads: his } = await connectShop(stolen, () => comeBack(stolen));
     await reopen(stolen);
+    const grant = await grantOne(stolen); // on other terms than hers, which a second yes to the same would replace
+    const his = () => filesUnder(grant).then(() => true, () => false);
+    assert.deepEqual([await hers(), await his()], [true, true]);
     await follow(stolen, 'Check it now');
     await stolen.page.getByText('Was this you?').waitFor();
     await press(stolen, 'That was me');
