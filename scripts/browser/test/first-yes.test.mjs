@@ -224,7 +224,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   assert.equal(await passkeys(p), 0);
 
   await p.open(await requestLink({ by, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }));
-  await says(p, 'data at Vault One · Free, which this wallet suggests');
+  await says(p, 'data at Vault One (Free), which this wallet suggests');
   const pick = (name, text) => p.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
   await pick('photo.csv', '\0\x01\x02');
   await complains(p, 'photo.csv');

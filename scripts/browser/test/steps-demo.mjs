@@ -3,16 +3,16 @@ import { phone, startDemo } from '../lib/index.mjs';
 import { follow, press, shows } from './steps-passport.mjs';
 
 /** @param {(page: import('playwright-core').Page, name: string) => Promise<unknown>} see is called at the main screens */
-export async function followDemo(see, options = {}) {
-  const { links, stop } = await startDemo();
+export async function followDemo(see, flags = []) {
+  const { links, stop } = await startDemo(flags);
   try {
-    const p = await phone({ synced: true, ...options });
+    const p = await phone({ synced: true });
     const { page } = p;
     await page.goto(links.shop);
     await follow(p, 'Connect your passport');
     await page.waitForURL(`${links.wallet}#*`);
     await shows(p, 'Corner Shop asks for your data');
-    await page.getByText('Vault One · Free').waitFor();
+    await page.getByText('Vault One (Free)').waitFor();
     await see(page, 'demo-request');
     await press(p, 'Yes, allow');
 

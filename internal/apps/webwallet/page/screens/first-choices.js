@@ -6,7 +6,7 @@ import { h, replace } from '../ui/dom.js'
 import { field, note, notice, select } from '../ui/parts.js'
 import { main, show } from '../ui/router.js'
 import { countryName, locale, t } from '../ui/text.js'
-import { dotted, listOf, monthName, shapeName } from '../ui/words.js'
+import { listOf, monthName, shapeName } from '../ui/words.js'
 import { monthChoice } from './record-choices.js'
 import { invitationField, priceOf, vaultList } from './vault-choice.js'
 
@@ -40,7 +40,7 @@ export function homeChoice(host, vaults, saved, more) {
     const vault = chosen()
     const write = (/** @type {string | false} */ price) => replace(line,
       t(!vault ? 'first.country' : vault.suggested ? 'first.suggested' : 'first.vault',
-        { country: countryName(country.value), vault: dotted(vault?.name, price) }))
+        { country: countryName(country.value), vault: price ? `${vault?.name} (${price})` : vault?.name }))
     write(false)
     const offer = vault && (await offerOf(vault).catch(() => undefined))
     if (vault !== chosen()) return

@@ -499,7 +499,8 @@ export default {
   'request.newFolder': 'Sie haben noch keinen Ordner mit solchen Daten. Wenn Sie ja sagen, legt die Wallet einen leeren an.',
   'request.vault': 'Tresor für den neuen Ordner',
   'request.days': 'Erlauben für',
-  'request.note': 'Mit einem Ja erfährt das Unternehmen auch Ihre Passnummer. Sie können jederzeit unter Freigaben widerrufen.',
+  'request.note':
+    'Mit einem Ja erfährt das Unternehmen auch Ihre Datenpass-Nummer. Sie können jederzeit unter Freigaben widerrufen.',
   'request.yes': 'Ja, erlauben',
   'request.no': 'Nein, ablehnen',
   'request.sending': 'Ihr Tresor wird benachrichtigt …',
@@ -514,11 +515,9 @@ export default {
   'login.alone': 'Das Unternehmen erhält dadurch keine Ihrer Dateien.',
   'login.covered': 'Was das Unternehmen erbittet, haben Sie schon erlaubt. Die Anmeldung ändert daran nichts.',
   'login.maybe': 'Alles Neue braucht Ihr Ja.',
-  'login.same': 'Das Unternehmen erfährt Ihre Passnummer. Alle Unternehmen sehen dieselbe.',
+  'login.same': 'Das Unternehmen erfährt Ihre Datenpass-Nummer. Alle Unternehmen sehen dieselbe.',
   'login.yes': 'Anmelden',
-  'login.note':
-    'Ein Ja meldet Sie auch an, und das Unternehmen erfährt Ihre Passnummer. Alle Unternehmen sehen dieselbe. ' +
-    'Sie können die Freigabe jederzeit unter Freigaben widerrufen.',
+  'login.note': 'Ein Ja meldet Sie auch an, und das Unternehmen erfährt Ihre Datenpass-Nummer. Alle Unternehmen sehen dieselbe.',
   'paste.title': 'Anfrage öffnen',
   'paste.hint': 'Den Link eines Unternehmens einfügen',
   'paste.lead': 'Führt der Link eines Unternehmens zu einer anderen Wallet, kopieren Sie ihn und fügen Sie ihn hier ein.',

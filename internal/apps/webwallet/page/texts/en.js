@@ -460,7 +460,7 @@ export default {
   'request.newFolder': 'You have no folder with such data yet. If you say yes, the wallet starts an empty one.',
   'request.vault': 'Vault for the new folder',
   'request.days': 'Allow it for',
-  'request.note': 'A yes also tells the company your passport number. You can take it back at any time under Permissions.',
+  'request.note': 'A yes also tells the company your data passport number. You can take your yes back under Permissions.',
   'request.yes': 'Yes, allow',
   'request.no': 'No, decline',
   'request.sending': 'Telling your vault…',
@@ -475,11 +475,9 @@ export default {
   'login.alone': 'They get none of your files by this.',
   'login.covered': 'You have allowed what they ask for. Signing in changes nothing in that.',
   'login.maybe': 'Anything new needs your yes.',
-  'login.same': 'They learn your passport number, the same for all companies.',
+  'login.same': 'They learn your data passport number, the same for all companies.',
   'login.yes': 'Sign in',
-  'login.note':
-    'A yes also signs you in, and tells the company your passport number. All companies see the same one. ' +
-    'You can take the permission back at any time under Permissions.',
+  'login.note': 'A yes also signs you in, and tells the company your data passport number. All companies see the same one.',
   'paste.title': 'Open a request',
   'paste.hint': 'Paste a link that a company gave you',
   'paste.lead': 'If a company’s link leads to another wallet, copy it and paste it here.',
