@@ -48,7 +48,7 @@ func FuzzRestore(f *testing.F) {
 		f.Cleanup(func() { rows.Close() })
 		return rows
 	}
-	g, to := &Gate{store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}, open()
+	g, to := &Gate{meter: &meter{now: time.Now}, store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}, open()
 	g.damages = &damages{store: g.store}
 	var backup bytes.Buffer
 	err := g.store.update(f.Context(), "", func(t *rows) error { t.put(grants+"a", grantRow{}); return nil })
