@@ -31,7 +31,7 @@ const (
 	WrongTerms Outcome = "wrong-terms" // it does not accept the present offer, or lacks the link
 	Refused    Outcome = "refused"     // by the gate, also as paused, or because a key or a link no longer counts
 	Ended      Outcome = "ended"       // revoked, expired, or replaced by a grant that has its own outcome
-	Unread     Outcome = "unread"      // a gate or a country is away
+	Unread     Outcome = "unread"      // a gate or a country is away, or the gate is crowded
 )
 
 // Outcomes lists them all.

@@ -125,6 +125,44 @@ func TestOneMemberWhoCannotBeRead(t *testing.T) {
 	s.expect(map[Outcome]int{Counted: 1, Refused: 1})
 }
 
+// With room for one, Anna's answer keeps Ben's out. A table of the first to come would then differ in two counts from
+// the table without her.
+func TestNoTableWhileAMemberDisplacesAnother(t *testing.T) {
+	s := newScene(t)
+	s.MaxMembers = 1
+	s.member(s.vault, answer(0, 0))
+	s.member(s.vault, answer(0, 1))
+	s.now = s.Status().Due
+	counted := s.now
+	for range 3 {
+		if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise max-members") || s.Status().Published != "" {
+			t.Fatalf("got %v, and the table %q: expected none", err, s.Status().Published)
+		}
+		s.now = s.now.Add(s.Wait)
+	}
+	if got := s.Status().Count.Ended; !got.Equal(counted) {
+		t.Errorf("the members were read again at %s, though no table could come of it", got)
+	}
+	s.must(s.restart(nil)) // with room for all
+	s.must(s.Step(t.Context()))
+	s.expect(map[Outcome]int{Counted: 2})
+}
+
+func TestPartialTableLacksAllOfAFullVault(t *testing.T) {
+	s := newScene(t)
+	s.MaxMembers = 1
+	other := s.world.Vault(nil)
+	s.list(nil, other.ID)
+	s.member(s.vault, answer(0, 0))
+	s.member(s.vault, answer(0, 1))
+	s.member(other, answer(0, 2))
+	if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) {
+		t.Fatalf("got %v: expected no table", err)
+	}
+	rogue.Must(s.Publish(t.Context(), true))
+	s.expect(map[Outcome]int{Counted: 1, Unread: 1})
+}
+
 func TestGrantThatFoundNoRoomIsTakenLater(t *testing.T) {
 	s := newScene(t)
 	s.MaxMembers = 1
@@ -132,12 +170,14 @@ func TestGrantThatFoundNoRoomIsTakenLater(t *testing.T) {
 	wrong := s.yes(p, s.vault, "answer", answer(0, 0))
 	wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
 	p.Give(s.vault, wrong)
-	first, g := s.member(s.vault, answer(0, 1))
 	s.member(s.vault, answer(0, 2))
-	s.nextPeriod(map[Outcome]int{WrongTerms: 1})
-	s.nextPeriod(map[Outcome]int{Counted: 1})
-	rogue.Must(first.At(s.vault).Revoke(t.Context(), g.Name))
-	s.nextPeriod(map[Outcome]int{Counted: 1})
+	s.now = s.Status().Due
+	if err := s.Step(t.Context()); err == nil { // this count forgets the wrong grant
+		t.Fatal("a table was published while a member had no room")
+	}
+	s.now = s.now.Add(recountAfter)
+	s.must(s.Step(t.Context()))
+	s.expect(map[Outcome]int{Counted: 1})
 	if got, gate := s.exact(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
 		t.Errorf("got the cells %v and %+v", got, gate)
 	}
@@ -153,8 +193,11 @@ func TestMoveToAFullGateLosesNobody(t *testing.T) {
 	moved := old.Successor(s.world.Now())
 	moved.Aud, moved.Paths = full.ID, s.yes(alice, full, "moved", answer(1, 1)).Paths
 	rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
-	s.nextPeriod(map[Outcome]int{Counted: 2})
-	s.nextPeriod(map[Outcome]int{Counted: 2})
+	for range 2 {
+		if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exact(), []int64{1, 0, 0, 0, 1, 0}) {
+			t.Fatalf("got %v, and the cells %v: expected no table, and both members", err, s.exact())
+		}
+	}
 }
 
 func TestPeriodThatOutlastsLinksIsWarnedOf(t *testing.T) {

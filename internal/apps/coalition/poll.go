@@ -24,8 +24,9 @@ const (
 // news are the result of a poll.
 type news struct {
 	revoked  map[member]bool
-	away     int   // gates whose receipts could not be read to the end: also one without members may have got some
-	unlisted error // why providers may be missing
+	away     int           // gates whose receipts could not be read to the end: also one without members may have got some
+	unlisted error         // why providers may be missing
+	crowded  []registry.ID // gates at which a grant has found no room
 }
 
 // poll reads the new receipts of all gates, and so learns who has joined, left, renewed or moved, whether or not a
@@ -71,6 +72,9 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 	gates := map[registry.ID]Gate{}
 	for _, provider := range providers {
 		row, problem := rows[provider], problems[provider]
+		if row.Dropped != nil {
+			n.crowded = append(n.crowded, provider)
+		}
 		if mayPass(problem) {
 			n.away++
 		} else if problem == nil && row.Dropped != nil {

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/internal/protocols/compare"
@@ -72,16 +73,19 @@ func (c *Coalition) Step(ctx context.Context) error {
 		case period.Start.Before(c.marker.Load().Since):
 			return fmt.Errorf("the table of %s waits for the operator: the data directory is newer than the period, which may "+
 				"have a table already. If it has none, run dcann coalition publish", period.Name)
+		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // that count has made all the room that it can
+			return noRoom(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
 			return fmt.Errorf("the table of %s waits for another count", period.Name)
 		}
-		_, err = c.publish(ctx, period, n, !now.Before(c.tryingAt.Add(c.Wait)))
+		_, err = c.publish(ctx, period, n, lacking{away: !now.Before(c.tryingAt.Add(c.Wait))})
 		return err
 	})
 }
 
 // Publish publishes the next table now, also before its period has ended. Unless partial is set, it publishes nothing
-// while answers cannot be read, and the error's kind is Unavailable. It is Conflict if the present period has its table.
+// while answers cannot be read or a gate is crowded, and the error's kind is Unavailable. It is Conflict if the present
+// period has its table.
 func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ error) {
 	err := c.alone(ctx, func() error {
 		if err := cmp.Or(c.prepare(ctx), c.load(ctx)); err != nil {
@@ -94,7 +98,7 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 		}
 		n, err := c.poll(ctx)
 		if err == nil {
-			count, err = c.publish(ctx, period, n, partial)
+			count, err = c.publish(ctx, period, n, lacking{away: partial, crowded: partial})
 		}
 		return err
 	})
@@ -133,10 +137,23 @@ func whole(period compare.Period, n news, unread int) error {
 	return registry.Errorf(registry.Unavailable, "the table of %s is not published yet: %s", period.Name, why)
 }
 
+// lacking says whose answers a table may lack.
+type lacking struct {
+	away    bool // those that cannot be read now
+	crowded bool // all at a gate that has more grants than MaxMembers
+}
+
+// noRoom says why a crowded gate holds up a table. Each member there keeps another out, so her answer would change two
+// counts, and the noise covers one (DESIGN 16.3).
+func noRoom(period compare.Period) error {
+	return registry.Errorf(registry.Unavailable, "the table of %s is not published yet: a vault has more members than there is room "+
+		"for: raise max-members, or leave that vault out with dcann coalition publish --partial", period.Name)
+}
+
 // publish counts, draws the noise, and stores the table. n is from the poll just before. Members see each count, so none
-// begins that is known to fail.
-func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, partial bool) (*Count, error) {
-	if !partial {
+// begins that is known to fail. With a crowded gate it does begin, since it forgets ended grants and so makes room.
+func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, may lacking) (*Count, error) {
+	if !may.away {
 		if err := whole(period, n, 0); err != nil {
 			return nil, err
 		}
@@ -155,6 +172,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 			c.unread = append(c.unread, reading{at: r.from})
 		}
 	}
+	crowded := n.crowded
 	n, err = c.poll(ctx) // whoever has revoked during the count is left out
 	if err = cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
@@ -164,8 +182,17 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 		count.Ended, count.Seconds = c.Now(), time.Since(began).Seconds()
 		c.note(func(s *Status) { s.Count = count })
 	}()
+	crowded = append(crowded, n.crowded...)
+	for i, r := range all {
+		if slices.Contains(crowded, r.from.provider) {
+			all[i] = reading{from: r.from, at: r.from, outcome: Unread}
+		}
+	}
 	table.Counts, count.Outcomes = c.tally(all, n.revoked)
-	if err := whole(period, n, count.Outcomes[Unread]); err != nil && !partial {
+	if len(crowded) > 0 && !may.crowded {
+		return nil, noRoom(period)
+	}
+	if err := whole(period, n, count.Outcomes[Unread]); err != nil && !may.away {
 		return nil, err
 	}
 	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {

@@ -122,7 +122,7 @@ If a vault is away, nothing is published and the exit code is 3.`,
 		Example: "  dcann coalition publish --config coalition.yaml",
 		Args:    cli.Exactly(),
 	}
-	partial := c.Flags().Bool("partial", false, "publish without the answers that cannot be read now")
+	partial := c.Flags().Bool("partial", false, "publish without the answers that cannot be read now, and without any vault beyond max-members")
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	return Kind.Operating(a, c, func(ctx context.Context, o *server.Operator, _ []string) (err error) {
 		var asked bool

@@ -59,7 +59,7 @@ func (r *role) Add(s *server.Settings) {
 	f.IntVar(&r.days, "days", 365, "life of a member's grant")
 	f.DurationVar(&r.config.Poll, "poll", 15*time.Minute, "how often vaults are asked who has joined and left: 1s to 24h")
 	f.DurationVar(&r.config.Wait, "wait", 6*time.Hour, "how long a table waits for a vault that is away: 0 to 168h")
-	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "members at one vault")
+	f.IntVar(&r.config.MaxMembers, "max-members", 100_000, "members at one vault; while a vault has more, no table is published")
 	f.BoolVar(&r.private, "allow-private", false, "reach vaults at private addresses too")
 	process.Mark(f, process.IsPath, "questions")
 }
