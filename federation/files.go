@@ -3,6 +3,7 @@ package federation
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -11,8 +12,10 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/gofrs/flock"
 	"github.com/rogpeppe/go-internal/lockedfile"
 
+	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
@@ -85,7 +88,16 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 	if err := durable.MakeDir(string(d), mode); err != nil {
 		return nil, err
 	}
-	return lockedfile.MutexAt(filepath.Join(string(d), ".lock")).Lock()
+	path := filepath.Join(string(d), ".lock")
+	if unlock, err = lockedfile.MutexAt(path).Lock(); err == nil {
+		owner.Give(path)
+		return unlock, nil
+	}
+	// The file of another user can be locked without the permission to write.
+	if theirs := flock.New(path, flock.SetFlag(os.O_RDONLY)); errors.Is(err, fs.ErrPermission) && theirs.Lock() == nil {
+		return func() { _ = theirs.Close() }, nil
+	}
+	return nil, owner.Explain(path, err)
 }
 
 // File is a file of a zone.
@@ -96,6 +108,7 @@ type File struct {
 
 // Write durably writes files, in their order. The caller holds the lock.
 func (d Dir) Write(files ...File) error {
+	_ = os.Remove(filepath.Join(string(d), ".new")) // a crash may have left the temporary file of another user
 	for _, f := range files {
 		if old, _ := Read(context.Background(), d, f.Name); !bytes.Equal(old, f.Text) {
 			if err := durable.WriteFile(filepath.Join(string(d), f.Name), f.Text, 0o644); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -47,7 +48,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	}
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
 	if err != nil {
-		return nil, fmt.Errorf("open the journal: %w", err)
+		return nil, fmt.Errorf("open the journal: %w", owner.Explain(path, err))
 	}
 	id, err := readJournalHeader(bufio.NewReader(f))
 	if err != nil {
@@ -61,6 +62,8 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 		return nil, errors.Join(fmt.Errorf("the journal %s is in use by another gate: stop that gate, or set revocations to another file",
 			path), f.Close())
 	}
+	owner.Give(path)
+	owner.Give(lock.Path())
 	return &journal{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
 }
 

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/owner"
 )
 
 func operatorsHandler(w http.ResponseWriter, r *http.Request) {
@@ -103,7 +105,7 @@ func TestCallsNameTheCaller(t *testing.T) {
 		if l.Addr().Network() == "tcp" {
 			want = "from=" + conn.LocalAddr().String()
 		} else if runtime.GOOS == "linux" {
-			want = fmt.Sprintf("uid=%d user=%s pid=%d", os.Geteuid(), userName(os.Geteuid()), os.Getpid())
+			want = fmt.Sprintf("uid=%d user=%s pid=%d", os.Geteuid(), owner.Name(os.Geteuid()), os.Getpid())
 		}
 		if !strings.Contains(lines.String(), " "+want+" ") {
 			t.Errorf("%s: the log has %q: expected %s", address, lines, want)

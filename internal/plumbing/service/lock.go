@@ -1,24 +1,27 @@
 package service
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/gofrs/flock"
 
+	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/durable"
 )
 
 // DirLock reserves a data directory for this process. The system releases the lock whenever the process ends,
 // so there are no stale locks.
-type DirLock struct{ file *flock.Flock }
+type DirLock struct {
+	file     *flock.Flock
+	giveBack func() error
+}
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
 // it, and Invalid if other users can change its content.
@@ -32,13 +35,14 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(os.O_RDWR|os.O_CREATE))
 	switch locked, err := lock.TryLock(); {
 	case err != nil:
-		return nil, fmt.Errorf("data directory: lock %s: %w", dir, err)
+		return nil, fmt.Errorf("data directory: lock %s: %w", dir, owner.Explain(lock.Path(), err))
 	case !locked:
 		return nil, registry.Errorf(registry.Unavailable, "data directory %s is in use by %s: stop it, or set data to another directory",
 			dir, holder(lock.Path()))
 	}
+	giveBack := owner.Borrow(lock.Path())
 	_ = os.WriteFile(lock.Path(), fmt.Appendf(nil, "%d\n", os.Getpid()), 0o600) // only for the message above
-	return &DirLock{lock}, nil
+	return &DirLock{lock, giveBack}, nil
 }
 
 // checkOwn makes sure that other users cannot replace files in the data directory. It removes their
@@ -53,14 +57,14 @@ func checkOwn(dir string, log *slog.Logger) error {
 		return fmt.Errorf("data directory: %w", err)
 	}
 	self := os.Geteuid()
-	if uid := ownerOf(info); uid != self && uid != 0 {
-		owner, own := userName(uid), userName(self)
+	if uid := owner.Of(info); uid != self && uid != 0 {
+		theirs, own := owner.Name(uid), owner.Name(self)
 		if self != 0 {
 			return invalid("data directory %s belongs to user %s, and this process runs as %s: run it as %s, or make the directory %s's (chown -R %s %s)",
-				dir, owner, own, owner, own, own, dir)
+				dir, theirs, own, theirs, own, own, dir)
 		}
-		log.Warn("the data directory belongs to another user, who cannot open the files that this process makes in it",
-			"dir", dir, "owner", owner, "process_runs_as", own)
+		log.Warn("the data directory belongs to another user, who gets the new files in it when this process ends",
+			"dir", dir, "owner", theirs, "process_runs_as", own)
 	}
 	mode := info.Mode().Perm()
 	if mode&0o022 == 0 {
@@ -95,20 +99,12 @@ func isShared(dir string, info os.FileInfo) (bool, error) {
 	if info.Mode()&os.ModeSticky != 0 {
 		return true, nil
 	}
-	known := []int{0, os.Geteuid(), ownerOf(info)}
+	known := []int{0, os.Geteuid(), owner.Of(info)}
 	files, err := os.ReadDir(dir)
 	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
 		info, err := f.Info()
-		return err == nil && !slices.Contains(known, ownerOf(info))
+		return err == nil && !slices.Contains(known, owner.Of(info))
 	}), err
-}
-
-// userName returns the name of a user, or the number if there is no name.
-func userName(id int) string {
-	if u, err := user.LookupId(strconv.Itoa(id)); err == nil {
-		return u.Username
-	}
-	return strconv.Itoa(id)
 }
 
 func holder(lock string) string {
@@ -119,5 +115,5 @@ func holder(lock string) string {
 	return "process " + strings.TrimSpace(string(pid))
 }
 
-// Release ends the reservation.
-func (l *DirLock) Release() error { return l.file.Close() }
+// Release ends the reservation. Root first gives the files that it has made to the owner of the directory.
+func (l *DirLock) Release() error { return errors.Join(l.giveBack(), l.file.Close()) }

@@ -4,6 +4,8 @@ import (
 	"net"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/plumbing/owner"
 )
 
 // peerOf returns the user and the process that have connected to a socket, as keys and values.
@@ -15,5 +17,5 @@ func peerOf(c *net.UnixConn) []any {
 	if peer == nil {
 		return []any{"from", "socket"}
 	}
-	return []any{"uid", peer.Uid, "user", userName(int(peer.Uid)), "pid", peer.Pid}
+	return []any{"uid", peer.Uid, "user", owner.Name(int(peer.Uid)), "pid", peer.Pid}
 }

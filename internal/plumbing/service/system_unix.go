@@ -2,18 +2,7 @@
 
 package service
 
-import (
-	"os"
-	"syscall"
-)
-
-// ownerOf returns the user id of a file's owner.
-func ownerOf(info os.FileInfo) int {
-	if has, ok := info.Sys().(*syscall.Stat_t); ok {
-		return int(has.Uid)
-	}
-	return os.Geteuid()
-}
+import "syscall"
 
 func descriptorLimit() (uint64, error) {
 	var limit syscall.Rlimit

@@ -1,12 +1,7 @@
 package service
 
-import (
-	"errors"
-	"os"
-)
+import "errors"
 
 // No server runs on Windows. The package builds there because dcann resolve renders answers with the node's code.
-
-func ownerOf(os.FileInfo) int { return os.Geteuid() }
 
 func descriptorLimit() (uint64, error) { return 0, errors.ErrUnsupported }

@@ -141,7 +141,8 @@ func (k *keeper) Load(s *server.Settings) (err error) {
 	return nil
 }
 
-// Open signs for the first time. A key that is not the online key ends the keeper. Other failures are tried again.
+// Open signs for the first time. A key that is not the online key ends the keeper, and so does a directory that it
+// may not write to. Other failures are tried again.
 func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err error) {
 	k.now = env.Session.Now
 	copied := federation.Dir(filepath.Join(env.Service.Data, followedDir))
@@ -151,7 +152,7 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 	switch err := k.sign(ctx, env.Log); {
 	case k.once:
 		return &server.Parts{Run: func(context.Context) error { return err }}, nil
-	case errors.Is(err, registry.Forbidden):
+	case errors.Is(err, registry.Forbidden), errors.Is(err, fs.ErrPermission):
 		return nil, err
 	}
 	env.Metrics.MustRegister(zonewatch.Metrics(k.memory))

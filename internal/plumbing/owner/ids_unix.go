@@ -1,0 +1,16 @@
+//go:build unix
+
+package owner
+
+import (
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+func idsOf(info fs.FileInfo) ids {
+	if has, ok := info.Sys().(*syscall.Stat_t); ok {
+		return ids{int(has.Uid), int(has.Gid), int(has.Nlink)}
+	}
+	return ids{uid: os.Geteuid()}
+}

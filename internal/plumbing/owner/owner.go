@@ -1,0 +1,114 @@
+// Package owner keeps a service's directory usable after root has run a command in it. Root gives the files that it
+// has made to the directory's owner. If it could not, the service's error says what to type.
+package owner
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"time"
+)
+
+// ids are the owner and the group of a file, and the number of its names.
+type ids struct{ uid, gid, links int }
+
+// guest returns the owner of dir, and whether this process is root in the directory of another user.
+func guest(dir string) (ids, bool) {
+	info, err := os.Stat(dir)
+	if err != nil || os.Geteuid() != 0 {
+		return ids{}, false
+	}
+	return idsOf(info), idsOf(info).uid != 0
+}
+
+// isRoots reports whether a file is root's, and has no second name, which could be outside the directory.
+func isRoots(info fs.FileInfo) bool {
+	return idsOf(info).uid == 0 && (info.IsDir() || idsOf(info).links == 1)
+}
+
+// Give gives a file of root to the owner of its directory. It does nothing unless this process is root. A failure shows
+// when the owner opens the file: see Explain.
+func Give(path string) {
+	to, ok := guest(filepath.Dir(path))
+	if info, err := os.Lstat(path); ok && err == nil && isRoots(info) {
+		_ = os.Lchown(path, to.uid, to.gid)
+	}
+}
+
+// Borrow begins root's work in the directory of a lock file that it holds, and whose time is that of the locking. The
+// lock is root's until giveBack has given all new files to the directory's owner. So after a crash, the service stops at
+// the lock, and not at some other file later. Borrow does nothing unless this process is root.
+func Borrow(lock string) (giveBack func() error) {
+	dir := filepath.Dir(lock)
+	to, ok := guest(dir)
+	if !ok {
+		return func() error { return nil }
+	}
+	since := time.Now()
+	if info, err := os.Lstat(lock); err == nil && isRoots(info) {
+		since = info.ModTime() // of an earlier process that has crashed
+	}
+	_ = os.Lchown(lock, 0, 0) // some file systems have no owners
+	return func() error {
+		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lock)); err != nil { // file times can be coarse
+			return fmt.Errorf("give the new files in %s to %s: %w", dir, Name(to.uid), err)
+		}
+		Give(lock)
+		return nil
+	}
+}
+
+// giveTree gives away what root has written below dir since a time, except one file. It follows no link out of dir.
+func giveTree(dir string, to ids, since time.Time, except string) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return fs.WalkDir(root.FS(), ".", func(path string, _ fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil {
+			info, err = root.Lstat(path)
+		}
+		if err == nil && path != except && isRoots(info) && !info.ModTime().Before(since) {
+			err = root.Lchown(path, to.uid, to.gid)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
+
+// Explain adds the cause and the cure to an error from opening path, if root's file or directory is in the way.
+func Explain(path string, err error) error {
+	dir := filepath.Dir(path)
+	parent, missing := os.Stat(dir)
+	if !errors.Is(err, fs.ErrPermission) || missing != nil {
+		return err
+	}
+	file, missing := os.Lstat(path)
+	switch uid := idsOf(parent).uid; {
+	case uid == 0:
+		return fmt.Errorf("%w: the directory belongs to root: expected one of the user %s", err, Name(os.Geteuid()))
+	case missing == nil && idsOf(file).uid == 0:
+		return fmt.Errorf("%w: root has run a command in this directory. When that has ended, type as root: chown -R %s: %s",
+			err, Name(uid), dir)
+	}
+	return err
+}
+
+// Name returns the name of a user, or the number if there is no name.
+func Name(uid int) string {
+	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		return u.Username
+	}
+	return strconv.Itoa(uid)
+}
+
+// Of returns the user id of a file's owner.
+func Of(info fs.FileInfo) int { return idsOf(info).uid }
