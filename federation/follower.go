@@ -36,6 +36,9 @@ type Config struct {
 	// ProxyAll: the addresses in the zone are reached through the proxy of HTTPS_PROXY, as Sources always are.
 	ProxyAll bool
 
+	// ProxyByName is ProxyAll without DNS: the proxy gets names, and must refuse those that lead to private addresses.
+	ProxyByName bool
+
 	Timeout time.Duration // for all files of one source; 0: DefaultTimeout
 }
 
@@ -63,7 +66,9 @@ func NewFollower(c Config) (*Follower, error) {
 		c.Now = time.Now
 	}
 	guarded := fetch.NewTransport
-	if c.ProxyAll {
+	if c.ProxyByName {
+		guarded = fetch.NewProxiedByNameTransport
+	} else if c.ProxyAll {
 		guarded = fetch.NewProxiedTransport
 	}
 	return &Follower{config: c, open: outbound.New(c.TLS), guarded: guarded(c.TLS), behind: make(chan struct{}, 1),

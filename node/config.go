@@ -122,6 +122,10 @@ type Config struct {
 	// still be a public address. Default: only the addresses in Zone and Witnesses are reached through the proxy.
 	ProxyAll bool
 
+	// ProxyByName is ProxyAll for a machine without DNS. The proxy is asked for names, and must refuse those that lead
+	// to private addresses.
+	ProxyByName bool
+
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
 	// (accreditation.pem, mode 0600) and signs a first policy with it. Only user-assigned countries are
 	// allowed (DESIGN 3), because anyone who controls the machine can accredit any organisation.

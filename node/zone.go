@@ -67,7 +67,7 @@ func newFollower(c Config, authorities *tls.Config) (f *federation.Follower, _ e
 	root, err := input.JSONFile(c.ZoneRoot, federation.MaxRole)
 	if err == nil {
 		f, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
-			Sources: c.Zone, TLS: authorities, ProxyAll: c.ProxyAll})
+			Sources: c.Zone, TLS: authorities, ProxyAll: c.ProxyAll, ProxyByName: c.ProxyByName})
 	}
 	if err != nil {
 		return nil, invalid("zone-root: %v", err)

@@ -30,7 +30,7 @@ import (
 // flagOfField names the global flag that each field of cli.Session holds.
 var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecure": "insecure", "ProxyAll": "proxy-all",
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",
-	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file"}
+	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
 
 // TestGlobalFlags checks that the help of each command shows the global flags that its code can read, and no others.
 func TestGlobalFlags(t *testing.T) {

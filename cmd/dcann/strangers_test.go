@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -58,9 +59,21 @@ func isolated(t *testing.T, hosts string) bool {
 func TestAddressesOfStrangers(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // no route leads there
-	if !isolated(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
-		return
+	if isolated(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
+		reachStrangers(t, " --proxy-all", public)
 	}
+}
+
+// TestStrangersWithoutDNS is TestAddressesOfStrangers on a machine where their names do not resolve.
+func TestStrangersWithoutDNS(t *testing.T) {
+	t.Parallel()
+	if isolated(t, "127.0.0.1 localhost private.example\n") {
+		reachStrangers(t, " --proxy-by-name", "public.example", "auditor.example")
+	}
+}
+
+// reachStrangers runs the programs with a flag. The proxy must be asked for these hosts only.
+func reachStrangers(t *testing.T, flag string, hosts ...string) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "org.pem", "online.pem", "auditor.pem")
 	organisation := func(domain string) string {
@@ -76,8 +89,9 @@ func TestAddressesOfStrangers(t *testing.T) {
 	})
 	var tunnels atomic.Int64
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if tunnels.Add(1); r.Method != http.MethodConnect || r.Host != public+":443" || r.Header.Get("Proxy-Authorization") == "" {
-			t.Errorf("the proxy is asked %s %s: expected CONNECT to the checked address, with the password", r.Method, r.Host)
+		if tunnels.Add(1); r.Method != http.MethodConnect || !slices.Contains(hosts, strings.TrimSuffix(r.Host, ":443")) ||
+			r.Header.Get("Proxy-Authorization") == "" {
+			t.Errorf("the proxy is asked %s %s: expected CONNECT to one of %s, with the password", r.Method, r.Host, hosts)
 			return
 		}
 		tunnel(w, site)
@@ -103,7 +117,7 @@ func TestAddressesOfStrangers(t *testing.T) {
 			t.Fatalf("%s: %v, %d tunnels, %d requests: expected none, and %q in\n%s", command, err, tunnels.Load(), len(asked), want, out)
 		}
 	}
-	if out, err := dcann(accredit + outside + " --proxy-all").CombinedOutput(); err != nil {
+	if out, err := dcann(accredit + outside + flag).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	const listen = "127.0.0.1:7420"
@@ -117,7 +131,7 @@ func TestAddressesOfStrangers(t *testing.T) {
 			<-asked
 		}
 		var out strings.Builder
-		cmd := dcann(command + " --proxy-all")
+		cmd := dcann(command + flag)
 		cmd.Stderr = &out
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)

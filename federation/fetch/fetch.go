@@ -28,6 +28,13 @@ func NewProxiedTransport(config *tls.Config) http.RoundTripper {
 	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment, proxied: true})
 }
 
+// NewProxiedByNameTransport is NewProxiedTransport for a machine without DNS, or a proxy that lists names. It asks the
+// proxy for the name, and looks nothing up. So the proxy must refuse names that lead to private addresses. IP addresses in
+// a URL, and hosts that are not reached through the proxy, are still checked here.
+func NewProxiedByNameTransport(config *tls.Config) http.RoundTripper {
+	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment, proxied: true, byName: true})
+}
+
 func newTransport(r route) http.RoundTripper {
 	t := outbound.New(r.config)
 	t.Proxy, t.DialContext, t.MaxIdleConnsPerHost = nil, r.dial, 32

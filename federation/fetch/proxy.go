@@ -25,6 +25,7 @@ type route struct {
 	config   *tls.Config // for a proxy that speaks HTTPS; can be nil
 	proxyFor func(*http.Request) (*url.URL, error)
 	proxied  bool // whether the user has chosen to use the proxy
+	byName   bool // with proxied: the proxy gets names, and is their guard
 }
 
 func (r route) dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -37,13 +38,14 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	}
 	conn, err := r.direct.DialContext(ctx, network, address)
 	if err != nil && proxy != nil {
-		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all)", err)
+		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
 	}
 	return conn, err
 }
 
 // dialThrough looks the name up itself, and gives the proxy only an address that it has checked. Given the name,
-// the proxy could get another answer, and connect to its own private network.
+// the proxy could get another answer, and connect to its own private network. With byName, the user has
+// made the proxy responsible for that.
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, tunnelTimeout)
 	defer cancel()
@@ -51,9 +53,16 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	if err != nil {
 		return nil, err
 	}
+	if _, notIP := netip.ParseAddr(host); r.byName && notIP != nil {
+		conn, err := r.tunnel(ctx, proxy, address)
+		if err != nil {
+			return nil, fmt.Errorf("the proxy %s: %w", proxy.Host, err)
+		}
+		return conn, nil
+	}
 	all, err := r.direct.Resolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return nil, fmt.Errorf("%w (with a proxy too, this machine must look the name up, to check the address)", err)
+		return nil, fmt.Errorf("%w (--proxy-all looks the name up here, to check the address; --proxy-by-name leaves that to the proxy)", err)
 	}
 	var first error
 	for _, ip := range all {

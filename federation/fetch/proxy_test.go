@@ -73,7 +73,7 @@ func TestAProxyIsAChoiceAndGetsOnlyCheckedAddresses(t *testing.T) {
 				go answerWith(theirs, netip.MustParseAddr(c.address))
 				return ours, nil
 			}}
-			client := http.Client{Transport: newTransport(route{d, config, http.ProxyURL(proxy), c.proxied})}
+			client := http.Client{Transport: newTransport(route{direct: d, config: config, proxyFor: http.ProxyURL(proxy), proxied: c.proxied})}
 			defer client.CloseIdleConnections()
 			res, err := client.Get("https://example.com/") // the name in the certificate of httptest
 			if err == nil {
@@ -89,6 +89,47 @@ func TestAProxyIsAChoiceAndGetsOnlyCheckedAddresses(t *testing.T) {
 			}
 			if got != c.asked {
 				t.Errorf("the proxy was asked for %q: expected %q", got, c.asked)
+			}
+		})
+	}
+}
+
+func TestAProxyGetsNamesOnAMachineWithoutDNS(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	t.Cleanup(server.Close)
+	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
+	for name, c := range map[string]struct {
+		byName, direct   bool
+		url, asked, want string
+	}{
+		"by name":            {true, false, "https://example.com/", "example.com:443", ""},
+		"by address":         {false, false, "https://example.com/", "", "--proxy-by-name"},
+		"a private address":  {true, false, server.URL, "", ssrf.ErrProhibitedIP.Error()},
+		"a host in NO_PROXY": {true, true, server.URL, "", ssrf.ErrProhibitedIP.Error()},
+		"plain http":         {true, false, "http://example.com/", "", ErrNotHTTPS.Error()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			asked := make(chan string, 8)
+			proxy, d := newProxy(t, server, asked), newDialer()
+			if proxy.User = url.UserPassword("anna", "s3cr3t"); c.direct {
+				proxy = nil
+			}
+			d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+				return nil, errors.New("this machine has no DNS")
+			}}
+			client := http.Client{Transport: newTransport(route{d, config, http.ProxyURL(proxy), true, c.byName})}
+			defer client.CloseIdleConnections()
+			res, err := client.Get(c.url)
+			if err == nil {
+				res.Body.Close()
+			}
+			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				t.Errorf("%v: expected %q", err, c.want)
+			}
+			if close(asked); <-asked != c.asked {
+				t.Errorf("expected the proxy to be asked for %q", c.asked)
 			}
 		})
 	}

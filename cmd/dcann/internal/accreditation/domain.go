@@ -133,11 +133,9 @@ func (d *Domains) read(ctx context.Context, id registry.ID, url string) (domainF
 // fetchDomainFile returns the body of a 200 answer. The error's kind is Unavailable if asking again may help.
 func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url string, config *tls.Config) ([]byte, error) {
 	s := opts.session
-	transport := fetch.NewTransport(config)
+	transport := s.Network().GuardedWith(config)
 	if opts.private {
 		transport = outbound.New(config)
-	} else if s.ProxyAll {
-		transport = fetch.NewProxiedTransport(config)
 	}
 	if id.Country().UserAssigned() {
 		transport = fetch.WithLocalhost(transport)

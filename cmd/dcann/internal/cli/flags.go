@@ -77,6 +77,6 @@ func Choices(c *cobra.Command, flag string, values ...string) {
 
 // SharedFlags returns the flags that all commands share. Each also has an environment variable.
 func SharedFlags() []string {
-	return []string{"registry", "ca", "insecure", "proxy-all", "output", "timeout", "retry", "wallet", "outbox", "trust", "proof-wait",
-		"passphrase-file"}
+	return []string{"registry", "ca", "insecure", "proxy-all", "proxy-by-name", "output", "timeout", "retry", "wallet", "outbox", "trust",
+		"proof-wait", "passphrase-file"}
 }

@@ -29,14 +29,15 @@ type Session struct {
 
 	Variables []string // of the environment, which this or another command reads
 
-	Registry string        // --registry
-	CA       string        // --ca
-	Insecure bool          // --insecure
-	ProxyAll bool          // --proxy-all
-	Timeout  time.Duration // --timeout
-	Retry    time.Duration // --retry
-	Output   string        // --output: text or json
-	Wallet   wallet.Dir    // --wallet; empty if there is none
+	Registry    string        // --registry
+	CA          string        // --ca
+	Insecure    bool          // --insecure
+	ProxyAll    bool          // --proxy-all
+	ProxyByName bool          // --proxy-by-name
+	Timeout     time.Duration // --timeout
+	Retry       time.Duration // --retry
+	Output      string        // --output: text or json
+	Wallet      wallet.Dir    // --wallet; empty if there is none
 
 	PassphraseFile string        // --passphrase-file
 	OutboxDir      string        // --outbox

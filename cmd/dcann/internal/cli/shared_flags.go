@@ -43,6 +43,7 @@ func AddSharedFlags(s *Session, flags *pflag.FlagSet) {
 	flags.BoolVar(&s.Insecure, "insecure", false,
 		"do not check the certificate of an https registry; for trials only (DCANN_INSECURE)")
 	flags.BoolVar(&s.ProxyAll, "proxy-all", false, ProxyAllUsage+" (DCANN_PROXY_ALL)")
+	flags.BoolVar(&s.ProxyByName, "proxy-by-name", false, ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
 	flags.StringVarP(&s.Output, "output", "o", "text", "text for people, json for programs; csv where a command says so (DCANN_OUTPUT)")
 	flags.DurationVar(&s.Timeout, "timeout", DefaultTimeout, "how long one answer may take (DCANN_TIMEOUT)")
 	flags.DurationVar(&s.Retry, "retry", 0, "how long to try again when the registry cannot answer now (DCANN_RETRY)")

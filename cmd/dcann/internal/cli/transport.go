@@ -55,20 +55,31 @@ func (n *Network) Transport() (http.RoundTripper, error) {
 }
 
 // GuardedTransport returns a transport for addresses that others have chosen, with the settings of --ca, --insecure
-// and --proxy-all.
+// and the flags for a proxy.
 func (n *Network) GuardedTransport() (http.RoundTripper, error) {
 	config, err := n.TLS()
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case n.session.ProxyAll:
-		return fetch.NewProxiedTransport(config), nil
 	}
-	return fetch.NewTransport(config), nil
+	return n.GuardedWith(config), nil
 }
 
-// ProxyAllUsage is the help of --proxy-all.
-const ProxyAllUsage = "use HTTPS_PROXY also for addresses that others have chosen, such as countries and vaults"
+// GuardedWith is GuardedTransport with other settings for TLS, which can be nil.
+func (n *Network) GuardedWith(config *tls.Config) http.RoundTripper {
+	switch {
+	case n.session.ProxyByName:
+		return fetch.NewProxiedByNameTransport(config)
+	case n.session.ProxyAll:
+		return fetch.NewProxiedTransport(config)
+	}
+	return fetch.NewTransport(config)
+}
+
+// The help of --proxy-all and --proxy-by-name.
+const (
+	ProxyAllUsage    = "use HTTPS_PROXY also for addresses that others have chosen, such as countries and vaults"
+	ProxyByNameUsage = "as --proxy-all, but without DNS: the proxy gets names, and must refuse those of private addresses"
+)
 
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := t.Transport.RoundTrip(r)

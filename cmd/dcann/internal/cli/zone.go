@@ -49,7 +49,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 		return c, Usagef("--zone is %q and --zone-root is %q: expected both", shown(z.places), z.root)
 	}
 	c.Sources, c.Now, c.Timeout = z.places, s.Now, min(s.Timeout, federation.DefaultTimeout)
-	c.ProxyAll = s.ProxyAll
+	c.ProxyAll, c.ProxyByName = s.ProxyAll, s.ProxyByName
 	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err == nil {
 		c.TLS, err = s.Network().TLS()
 	}

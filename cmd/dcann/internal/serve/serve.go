@@ -51,6 +51,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.DurationVar(&c.ZoneRefresh, "zone-refresh", 0, "how often the zone is fetched (default 1m)")
 	f.StringVar(&c.CA, "ca", "", "PEM file with authorities for the zone's hosts and for witnesses, beside the system's (DCANN_CA)")
 	f.BoolVar(&c.ProxyAll, "proxy-all", false, cli.ProxyAllUsage)
+	f.BoolVar(&c.ProxyByName, "proxy-by-name", false, cli.ProxyByNameUsage)
 	f.BoolVar(&c.Dev, "dev", false, "a registry to try things on: makes its own accreditation key and policy under --data")
 	f.DurationVar(&c.RecoveryWindow, "recovery-window", 0, "with --dev: how long stronger keys can undo (default 72h)")
 	c.MinFree = node.DefaultMinFree

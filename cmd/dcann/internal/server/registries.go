@@ -39,7 +39,7 @@ const caUsage = "PEM `file` with the authorities that sign the certificates of t
 // registrySettings say which registries the server of an organisation believes.
 type registrySettings struct {
 	trust, ca            string
-	proxyAll             bool
+	proxyAll, byName     bool
 	nodes                []string
 	zone                 cli.ZoneFlags
 	zoneRefresh, refresh time.Duration
@@ -51,6 +51,7 @@ func (s *registrySettings) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&s.nodes, "registry", nil, "with --trust alone: URLs of the nodes to ask (default: those in the trust file)")
 	f.StringVar(&s.ca, "ca", "", caUsage)
 	f.BoolVar(&s.proxyAll, "proxy-all", false, cli.ProxyAllUsage)
+	f.BoolVar(&s.byName, "proxy-by-name", false, cli.ProxyByNameUsage)
 	s.zone.Add(f)
 	f.DurationVar(&s.zoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
 	f.DurationVar(&s.refresh, "refresh", resolver.DefaultRefresh, "how long a proved record is used without asking again: 1s to 5m")
@@ -85,7 +86,7 @@ func (env *Env) OpenRegistries() (err error) {
 
 // open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
 func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
-	a.CA, a.ProxyAll = cmp.Or(s.ca, a.CA), s.proxyAll || a.ProxyAll
+	a.CA, a.ProxyAll, a.ProxyByName = cmp.Or(s.ca, a.CA), s.proxyAll || a.ProxyAll, s.byName || a.ProxyByName
 	r := &Registries{refresh: s.zoneRefresh, cache: resolver.Dir(filepath.Join(data, resolverDir))}
 	r.damaged.Store(new(error))
 	trust, err := s.openTrust(a, data, r)

@@ -87,10 +87,11 @@ func (k Kind) Share(a *cli.Session, c *cobra.Command, names ...string) *Settings
 // Configure completes the settings from the environment and the file. The error is a usage error.
 func (s *Settings) Configure() error { return process.Configure(s.Session, s.Flags) }
 
-// AddNetwork makes the shared flags --ca and --proxy-all settings of the server. An organisation's has them anyway.
+// AddNetwork makes the shared flags --ca and --proxy-… settings of the server. An organisation's has them anyway.
 func (s *Settings) AddNetwork() {
 	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
 	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, cli.ProxyAllUsage+" (DCANN_PROXY_ALL)")
+	s.Flags.BoolVar(&s.Session.ProxyByName, "proxy-by-name", false, cli.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
 	process.Mark(s.Flags, process.IsPath, "ca")
 }
 
