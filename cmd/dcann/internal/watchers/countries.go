@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -78,6 +79,7 @@ type zoneWitness struct {
 	follower *federation.Follower
 	assign   assignment
 	assigned atomic.Pointer[federation.Zone] // nil until the first zone is taken up
+	unused   atomic.Bool                     // that zone gives the key no work, though it should
 	work     sync.WaitGroup                  // what assign has started
 }
 
@@ -134,9 +136,21 @@ func (z *zoneWitness) takeUp(ctx context.Context) error {
 		err = z.cosign(z.witness, logs)
 	}
 	if err == nil {
+		unused := logs == nil && !awaitsCountries(zone.Countries, z.witness.Key())
+		if z.unused.Store(unused); unused {
+			z.Log.Warn(unusedKey)
+		}
 		z.assigned.Store(zone)
 	}
 	return err
+}
+
+const unusedKey = "the root zone has no log that this key is to cosign"
+
+// awaitsCountries reports whether key is the witness of the only country. It then has no work, and nothing is wrong.
+func awaitsCountries(cs federation.Countries, key string) bool {
+	serving := slices.DeleteFunc(slices.Clone(cs.Countries), func(c federation.Country) bool { return !c.Serves() })
+	return len(serving) == 1 && serving[0].Cosigner.Key == key
 }
 
 // onceAssigned answers 503 until there is a zone. 404 would tell a log that nothing of it was cosigned.
@@ -155,6 +169,9 @@ func (z *zoneWitness) ready() (warnings []string, notReady error) {
 		return nil, errNoZone
 	}
 	warnings, notReady = z.cosigning.ready()
+	if z.unused.Load() {
+		warnings = append(warnings, unusedKey)
+	}
 	if warning := zonewatch.Warning(z.follower); warning != "" {
 		warnings = append(warnings, warning)
 	}
@@ -164,11 +181,10 @@ func (z *zoneWitness) ready() (warnings []string, notReady error) {
 // cosign has a witness cosign these logs from now on.
 func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
 	trust := new(proof.Trust)
-	if logs == nil {
-		p.Log.Warn("the root zone has no log that this key is to cosign")
-	} else if trust, err = proof.ParseLogs(logs); err != nil {
-		return err
-	} else {
+	if logs != nil {
+		if trust, err = proof.ParseLogs(logs); err != nil {
+			return err
+		}
 		p.Log.Info("cosigning for the root zone", "logs", len(trust.Logs()))
 	}
 	if err = w.SetTrust(trust); err == nil {

@@ -64,9 +64,6 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 	logs, audits := r.logs, maps.Clone(r.audits)
 	r.mu.Unlock()
 	dirs := []witness.Dir{witness.Dir(p.Service.Data)}
-	if len(logs) == 0 {
-		warnings = append(warnings, "the root zone has no log that this key is to cosign")
-	}
 	for _, log := range logs {
 		dir := witness.Dir(filepath.Join(p.Service.Data, wire.OriginHash(log.Origin)))
 		if _, forked := dir.Evidence(audit.Fork); forked {

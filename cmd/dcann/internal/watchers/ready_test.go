@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -29,5 +30,16 @@ func TestAnAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 		if said := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(said, c.says) {
 			t.Errorf("%v: %s: expected ready to be %t, and %q", c.failure, said, c.ready, c.says)
 		}
+	}
+}
+
+func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
+	country := func(key string) federation.Country {
+		return federation.Country{Status: federation.Period{Status: federation.Active}, Cosigner: federation.Cosigner{Key: key}}
+	}
+	lone := federation.Countries{Countries: []federation.Country{country("ours"), {Status: federation.Period{Status: federation.Left}}}}
+	two := federation.Countries{Countries: []federation.Country{country("ours"), country("theirs")}}
+	if !awaitsCountries(lone, "ours") || awaitsCountries(lone, "mistyped") || awaitsCountries(two, "ours") {
+		t.Error("expected no warning for the listed key of a lone country, and one for any other key without work")
 	}
 }
