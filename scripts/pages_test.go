@@ -29,6 +29,9 @@ const defaultAddress = "127.0.0.1:7400"
 // installing needs a release and root. scripts/release/check.sh types its commands, and scripts/deploy those for containers.
 const installing = "docs/installing.md"
 
+// firstDay needs a release and systemd. scripts/release/check-first-day.sh types its commands.
+const firstDay = "docs/first-day.md"
+
 const endOfBlock = "--- end of a block"
 
 // manual returns the paths of the README and of all pages under docs.
@@ -55,7 +58,7 @@ func TestPages(t *testing.T) {
 	t.Parallel()
 	typed := 0
 	for _, page := range manual(t) {
-		if text := readDocument(t, page); page != runbook && page != installing && shellBlock.MatchString(text) {
+		if text := readDocument(t, page); !slices.Contains([]string{runbook, installing, firstDay}, page) && shellBlock.MatchString(text) {
 			typed++
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()
@@ -68,6 +71,28 @@ func TestPages(t *testing.T) {
 	}
 	if typed < 8 {
 		t.Errorf("%d pages have shell blocks: expected the README and all guides", typed)
+	}
+}
+
+// TestFirstDayIsShort counts the commands of the first day. A line is one command, which may run through ssh or fill a
+// variable. It must hide no other: no list, pipe, loop, script or here-document.
+func TestFirstDayIsShort(t *testing.T) {
+	t.Parallel()
+	var (
+		assigned = regexp.MustCompile(`^\w+=\$\((.*)\)$`)
+		single   = regexp.MustCompile("^(ssh \\S+ )?(dcann|apt-get|scp|tar|tee|systemctl|promtool) [^;&|`(]*$")
+	)
+	count := 0
+	for _, block := range shellBlock.FindAllStringSubmatch(readDocument(t, firstDay), -1) {
+		for line := range strings.Lines(strings.ReplaceAll(block[1], "\\\n", "")) {
+			command := assigned.ReplaceAllString(strings.TrimSpace(line), "$1")
+			if count++; !single.MatchString(command) || strings.Contains(strings.ReplaceAll(command, "<<<", ""), "<<") {
+				t.Errorf("this is not one plain command: %s", line)
+			}
+		}
+	}
+	if count != 20 {
+		t.Errorf("%s has %d commands: it promises twenty, and must not have more", firstDay, count)
 	}
 }
 

@@ -29,6 +29,7 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 			return again(ctx, s, stdout, args...)
 		}),
 		serve.NewCommand(s),
+		operator.NewCountryCommand(s),
 		operator.NewClusterCommand(s),
 		operator.NewBackupCommand(s, gatecmd.ShowBackup),
 		operator.NewRestoreCommand(s),

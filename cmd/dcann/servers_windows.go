@@ -10,7 +10,7 @@ import (
 
 // The names of the commands in servers_unix.go. TestWindowsNamesServers keeps them the same.
 const (
-	serverNames     = "attestor audit backup bench cluster coalition config connector demo evidence gate policy resolver restore serve systemd-unit witness zone"
+	serverNames     = "attestor audit backup bench cluster coalition config connector country demo evidence gate policy resolver restore serve systemd-unit witness zone"
 	walletHostNames = "files serve"
 )
 

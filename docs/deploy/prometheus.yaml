@@ -1,4 +1,5 @@
-# Settings of a Prometheus that watches the servers of compose.yaml from their machine.
+# Settings of a Prometheus that watches every kind of server from their machine. Remove the jobs of those that you do not run.
+# The first five have the ports of compose.yaml, and the others those of the packages' examples.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -14,3 +15,13 @@ scrape_configs:
     static_configs: [{targets: ["127.0.0.1:7440"]}]
   - job_name: dcann-connector
     static_configs: [{targets: ["127.0.0.1:7482"]}]
+  - job_name: dcann-witness
+    static_configs: [{targets: ["127.0.0.1:7410"]}]
+  - job_name: dcann-audit
+    static_configs: [{targets: ["127.0.0.1:7411"]}]
+  - job_name: dcann-zone
+    static_configs: [{targets: ["127.0.0.1:7412"]}]
+  - job_name: dcann-attestor
+    static_configs: [{targets: ["127.0.0.1:7461"]}] # its setting monitor
+  - job_name: dcann-coalition
+    static_configs: [{targets: ["127.0.0.1:7471"]}] # its setting monitor

@@ -103,3 +103,17 @@ func inputOf(text string) (all []object) {
 	}
 	return all
 }
+
+func TestPrometheusWatchesEveryServer(t *testing.T) {
+	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // one for each unit
+	check(t, err)
+	if len(examples) != len(ports) {
+		t.Fatalf("the examples are %v: expected one for each of %d servers", examples, len(ports))
+	}
+	for _, example := range examples {
+		name, _, _ := strings.Cut(filepath.Base(example), ".")
+		if job := "job_name: dcann-" + strings.Replace(name, "node", "registry", 1); !strings.Contains(read(t, files+"prometheus.yaml"), job) {
+			t.Errorf("prometheus.yaml lacks %s", job)
+		}
+	}
+}

@@ -124,7 +124,7 @@ To ask everybody at once, see dcann offer --help.`,
   dcann gate backup --data ./vault --to vault.backup`,
 }, {
 	name: "operators", singular: "operator", title: "registry operators",
-	commands: "cluster serve org policy backup restore config systemd-unit health zone bench",
+	commands: "country cluster serve org policy backup restore config systemd-unit health zone bench",
 	steps: `An operator runs the registry of a country, and accredits its organisations.
 
 1. Write the keys and settings of three nodes. xa is a country for tests.
@@ -149,7 +149,7 @@ To ask everybody at once, see dcann offer --help.`,
   dcann policy next --key D/accreditation.pem --per-hour 20 --out xa-2.jwt
   dcann policy submit --config D/n1/node.yaml xa-2.jwt
 
-To join the other countries, see dcann zone --help.`,
+For a real first country with all its servers, see dcann country --help. To join others, see dcann zone --help.`,
 }, {
 	name: "verification", singular: "verifiers", title: "verification",
 	commands: "trust resolve prove verify watch resolver audit witness evidence",

@@ -38,6 +38,7 @@ type clusterDir struct {
 	authority     *peer.Authority
 	trusted       []byte // PEM: the certificates of all authorities that the nodes trust
 	extras        extras
+	more          map[string][]byte // further files, by their paths in the directory
 }
 
 func newClusterDir(l layout) clusterDir {
@@ -95,6 +96,7 @@ func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 		return err
 	}
 	files := map[string][]byte{authorityCertFile: d.trusted, authorityKeyFile: key}
+	maps.Copy(files, d.more)
 	if d.accreditation != nil {
 		files[node.AccreditationFile] = d.accreditation
 	}

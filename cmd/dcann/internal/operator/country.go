@@ -1,0 +1,197 @@
+package operator
+
+import (
+	_ "embed"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/rogpeppe/go-internal/txtar"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// serverSettings has the files of a country's server, but for the node's, under their paths on that server.
+//
+//go:embed country.tmpl
+var serverSettings string
+
+// What a country's directory has beside the files of a cluster directory and those of serverSettings.
+const (
+	firstNode    = "n1"
+	proposalFile = "proposal.json"
+	providerKey  = "provider-key.pem"
+	settingsDir  = "etc/dcann/"
+)
+
+// keyUsers are the servers with a key of their own, NAME-key.pem. The packages run each as the user dcann-NAME.
+var keyUsers = []string{"zone", "witness", "audit", "gate"}
+
+func keyOf(server string) string { return settingsDir + server + "-key.pem" }
+
+// NewCountryCommand returns dcann country.
+func NewCountryCommand(s *cli.Session) *cobra.Command {
+	return cli.Group("country", "set up the first country of a network, with all its servers",
+		`Sets up one server with a registry, a new root zone, a witness, an auditor, a resolver, a gate
+and a wallet's host, for the units of the package. The manual's first-day.md has all steps.
+For several nodes, or to join a zone that exists, see dcann cluster init.`,
+		newCountryInitCommand(s), newCountryPackCommand(s))
+}
+
+// countryInit holds the flags of dcann country init.
+type countryInit struct {
+	dir, code, domain, operator, contact string
+	members                              []string
+}
+
+func newCountryInitCommand(s *cli.Session) *cobra.Command {
+	var i countryInit
+	c := &cobra.Command{
+		Use:   "init --dir DIR --country CC --domain DOMAIN --operator NAME --contact ADDRESS --member NAME=KEY…",
+		Short: "write the keys and settings of all servers, and the proposal that founds the zone",
+		Long: `Writes a directory as dcann cluster init does for one node, n1, and adds:
+
+  DIR/etc/               the settings and keys of the other servers, of Caddy and of Prometheus
+  DIR/proposal.json      founds the root zone with this country; the board signs it
+  DIR/provider-key.pem   for dcann org create: it owns the record of the vault's provider
+
+The servers answer at registry, zone, witness, auditor, vault and wallet.DOMAIN. More than half
+of the board decides. The quorum is one auditor, and one witness once there is a second country.
+A country such as xa makes the zone that of a test network. It needs no network.`,
+		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
+      --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
+		Args: cli.Exactly(),
+		RunE: func(*cobra.Command, []string) error { return i.run(s) },
+	}
+	f := c.Flags()
+	f.StringVar(&i.dir, "dir", "", "directory to write to: a new or empty one")
+	f.StringVar(&i.code, "country", "", "two letters, lower case")
+	f.StringVar(&i.domain, "domain", "", "the servers' names end in it, for good")
+	f.StringVar(&i.operator, "operator", "", "who runs the registry")
+	f.StringVar(&i.contact, "contact", "", "how the operator is reached")
+	f.StringArrayVar(&i.members, "member", nil, "a member of the board, with the key of dcann zone key: `NAME=KEY`; at least three")
+	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
+	return c
+}
+
+func (i *countryInit) run(s *cli.Session) error {
+	dir, err := filepath.Abs(i.dir)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	code, err := input.Country(i.code)
+	if err != nil {
+		return cli.Usagef("--country: %w", err)
+	}
+	if doubt := input.Doubt(code); doubt != "" {
+		s.Say("WARNING: %s", doubt)
+	}
+	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
+	if notary.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
+		return cli.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
+	}
+	plan := []plannedNode{{Name: firstNode, Address: "127.0.0.1:7500", HTTP: "127.0.0.1:7400"}}
+	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
+	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact, Endpoints: []string{"https://" + d.LogHost}}
+	err = d.found(s, string(code), "", func(p *registry.Policy) error { entry.Accreditation = p.Accreditation; return nil })
+	if err != nil {
+		return err
+	}
+	log, err := d.logKey()
+	if err != nil {
+		return err
+	}
+	entry.Logs = []federation.Log{{Key: log}}
+	keys, err := i.addServers(&d)
+	if err != nil {
+		return err
+	}
+	p, err := i.propose(s, entry, keys)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	if d.more[proposalFile], err = p.JSON(); err != nil {
+		return err
+	}
+	if err := d.write(plan, s.Now()); err != nil {
+		return err
+	}
+	proposal := filepath.Join(i.dir, proposalFile)
+	return s.Show(map[string]any{"dir": dir, "country": code, "proposal": proposal}, func(w io.Writer) {
+		fmt.Fprintf(w, "Country %s is written to %s.\n%d of the %d members must sign: dcann zone sign --key KEY %s\n",
+			code, i.dir, p.Board.Threshold, len(p.Board.Members), proposal)
+		fmt.Fprintf(w, "Then: dcann country pack --dir %s\n", i.dir)
+	})
+}
+
+// addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
+func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, error) {
+	zone := "http://127.0.0.1:7412/zone,https://zone." + i.domain + "/zone" // the first needs no certificate
+	d.extras.settings = map[string]string{"data": "/var/lib/dcann", "trusted-proxies": "127.0.0.1", "zone": zone,
+		"zone-root": extraFiles["zone-root"]}
+	d.more = map[string][]byte{}
+	for _, f := range txtar.Parse([]byte(strings.NewReplacer("{domain}", i.domain, "{zone}", zone).Replace(serverSettings))).Files {
+		d.more[f.Name] = f.Data
+	}
+	paths, keys := []string{providerKey}, map[string]jws.PrivateKey{}
+	for _, server := range keyUsers {
+		paths = append(paths, keyOf(server))
+	}
+	for _, path := range paths {
+		key, err := jws.GenerateKey(jws.Ed25519)
+		if err == nil {
+			keys[path] = key
+			d.more[path], err = key.PEM()
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}
+
+// propose returns the first proposal of a zone with this country, its witness and its auditor.
+func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
+	p := board.Propose(nil, s.Now())
+	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(i.members)/2 + 1,
+		Online: keys[keyOf("zone")].Public().Multikey()}
+	for _, member := range i.members {
+		name, key, _ := strings.Cut(member, "=")
+		if p.Board.Members[name], _, err = s.Keyring().PublicKey(key); err != nil {
+			return nil, fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
+		}
+	}
+	if len(p.Board.Members) < max(3, len(i.members)) {
+		return nil, fmt.Errorf("--member names %d different members: expected at least three, each once, so that the board "+
+			"outlasts a lost key", len(p.Board.Members))
+	}
+	auditor, err := cosigner("auditor."+i.domain, keys[keyOf("audit")])
+	if err != nil {
+		return nil, err
+	}
+	if entry.Cosigner, err = cosigner("witness."+i.domain, keys[keyOf("witness")]); err != nil {
+		return nil, err
+	}
+	p.Countries.Test, p.Countries.Auditors = entry.Code.UserAssigned(), []federation.Cosigner{auditor}
+	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: 1} // the least that a real zone may have
+	p.SetCountry(entry, federation.Period{Since: s.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
+	return p, p.Check(nil, s.Now())
+}
+
+func cosigner(host string, key jws.PrivateKey) (federation.Cosigner, error) {
+	c, err := witness.NewCosigner(host, key)
+	if err != nil {
+		return federation.Cosigner{}, err
+	}
+	return federation.Cosigner{Key: c.Key(), URL: "https://" + host}, nil
+}
