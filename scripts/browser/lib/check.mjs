@@ -3,54 +3,88 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import axe from 'axe-core';
 import { keyboardFaults } from './keyboard.mjs';
+import { layoutFaults, otherLanguages, textSize, translate } from './large.mjs';
 import { phoneSize } from './phone.mjs';
 
 /** @import { Page } from 'playwright-core' */
 
 const deskSize = { width: 1280, height: 800 };
 
+// The rules that can find something serious. The others take time, and their findings would be dropped.
+const grave = axe.getRules().map(({ ruleId }) => axe._audit.rules.find(({ id }) => id === ruleId))
+  .filter((rule) => rule.enabled && ['serious', 'critical'].includes(rule.impact)
+    && !rule.tags.some((tag) => ['experimental', 'deprecated'].includes(tag))).map(({ id }) => id);
+
+// The rules whose findings depend on colours, sizes or words.
+const ofLooks = ['color-contrast', 'link-in-text-block', 'scrollable-region-focusable', 'button-name', 'link-name'];
+
 /**
- * Returns what axe-core calls serious or critical.
+ * Returns what these rules of axe-core find. Large text needs the contrast of normal text, since it stands in for that.
  * @param {Page} page
- * @param {import('axe-core').RunOptions} options
+ * @param {string[]} rules
  */
-async function violations(page, options) {
+async function violations(page, rules) {
   if (!await page.evaluate('"axe" in window')) await page.evaluate(axe.source); // the page's policy forbids a script element
+  const checks = { 'color-contrast': { options: { contrastRatio: { normal: { expected: 4.5 }, large: { expected: 4.5 } } } } };
   /** @type {import('axe-core').Result[]} */
-  const all = await page.evaluate(
-    `axe.run(${JSON.stringify({ ...options, preload: false, resultTypes: ['violations'] })}).then((r) => r.violations)`);
-  return all.filter((v) => v.impact === 'serious' || v.impact === 'critical')
-    .flatMap((v) => v.nodes.map((node) => `${v.id} at ${node.target}: ${node.failureSummary}`));
+  const all = await page.evaluate((options) => window.axe.run(options).then((r) => r.violations),
+    { runOnly: rules, checks, preload: false, resultTypes: ['violations'] });
+  return all.flatMap((v) => v.nodes.map((node) => `${v.id} at ${node.target}: ${node.failureSummary}`));
+}
+
+/** Saves STEM-phone.png, -dark, -desk, and for a language -de and -de-large.
+ * @param {Page} page @param {string} stem @param {string[]} languages */
+async function saveShots(page, stem, languages) {
+  const shoot = (/** @type {string} */ sort, fullPage = true) => page.screenshot({ path: `${stem}-${sort}.png`, fullPage });
+  await shoot('phone');
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await shoot('dark');
+  await page.emulateMedia({ colorScheme: 'light' });
+  for (const code of languages) {
+    await translate(page, code, async () => {
+      await shoot(code);
+      await page.setViewportSize({ ...phoneSize, height: 2400 }); // a picture of the full page would reset the size of text
+      await textSize(page, 200, () => shoot(`${code}-large`, false));
+      await page.setViewportSize(phoneSize);
+    });
+  }
+  await page.setViewportSize(deskSize);
+  await shoot('desk');
 }
 
 /**
- * Checks what the page shows now: axe-core finds nothing serious, also in dark mode, nothing scrolls sideways at 360 px, and
- * the keyboard reaches all. If JOURNEY_SHOTS names a directory, it gets NAME-phone.png, NAME-dark.png and NAME-desk.png.
+ * Checks what the page shows now, at 360 px: axe-core finds nothing serious, nothing scrolls sideways, and the keyboard reaches
+ * all. axe-core's second run is in dark mode, and for a screen of the wallet also at 200% text and in each other language.
+ * If JOURNEY_SHOTS names a directory, it gets pictures of the screen.
  * @param {Page} page
  * @param {string} name
  */
 export async function check(page, name) {
-  const shots = process.env.JOURNEY_SHOTS;
-  const shoot = (/** @type {string} */ sort) =>
-    shots && page.screenshot({ path: join(shots, `${name}-${sort}.png`), fullPage: true });
+  const found = [];
+  const note = (/** @type {string} */ when, /** @type {string[]} */ faults) => found.push(...faults.map((text) => when + text));
   const before = page.viewportSize() ?? phoneSize;
   await page.setViewportSize(phoneSize);
-  await shoot('phone');
-  const found = await violations(page, {});
-  const width = await page.evaluate(() => document.documentElement.scrollWidth);
-  if (width > phoneSize.width) found.push(`it is ${width} px wide, and scrolls sideways`);
+  note('', [...await violations(page, grave), ...await layoutFaults(page)]);
 
-  await page.emulateMedia({ colorScheme: 'dark' });
-  await page.evaluate(() => Promise.allSettled(
-    document.getAnimations().filter((a) => a instanceof CSSTransition).map((a) => a.finished)));
-  await shoot('dark');
-  found.push(...(await violations(page, { runOnly: ['color-contrast'] })).map((text) => `in dark mode, ${text}`));
-  await page.emulateMedia({ colorScheme: 'light' });
-
-  if (shots) {
-    await page.setViewportSize(deskSize);
-    await shoot('desk');
+  const inDark = async (/** @type {string} */ when) => {
+    await page.emulateMedia({ colorScheme: 'dark' });
+    note(`in dark mode, ${when}`, await violations(page, ofLooks));
+    await page.emulateMedia({ colorScheme: 'light' });
+  };
+  const languages = await otherLanguages(page);
+  if (languages.length === 0) await inDark('');
+  for (const code of languages) {
+    await textSize(page, 200, async () => note('at 200% text, ', await layoutFaults(page)));
+    await translate(page, code, async () => {
+      note(`in ${code}, `, await layoutFaults(page));
+      await textSize(page, 200, async () => {
+        note(`at 200% text in ${code}, `, await layoutFaults(page));
+        await inDark(`at 200% text in ${code}, `);
+      });
+    });
   }
+
+  if (process.env.JOURNEY_SHOTS) await saveShots(page, join(process.env.JOURNEY_SHOTS, name), languages);
   await page.setViewportSize(before);
   found.push(...await keyboardFaults(page));
   assert.ok(found.length === 0, `the screen ${name}:\n${found.join('\n')}`);

@@ -43,6 +43,14 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
   await assert.rejects(check(p.page, 'bad'),
     /button-name[^]*scrolls sideways[^]*nothing has the focus[^]*c does not show the focus[^]*does not reach <button> b/);
   await p.open();
+  await p.page.getByRole('heading', { level: 1 }).waitFor();
+  await p.page.evaluate(() => { // each fits in English at 100%
+    for (const [text, style] of [['Back', 'width: 3rem'], ['Vault', 'width: 60px'], ['x', 'width: 12rem']]) {
+      document.querySelector('main').append(Object.assign(document.createElement('p'), { textContent: text, style }));
+    }
+  });
+  await assert.rejects(check(p.page, 'large'),
+    /200% text, it is \d+ px wide[^]*200% text, the word Vault[^]*\nin de, the word Zurück/);
   await p.page.evaluate(async () => {
     console.error('an error');
     await fetch('/wallet.json?request=eyJhbGci');
