@@ -92,7 +92,8 @@ test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts
   for (const [name, hash, title = name] of [
     ['Link to question', await requestLink(), 'Corner Shop asks for your data'], ['My data', '#/data'],
     ['A folder', '#/data/folder-1', 'Folder 1'], ['Permissions', '#/permissions'], ['Who looked', '#/looked'],
-    ['A permission', `#/permissions/${grant}`, 'Corner Shop'], ['Safety', '#/safety'], ['History', '#/history'],
+    ['A permission', `#/permissions/${grant}`, 'Corner Shop'], ['Benefits', '#/benefits'], ['Safety', '#/safety'],
+    ['History', '#/history'],
   ]) {
     const times = [];
     for (let i = 0; i < rounds; i++) times.push(await measure(p, hash, title));

@@ -67,14 +67,16 @@ export class GateSession {
     return this.gate.json(await this.send(route, { ...call, headers: { accept: 'application/json', ...call.headers } }))
   }
 
-  /** All pages of a list. member is the array of objects in each. @param {string} route @param {string} member */
-  async pages(route, member) {
+  /** All pages of a list. member is the array of objects in each. @param {string} route @param {string} member
+   * @param {(items: any[]) => void} [onPart] gets the items of the first page at once, if more pages follow */
+  async pages(route, member, onPart) {
     const pages = []
     for (let after = ''; ;) {
       const page = await this.json(`${route}${route.includes('?') ? '&' : '?'}${new URLSearchParams({ after })}`)
       if (!Array.isArray(page[member]) || page[member].includes(null)) throw this.gate.wrong(`sends a page without ${member}`)
       pages.push(page)
       if (!page.next) return pages
+      if (pages.length === 1) onPart?.(page[member])
       if (pages.some((earlier) => earlier !== page && earlier.next === page.next))
         throw this.gate.wrong('sends pages in a circle')
       after = page.next
@@ -100,9 +102,10 @@ export class GateSession {
   }
 
   /** The holder's places and all her grants. Nothing in it is verified. lost has the spans of time whose files may be lost.
+   * @param {(grants: Held[]) => void} [onPart] as for pages
    * @returns {Promise<{places: Place[], grants: Held[], lost?: {from: string, to: string}[]}>} */
-  async holder() {
-    const pages = await this.pages('dcann/holder', 'grants')
+  async holder(onPart) {
+    const pages = await this.pages('dcann/holder', 'grants', onPart)
     const lost = pages.find((page) => Array.isArray(page.lost))?.lost
     return { places: pages[0].places ?? [], grants: pages.flatMap((page) => page.grants), ...(lost && { lost }) }
   }

@@ -1,7 +1,7 @@
-// One row for each company, the link that leads to it, and the wallet on a home screen.
+// One row for each company, the link that leads to it, pictures that are not shown, and the wallet on a home screen.
 import assert from 'node:assert/strict';
 import { check, phone, test, world } from '../lib/index.mjs';
-import { addFolder, filesUnder, requestLink, says, sentBack } from './steps-grants.mjs';
+import { addFolder, filesUnder, requestLink, says, sentBack, upload } from './steps-grants.mjs';
 import { grantOne } from './steps-move.mjs';
 import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
 
@@ -76,6 +76,17 @@ test('a company has one row; a second yes ends the first; she is told what remai
   await visit(p, '#/company/Call%20this%20number', 'My data');
   await p.page.goto(world.shop.url);
   await p.page.getByText('You have taken your permission back').waitFor();
+});
+
+test('a picture that is not shown says why', async () => {
+  const p = await phone();
+  await begin(p);
+  await addFolder(p, 'Photos');
+  await upload(p, ['large.jpg', Buffer.alloc(25_000_001), 'image/jpeg'], ['phone.heic', Buffer.alloc(10), 'image/heic']);
+  await visit(p, '#/data/photos/file/large.jpg', 'large.jpg');
+  await says(p, 'too large to show here: the limit is 25 MB');
+  await visit(p, '#/data/photos/file/phone.heic', 'phone.heic');
+  await says(p, 'a picture in this format');
 });
 
 test('Chromium would put the wallet on a home screen', async () => {

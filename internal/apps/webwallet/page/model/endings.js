@@ -22,10 +22,12 @@ import { samePlace } from './vaults.js'
  * The grants that this browser has kept, and those of her copy, as far as she has signed them. No vault is asked.
  * @param {Session} session
  * @param {import('./copy-read.js').Copy['grants']} [copied]
+ * @param {string[]} [names] only these of the kept ones
  */
-export async function keptGrants(session, copied = []) {
+export async function keptGrants(session, copied = [], names) {
   const noted = session.store.get('ends') ?? {}
-  const kept = Object.values(session.store.get('grants') ?? {}).map(({ text }) => ({ grant: text, receipts: [] }))
+  const kept = Object.entries(session.store.get('grants') ?? {}).filter(([name]) => !names || names.includes(name))
+    .map(([, { text }]) => ({ grant: text, receipts: [] }))
   /** @type {Map<string, Permit>} */
   const grants = new Map()
   for (const { grant: text, receipts } of [...kept, ...copied]) {

@@ -25,6 +25,7 @@ function peek(text) {
 /** Each method but of returns all grants that are verified by then, newest first, and a grant is always the same object. */
 export class Listing {
   #session
+  /** @type {Listed[]} */
   #listed
   #noted
   /** @type {Map<Listed, Promise<Permit | undefined>>} */
@@ -34,23 +35,25 @@ export class Listing {
   /** A vault says that the move of one of her strands is not finished. */
   moving = false
 
-  /** @param {Session} session */
-  static async open(session) {
+  /** @param {Session} session @param {(part: Listing) => void} [onPart] gets the first page of a vault that has more */
+  static async open(session, onPart) {
     if (session.store.get('endings')) import('./endings.js').then(({ tryEndings }) => tryEndings(session)).catch(() => {})
-    const { results, unreached } = await atEachVault(session, async (provider) =>
-      ({ ...(await (await gateOf(session, provider)).holder()), provider }))
-    const listed = results.flatMap(({ grants, provider }) => grants.map((held) => ({ ...held, ...peek(held.grant), provider })))
-    const listing = new Listing(session, listed.sort((a, b) => b.iat - a.iat), unreached)
+    const { results, unreached } = await atEachVault(session, async (provider) => {
+      const gate = await gateOf(session, provider)
+      return { ...(await gate.holder((grants) => onPart?.(new Listing(session, [{ grants, provider }], [])))), provider }
+    })
+    const listing = new Listing(session, results, unreached)
     listing.lost = results.flatMap(({ lost = [], provider }) => lost.map(({ from, to }) => ({ from, to, provider })))
     listing.moving = results.some(({ places, provider }) => places.some(({ path, from, arrived, to }) =>
       (to || (from && !arrived)) && session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)))
     return listing
   }
 
-  /** @param {Session} session @param {Listed[]} listed @param {Unreached[]} unreached */
-  constructor(session, listed, unreached) {
+  /** @param {Session} session @param {{ provider: string, grants: Held[] }[]} vaults @param {Unreached[]} unreached */
+  constructor(session, vaults, unreached) {
     this.#session = session
-    this.#listed = listed
+    this.#listed = vaults.flatMap(({ grants, provider }) => grants.map((held) => ({ ...held, ...peek(held.grant), provider })))
+      .sort((a, b) => b.iat - a.iat)
     this.#noted = session.store.get('ends') ?? {}
     this.unreached = unreached
   }
@@ -70,11 +73,11 @@ export class Listing {
     return this.#verify(this.#listed.filter((held) => kin.has(held.name)))
   }
 
-  /** Verifies the newest grants of each status. @param {number} count */
+  /** Verifies the newest grants that are live, and the newest that need her attention. @param {number} count */
   newest(count) {
     const now = this.#session.now()
     const status = (/** @type {Listed} */ held) => (held.exp <= now || held.receipt ? 'ended' : held.status === 'live')
-    return this.named(['ended', true, false].flatMap((wanted) =>
+    return this.named([true, false].flatMap((wanted) =>
       this.#listed.filter((held) => status(held) === wanted).slice(0, count).map((held) => held.name)))
   }
 

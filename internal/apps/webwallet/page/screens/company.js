@@ -14,7 +14,7 @@ import { explain } from '../ui/errors.js'
 import { allowed, allowedIn, grantRow, marksOf, summary } from '../ui/grants.js'
 import { missing, paged } from '../ui/lists.js'
 import { empty, notice, page, section } from '../ui/parts.js'
-import { redraw } from '../ui/router.js'
+import { redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { companyName, granteeName } from '../ui/words.js'
 import { owedCard } from './owed-card.js'
@@ -62,16 +62,17 @@ function oneGrant(session, grant, titleOf) {
  * @param {Session} session
  * @param {import('../../../../../registry/client/js/index.js').GrantRequest} request
  * @param {string} company its name
+ * @param {AbortSignal} signal
  */
-export function hasAlready(session, request, company) {
+export function hasAlready(session, request, company, signal) {
   const element = h('div', { role: 'status', hidden: true })
-  heldBy(session, request.company).then(async ({ open }) => {
+  whenShown(signal, () => heldBy(session, request.company).then(async ({ open }) => {
     if (open.length === 0) return
     const replaces = !request.signIn && !offerIdOf(request) // as in endTwins
     replace(element, notice('info', h('p', null, h('strong', null, t('company.has', { company }))), await summary(session, open),
       replaces && h('p', null, t('company.has.same'))))
     element.hidden = false
-  }).catch(() => {}) // her answer tells of a vault that fails
+  }).catch(() => {})) // her answer tells of a vault that fails
   return element
 }
 

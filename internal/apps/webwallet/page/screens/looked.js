@@ -1,5 +1,6 @@
 // Who looked: a timeline and a chart from the checked receipts, and their export.
 import { isAccess } from '../../../../../registry/client/js/index.js'
+import { keptGrants } from '../model/endings.js'
 import { csvLine } from '../model/export.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
@@ -27,12 +28,14 @@ const icons = { granted: 'check', read: 'eye', appended: 'plus', revoked: 'close
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function looked({ session, signal }) {
-  const [ledger, listing] = await Promise.all([Ledger.open(session), Listing.open(session)])
+  const listing = Listing.open(session)
+  const ledger = await Ledger.open(session)
   const head = { title: t('tab.looked') }
   if (ledger.entries.length + ledger.faults.length === 0)
     return page(head, missing(ledger.unreached, 'looked.unreached'),
       !ledger.unreached[0] && empty('eye', h('p', null, t('looked.none'))))
-  let grants = listing.short ? await listing.all(signal) : []
+  /** @type {Permit[]} */
+  let grants = []
   const [warnings, chart, state] = [h('div', { class: 'stack' }), card(), h('p', { class: 'note' })]
   const rest = actions(button(t('looked.checkAll'), () => ledger.readTo(Infinity, signal, draw)))
   const draw = async () => {
@@ -48,7 +51,9 @@ export default async function looked({ session, signal }) {
     await ledger.readTo(to, signal)
     await draw()
     const some = ledger.entries.slice(from, to)
-    const byName = new Map((await listing.named(some.map((entry) => entry.grant))).map((grant) => [grant.name, grant]))
+    const names = [...new Set(some.map((entry) => entry.grant))]
+    const kept = await keptGrants(session, [], names) // they spare the wait for a long listing
+    const byName = new Map((kept.length === names.length ? kept : await (await listing).named(names)).map((g) => [g.name, g]))
     await describe(session, [...new Set(some.flatMap((entry) => byName.get(entry.grant) ?? []))])
     return some.map((entry) => {
       const grant = byName.get(entry.grant)
@@ -64,7 +69,7 @@ export default async function looked({ session, signal }) {
   }, (shown) => shown < ledger.entries.length || !ledger.done)
   whenShown(signal, async () => {
     await ledger.readTo(checkedUnasked, signal, draw)
-    grants = await listing.all(signal)
+    grants = await (await listing).all(signal)
     await draw()
   })
   return page({ ...head, lead: t('looked.lead') }, warnings, chart, state, rest,

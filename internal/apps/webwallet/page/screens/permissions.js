@@ -18,31 +18,45 @@ import { owedCard, owedFrame } from './owed-card.js'
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function permissions({ session, signal }) {
-  const listing = await Listing.open(session)
-  const { short, unreached } = listing
-  const grants = await (short ? listing.all(signal) : listing.newest(firstRows))
-  const body = h('div', { class: 'stack' }, await overview(session, grants, short, signal))
-  if (!short) whenShown(signal, async () => {
-    const all = await listing.all(signal)
-    const parts = !signal.aborted && (await overview(session, all, true, signal))
+  const { promise: part, resolve } = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
+  const listing = Listing.open(session, resolve)
+  const first = await Promise.race([listing, part])
+  const whole = async () => {
+    const [{ unreached }, grants] = await Promise.all([listing, listing.then((found) => found.all(signal))])
+    return !signal.aborted && [
+      silentVaults(session, unreached),
+      await overview(session, grants, true, signal),
+      grants.length + unreached.length === 0 && empty('key', h('p', null, t('permissions.none'))),
+    ]
+  }
+  const body = h('div', { class: 'stack' },
+    await (first.short ? whole() : overview(session, await first.newest(firstRows), false, signal)))
+  if (!first.short) whenShown(signal, async () => {
+    const parts = await whole()
     // The error of an action under way needs its row.
     while (body.querySelector('[aria-busy]') && !signal.aborted) await new Promise(requestAnimationFrame)
     if (!signal.aborted) renew(body, parts)
   })
+  return page({ title: t('tab.permissions'), lead: !body.querySelector('.empty') && t('permissions.lead') },
+    body,
+    list(row({ icon: 'plus', href: '#/request', title: t('paste.title'), detail: t('paste.hint') })))
+}
+
+/** @param {Session} session @param {import('../model/parties.js').Unreached[]} unreached */
+function silentVaults(session, unreached) {
   const silent = session.strands.map((d) => d.strand).filter((s) => unreached.some((u) => u.provider === s.provider))
-  return page({ title: t('tab.permissions'), lead: grants.length > 0 && t('permissions.lead') },
+  return [
     missing(unreached, 'permissions.unreached'),
     silent.length > 0 && list(row({
       title: t('takeOut.need'),
       end: button(t('takeOut.how'), async () => (await import('./folder.js')).offerTakeOut(session, silent)),
     })),
-    (grants.length > 0 || !short) && body,
-    short && grants.length + unreached.length === 0 && empty('key', h('p', null, t('permissions.none'))),
-    list(row({ icon: 'plus', href: '#/request', title: t('paste.title'), detail: t('paste.hint') })))
+  ]
 }
 
 /**
- * What she is owed, and the companies in groups. Unless the grants are whole, no total is shown.
+ * What she is owed, and the companies in groups. Unless the grants are whole, no total is shown, and no company
+ * counts as ended.
  * @param {Session} session
  * @param {Permit[]} grants
  * @param {boolean} whole
@@ -56,20 +70,22 @@ async function overview(session, grants, whole, signal) {
     return open.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
   })
   const groups = await Promise.all(/** @type {const} */ (['urgent', 'open', 'ended']).map(async (key) => {
-    const some = companies.get(key)
+    const some = (whole || key !== 'ended') && companies.get(key)
     return some &&
-      section(t(`permissions.${key}`, { count: whole ? some.length : t('counting') }), await companyList(session, some))
+      section(t(`permissions.${key}`, { count: whole ? some.length : t('counting') }), await companyList(session, some, whole))
   }))
   if (whole) return [owedCard(session, grants, signal), groups]
   return [earned(grants, 0).sums.size > 0 && owedFrame(h('p', { class: 'figure' }, t('owed.counting'))), groups]
 }
 
-/** One row for each company. @param {Session} session @param {Permit[][]} companies the grants of each, newest first */
-const companyList = (session, companies) => paged(companies, (some) => Promise.all(some.map(async (grants) => {
+/** One row for each company. @param {Session} session @param {Permit[][]} companies the grants of each, newest first
+ * @param {boolean} whole */
+const companyList = (session, companies, whole) => paged(companies, (some) => Promise.all(some.map(async (grants) => {
   const open = grants.filter(({ ended }) => !ended)
   const [[grant], detail] = await Promise.all([describe(session, [grants[0]]), summary(session, open[0] ? open : [grants[0]])])
   const [id, title] = [grant.content.grantee.id, granteeName(grant)]
-  const text = t(open.length > 1 ? 'company.revoke' : 'grant.revoke')
+  const href = whole && grants.length === 1 ? `#/permissions/${grant.name}` : `#/company/${id}`
+  const text = t(open.length > 1 || !whole ? 'company.revoke' : 'grant.revoke')
   const end = open.length > 0 && button(text, () => stopAll(session, id, title), { label: `${text}: ${title}` })
-  return grantRow({ grant, title, end, href: grants.length > 1 ? `#/company/${id}` : `#/permissions/${grant.name}` }, detail)
+  return grantRow({ grant, title, end, href }, detail)
 })))

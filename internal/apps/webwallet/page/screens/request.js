@@ -39,8 +39,8 @@ export default async function question({ session, host, signal }) {
   if (found) return loginScreen(request, company, found.grant, () => signIn(session, request, found.grant))
   const earlier = !request.signIn && (await earlierYes(session, request))
   if (earlier) return answered(request, name, earlier)
-  const [above, answer] = [hasAlready(session, request, name), await answerForm(session, request, name, signal)]
-  return consentPage(host, request, company, { above, answer })
+  const answer = await answerForm(session, request, name, signal)
+  return consentPage(host, request, company, { above: hasAlready(session, request, name, signal), answer })
 }
 
 /**

@@ -449,7 +449,7 @@ export default {
   'tags.lead': 'Angebote, die zu einem Ihrer Stichwörter passen, stehen vorn. Nichts wird zum Stichwort, bis Sie es bestätigen.',
   'tags.seen':
     'Ein bestätigtes Stichwort kommt an einen privaten Ordner. Ihr Tresor und das Register Ihres Landes können es sehen. ' +
-    'Unternehmen nicht, solange Sie den Ordner nicht öffentlich listen: Angebote werden auf diesem Gerät abgeglichen.',
+    'Unternehmen sehen es nicht, solange Sie den Ordner nicht öffentlich listen: Angebote werden auf diesem Gerät abgeglichen.',
   'tags.suggested': 'Vorschläge',
   'tags.none': 'Ihre Einträge der letzten zwölf Monate ergeben kein neues Stichwort.',
   'tags.confirm': 'Bestätigen',
