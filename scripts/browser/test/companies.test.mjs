@@ -1,5 +1,7 @@
 // One row for each company, the link that leads to it, pictures that are not shown, and the wallet on a home screen.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { check, phone, test, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, requestLink, says, sentBack, upload } from './steps-grants.mjs';
 import { grantOne } from './steps-move.mjs';
@@ -82,7 +84,10 @@ test('a picture that is not shown says why', async () => {
   const p = await phone();
   await begin(p);
   await addFolder(p, 'Photos');
-  await upload(p, ['large.jpg', Buffer.alloc(25_000_001), 'image/jpeg'], ['phone.heic', Buffer.alloc(10), 'image/heic']);
+  await upload(p, ['phone.heic', Buffer.alloc(10), 'image/heic']);
+  writeFileSync(join(world.dir, 'large.jpg'), Buffer.alloc(25_000_001)); // Playwright is slow to pass so large a buffer
+  await p.page.locator('main input[type=file]').setInputFiles(join(world.dir, 'large.jpg'));
+  await says(p, 'large.jpg');
   await visit(p, '#/data/photos/file/large.jpg', 'large.jpg');
   await says(p, 'too large to show here: the limit is 25 MB');
   await visit(p, '#/data/photos/file/phone.heic', 'phone.heic');
