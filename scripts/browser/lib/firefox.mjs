@@ -53,7 +53,8 @@ export async function firefox(t) {
     /** Waits for a text. */
     says: (text) => element(`//body[contains(., "${text}")]`),
     /** Presses the button or link that begins with a text. */
-    press: async (text) => call(`/element/${await element(`(//button | //a)[starts-with(normalize-space(), "${text}")]`)}/click`, {}),
+    press: async (text) =>
+      call(`/element/${await element(`(//button | //a)[starts-with(normalize-space(), "${text}")]`)}/click`, {}),
     fill: async (name, text) => call(`/element/${await element(`//*[@name="${name}"]`)}/value`, { text }),
   };
 }

@@ -36,21 +36,22 @@ async function startApplication(t, name, wallet = world.wallet.url) {
   writeFileSync(join(dir, 'app.mjs'), readFileSync(join(repository, 'docs/companies.md'), 'utf8').match(/^```js\n([^]*?)^```/m)[1]
     .replace('openid purchases', 'openid profile email').replace('purchase?format=csv', 'email'));
   const app = new Server(`app-${port}`, ['/usr/bin/env', `APP_URL=${url}`, `CONNECTOR_ISSUER=${connector.issuer}`,
-    `CONNECTOR_API=${connector.api}`, `CONNECTOR_SECRET=${connector.secrets.app}`, `CONNECTOR_WEBHOOK_SECRET=${connector.webhookSecret}`,
-    process.execPath, join(dir, 'app.mjs')], () => fetch(url));
+    `CONNECTOR_API=${connector.api}`, `CONNECTOR_SECRET=${connector.secrets.app}`,
+    `CONNECTOR_WEBHOOK_SECRET=${connector.webhookSecret}`, process.execPath, join(dir, 'app.mjs')], () => fetch(url));
   t.after(() => app.remove());
   await app.start();
   return url;
 }
 
 const button = (p, name) => p.page.getByRole('button', { name });
-const passkeys = async (p) => (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials.length;
+const passkeys = async (p) =>
+  (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials.length;
 const nouns = /\b(passport|wallet|vault|folder|permission|grant|strand|record|registry|sheet|gate|receipt|host|provider)/gi;
 
 test('a first yes, a sign-in and a second company stay within their taps, screens, ceremonies and words', async (t) => {
   await suggest(t);
   const wallet = world.wallet.url.replace('dcann-wallet.', ''); // as a public wallet, it has no warning of her own computer
-  const [shop, club] = await Promise.all([startApplication(t, 'Tea Shop', wallet), startApplication(t, 'Book Club', wallet)]);
+  const [shop, club] = await Promise.all([startApplication(t, 'Bike Shop', wallet), startApplication(t, 'Film Club', wallet)]);
   const p = await phone({ synced: true });
   const { tap, count } = await meter(p);
   const start = p.page.getByRole('link', { name: 'Sign in with your passport' });
@@ -60,13 +61,15 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
     await p.page.goto(url);
     const { text, waiting, ...counts } = await count(task);
     t.diagnostic(`${name}: ${JSON.stringify(counts)}, waiting ${waiting} ms`);
-    for (const what in limits) assert.ok(counts[what] > 0 && counts[what] <= limits[what], `${name}: ${counts[what]} ${what}\n${text}`);
+    for (const what in limits) {
+      assert.ok(counts[what] > 0 && counts[what] <= limits[what], `${name}: ${counts[what]} ${what}\n${text}`);
+    }
     return text;
   };
 
   const read = await within('first time', shop, { taps: 5, screens: 3, ceremonies: 2, words: 250 }, async () => {
     await tap(start, () => shows(p, 'Sign in with your passport'));
-    await tap(button(p, 'Test Wallet'), () => shows(p, 'Tea Shop asks for your data'));
+    await tap(button(p, 'Test Wallet'), () => shows(p, 'Bike Shop asks for your data'));
     await p.page.getByLabel('Full name').fill('Ada Example');
     await p.page.getByLabel('Email address').fill('ada@example.org');
     const [line, yes] = await Promise.all([p.page.getByText('A yes makes').boundingBox(), button(p, 'Yes, allow').boundingBox()]);
@@ -76,7 +79,7 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
   assert.ok(new Set(read.toLowerCase().match(nouns)).size <= 3, read);
 
   const signIn = async () => {
-    await tap(start, () => shows(p, 'Sign in to Tea Shop'));
+    await tap(start, () => shows(p, 'Sign in to Bike Shop'));
     await tap(button(p, 'Sign in'), arrived);
   };
   await within('returning', shop, { taps: 2, screens: 1, ceremonies: 1, words: 40 }, signIn);
@@ -93,13 +96,13 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
   const { words } = await readSheet(p);
   await press(p, 'I have my sheet');
   await typeWordsBack(p, words);
-  await shows(p, 'Book Club asks for your data');
+  await shows(p, 'Film Club asks for your data');
   await says(p, 'Ada Example');
   await check(p.page, 'second-company');
 
   await within('a new company', club, { taps: 4, screens: 3, ceremonies: 1, words: 200 }, async () => {
     await tap(start, () => shows(p, 'Sign in with your passport'));
-    await tap(button(p, 'Test Wallet'), () => shows(p, 'Sign in to Book Club'));
+    await tap(button(p, 'Test Wallet'), () => shows(p, 'Sign in to Film Club'));
     await tap(button(p, 'Sign in'), () => Promise.all([says(p, 'Ada Example'), says(p, 'ada@example.org')]));
     await tap(button(p, 'Yes, allow'), arrived);
   });
@@ -133,13 +136,16 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await arrive();
   // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt.
   await p.page.evaluate(() => {
-    navigator.credentials.create = () => delete navigator.credentials.create && Promise.reject(new DOMException('', 'NotAllowedError'));
+    navigator.credentials.create = async () => {
+      delete navigator.credentials.create;
+      throw new DOMException('', 'NotAllowedError');
+    };
   });
   await press(p, 'Yes, allow');
   await complains(p, /passkey/);
   assert.equal(await passkeys(p), 0);
 
-  // Each write fails before it arrives, and then after it has arrived. She reloads after the latter, and retries after the former.
+  // Each write is lost, and she tries again. Then its answer is lost, and she reloads.
   const writes = (url) => [world.xz, world.xy, world.vault].some((server) => url.href.startsWith(server.url));
   let fault;
   await p.page.route(writes, async (route) => {
@@ -150,9 +156,10 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     return route.abort();
   });
   const operation = (seq) => (request) => request.method() === 'POST' && seqOf(request) === seq;
-  const put = (path, body = '') => (request) => request.method() === 'PUT' && request.url().includes(path) && (request.postData() ?? '').includes(body);
-  for (const [step, matches] of [[1, operation(0)], [1, operation(1)], [2, put('/places/records-email')], [2, put('/places/', 'disclosure')],
-    [2, operation(2)], [3, put('name/current')], [3, put('email/current')]]) {
+  const put = (path, body = '') => (request) =>
+    request.method() === 'PUT' && request.url().includes(path) && (request.postData() ?? '').includes(body);
+  for (const [step, matches] of [[1, operation(0)], [1, operation(1)], [2, put('/places/records-email')],
+    [2, put('/places/', 'disclosure')], [2, operation(2)], [3, put('name/current')], [3, put('email/current')]]) {
     for (const arrives of [false, true]) {
       fault = { matches, arrives };
       await press(p, 'Yes, allow');
@@ -207,6 +214,8 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   const [by, stranger] = await Promise.all([register('Budget App', domain), register('Stranger', domain, { accredited: false }),
     suggest(t), configure(t, world.vault, '--price', 'free'), configure(t, world.vault2, '--invitations', '--admin', socket,
       '--price', '2.50 EUR/month', '--terms', 'https://vault.example/terms', '--max-bytes', '2GiB')]);
+  // It has the shop's domain, which later journeys must find as the shop's alone.
+  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`));
   const p = await phone({ synced: true });
   const now = Math.floor(Date.now() / 1000);
   for (const [changes, sentence] of [[{ by: stranger, iss: world.shop.id }, 'is forged'], [{ by: stranger }, 'not accredited']]) {
@@ -225,10 +234,12 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
 
   await p.open(await requestLink({ by, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }));
   await says(p, 'data at Vault One (Free), which this wallet suggests');
-  const pick = (name, text) => p.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
+  const pick = (name, text) =>
+    p.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
   await pick('photo.csv', '\0\x01\x02');
   await complains(p, 'photo.csv');
-  await pick('bank.csv', 'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n2026-02-15,Bakery,-4.20,EUR\n2026-03-15,Salary,2000.00,EUR\n');
+  await pick('bank.csv', 'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n'
+    + '2026-02-15,Bakery,-4.20,EUR\n2026-03-15,Salary,2000.00,EUR\n');
   await press(p, 'Continue');
   await says(p, /^2 \w+ since February 2026/);
   await p.page.getByText('Change', { exact: true }).click();

@@ -59,9 +59,11 @@ export function keepKey(session, request, device) {
 
 /** Whether keepKey holds for a request. Timers stand still while a phone sleeps.
  * @param {Session} session @param {GrantRequest} request */
-export const hasKey = (session, request) => kept.get(session)?.request === request.text && Date.now() < (kept.get(session)?.until ?? 0)
+export const hasKey = (session, request) =>
+  kept.get(session)?.request === request.text && Date.now() < (kept.get(session)?.until ?? 0)
 
-/** Signs her answer to a request. It asks the passkey unless keepKey holds. @param {Session} session @param {GrantRequest} request */
+/** Signs her answer to a request. It asks the passkey unless keepKey holds.
+ * @param {Session} session @param {GrantRequest} request */
 export function signerFor(session, request) {
   const device = hasKey(session, request) ? kept.get(session)?.device : undefined
   kept.delete(session)

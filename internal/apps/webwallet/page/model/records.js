@@ -55,7 +55,8 @@ export async function ensureStrands(session, wanted, { provider = usualVault(ses
     for (let n = 2; strandOf(session, id); n++) id = `records-${shape}-${n}`
     return { id, provider, visibility: /** @type {const} */ ('granted'), class: [shapes[shape].class] }
   })
-  return [...found.filter((strand) => strand !== undefined), ...(missing[0] ? await addStrands(session, missing, invitation) : [])]
+  const made = missing.length > 0 ? await addStrands(session, missing, invitation) : []
+  return [...found.filter((strand) => strand !== undefined), ...made]
 }
 
 /** The files in a folder of a strand. @param {Session} session @param {Strand} strand @param {string} folder without a slash */

@@ -59,7 +59,8 @@ export async function lockedScreen(context, ways) {
     request = GrantRequest.fromLink(waitingRequest())
     company = await checkRequest(host.visitor, request)
   } catch (error) {
-    return (await import('./request.js')).refusedScreen(host.visitor, error, request, button(t('request.home'), () => leaveFor('/')))
+    const home = button(t('request.home'), () => leaveFor('/'))
+    return (await import('./request.js')).refusedScreen(host.visitor, error, request, home)
   }
   const go = async (/** @type {(text: string) => void} */ say) => {
     const device = await usePasskey()

@@ -24,7 +24,8 @@ import { invitationField, priceOf, vaultList } from './vault-choice.js'
 export function homeChoice(host, vaults, saved, more) {
   const options = host.countries.map(({ code }) => ({ value: code, label: countryName(code) }))
     .sort((a, b) => a.label.localeCompare(b.label, locale()))
-  const guesses = [saved.registry, new Intl.Locale(navigator.language).region?.toLowerCase(), vaults.find((v) => v.suggested)?.country]
+  const region = new Intl.Locale(navigator.language).region?.toLowerCase()
+  const guesses = [saved.registry, region, vaults.find((v) => v.suggested)?.country]
   const guess = guesses.find((code) => options.some(({ value }) => value === code))
   const country = select(options, { name: 'registry', value: guess })
   const line = h('span')
@@ -82,7 +83,8 @@ export function exportChoice({ host, signal }, permission, wanted) {
     flow.preview = async (all) => {
       parts = all.parts.filter(({ shape }) => wanted.includes(shape))
       remembered = flow.answers
-      replace(found, parts.length > 0 ? await summary(parts, permission, host.now()) : notice('warning', t('first.export.none', { what })))
+      replace(found,
+        parts.length > 0 ? await summary(parts, permission, host.now()) : notice('warning', t('first.export.none', { what })))
       if (!screen.isConnected) show(screen)
     }
     await readFirst(flow, signal, say)
@@ -115,7 +117,8 @@ async function summary(parts, permission, now) {
   const { sample } = await import('./import-preview.js')
   const counts = h('div')
   const count = (/** @type {string} */ since) => replace(counts, parts.map(({ shape, months }) => {
-    const counted = t(`count.${shape}`, { count: [...months].reduce((n, [month, all]) => n + (month >= since ? all.length : 0), 0) })
+    const shared = [...months].reduce((n, [month, all]) => n + (month >= since ? all.length : 0), 0)
+    const counted = t(`count.${shape}`, { count: shared })
     return h('p', { class: 'value' },
       since ? t('request.goes.since', { counted, month: monthName(since) }) : t('request.goes.all', { counted }))
   }))

@@ -75,7 +75,8 @@ export async function firstYes(context, request, company, { open, ways }) {
       const vault = !signInAlone && vaults.find(({ id }) => id === chosenVault(data))
       if (vault) await demandFit(vault, request, invitationIn(data))
     })
-    await steps.run(data, say, { typed, parts, filled: [...new Set([...filled, ...parts.map(({ shape }) => shape)])] }, picked.keep)
+    const imported = new Set(parts.map(({ shape }) => shape))
+    await steps.run(data, say, { typed, parts, filled: [...filled, ...imported] }, picked.keep)
   }, () => (steps.session ? decline(steps.session, request, company.record.name).finally(tabDraft.clear) : no()))
   form.addEventListener('input', () => steps.save(new FormData(form)))
   const given = (names.length > 0 || picked.element) && card(

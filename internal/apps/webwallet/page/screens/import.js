@@ -70,7 +70,8 @@ export default function importScreen({ session, signal, params: [wanted] }) {
     earlier)
 }
 
-/** Reads her files, and goes on to the questions or the preview. @param {Flow} flow @param {AbortSignal} running @param {Say} say */
+/** Reads her files, and goes on to the questions or the preview.
+ * @param {Flow} flow @param {AbortSignal} running @param {Say} say */
 export async function readFirst(flow, running, say) {
   const found = await flow.read(running, say)
   const all = found.parts.flatMap(({ questions }) => questions ?? [])

@@ -51,7 +51,8 @@ export default async function question({ session, host, signal }) {
 export async function refusedScreen(session, error, request, home) {
   const why = h('div', { role: 'alert' }, notice('danger', isFault(error) ? t(`error.request.${error.reason}`) : explain(error)))
   if (!isFault(error)) return page({ title: t('failed') }, why, actions(button(t('again'), redraw, { kind: 'primary' }), home))
-  const { name: company, domain } = (error.reason === 'expired' && request && (await party(session, request.company)).record) || {}
+  const sender = error.reason === 'expired' && request ? await party(session, request.company) : undefined
+  const { name: company, domain } = sender?.record ?? {}
   if (!domain) return page({ title: t('request.refused') }, why, note(t('request.refused.note')), actions(home))
   const site = `${domain.startsWith('localhost:') ? 'http' : 'https'}://${domain}/`
   return page({ title: t('request.expired', { company }), lead: t('request.expired.lead', { domain }) },
@@ -111,8 +112,8 @@ export async function decline(session, request, company) {
  * @param {Pick<Parameters<typeof sayYes>[2], 'signer' | 'strands' | 'links'> & { data: FormData }} choice data has days and since
  */
 export async function answerYes(session, request, company, { data, ...choice }) {
-  const { grant, earlier } = request.signInAlone ? {}
-    : await sayYes(session, request, { ...choice, since: String(data.get('since') ?? ''), days: Number(data.get('days')) }).catch(inWords)
+  const span = { since: String(data.get('since') ?? ''), days: Number(data.get('days')) }
+  const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, { ...choice, ...span }).catch(inWords)
   if (request.signIn || !grant) leaveFor(await signedIn(session, request, choice.signer, grant).catch(inWords))
   else if (earlier) show(answered(request, company, grant))
   else leaveFor(request.approved(grant))
@@ -162,7 +163,8 @@ export async function answerForm(session, request, company, signal) {
     links?.element,
     folders?.element,
     folders?.settled
-      ? h('details', null, h('summary', null, t('request.less')), h('div', { class: 'stack' }, folders.settled, daysChoice(request)))
+      ? h('details', null, h('summary', null, t('request.less')),
+        h('div', { class: 'stack' }, folders.settled, daysChoice(request)))
       : daysChoice(request),
     // The screen that has opened her wallet for a sign-in has said that.
     !(request.signIn && hasKey(session, request)) && note(t(request.signIn ? 'login.note' : 'request.note')))

@@ -20,7 +20,8 @@ export function priceOf({ price }) {
 function space(bytes) {
   const step = Math.min(4, Math.max(1, Math.floor(Math.log2(bytes) / 10)))
   const unit = ['', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'][step]
-  return t('vaults.space', { size: (Math.floor((10 * bytes) / 1024 ** step) / 10).toLocaleString(locale(), { style: 'unit', unit }) })
+  const count = Math.floor((10 * bytes) / 1024 ** step) / 10
+  return t('vaults.space', { size: count.toLocaleString(locale(), { style: 'unit', unit }) })
 }
 
 /** @param {VaultOffer} offer */
