@@ -4,7 +4,8 @@
 #
 #   check-packages.sh new|upgraded|rebooted deb|rpm
 set -Eeuo pipefail
-[[ $(systemd-detect-virt --container) = systemd-nspawn && -d /root/earlier ]] || { echo 'run scripts/release/check.sh instead' >&2 && exit 2; }
+[[ $(systemd-detect-virt --container) = systemd-nspawn && -d /root/earlier ]] ||
+  { echo 'run scripts/release/check.sh instead' >&2 && exit 2; }
 exec 3>&2
 trap '{ echo "failed in line $LINENO (${FUNCNAME[*]:-} from ${BASH_LINENO[*]}): $BASH_COMMAND"; tail -n 20 /run/printed
   journalctl --no-pager -n 30 -u "dcann*"; } >&3' ERR

@@ -12,8 +12,8 @@ import (
 //go:embed lintian-overrides
 var lintianOverrides []byte
 
-var apacheTerms = regexp.MustCompile(`(?s)Apache License\s+Version 2\.0, January 2004.*?any such warranty or additional\s+liability\.` +
-	`(\s+END OF TERMS AND CONDITIONS)?`)
+var apacheTerms = regexp.MustCompile(`(?s)Apache License\s+Version 2\.0, January 2004.*?` +
+	`any such warranty or additional\s+liability\.(\s+END OF TERMS AND CONDITIONS)?`)
 
 // forDebian returns the files of a package as Debian's policy wants them.
 func (r *release) forDebian(all []file) (files []file) {
@@ -34,7 +34,8 @@ func (r *release) forDebian(all []file) (files []file) {
 func referToApache(notices []byte) []byte {
 	parts := strings.Split(string(notices), noticeRule) // so that no match reaches into the next module's licence
 	for i, part := range parts {
-		parts[i] = apacheTerms.ReplaceAllLiteralString(part, "Apache License, Version 2.0: see /usr/share/common-licenses/Apache-2.0")
+		parts[i] = apacheTerms.ReplaceAllLiteralString(part,
+			"Apache License, Version 2.0: see /usr/share/common-licenses/Apache-2.0")
 	}
 	return []byte(strings.Join(parts, noticeRule))
 }

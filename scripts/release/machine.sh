@@ -13,7 +13,8 @@ make_system() {
   mkdir -p "$dir.partial"
   unshare --mount debootstrap --variant=minbase \
     "--include=systemd,systemd-sysv,ca-certificates,curl,man-db,procps,rpm${1:+,$1}" bookworm "$dir.partial" >/dev/null
-  rm -f "$dir.partial"/var/cache/apt/archives/*.deb "$dir.partial"/var/lib/man-db/auto-update # the index of manual pages takes long
+  rm -f "$dir.partial"/var/cache/apt/archives/*.deb
+  rm -f "$dir.partial"/var/lib/man-db/auto-update # the index of manual pages takes long
   echo '127.0.0.1 localhost' >"$dir.partial/etc/hosts"
   mv "$dir.partial" "$dir"
 }
