@@ -1,5 +1,5 @@
 # Settings of a Prometheus that watches every kind of server from their machine. Remove the jobs of those that you do not run.
-# The first five have the ports of compose.yaml, and the others those of the packages' examples.
+# The first five have the ports of compose.yaml, and the next three those of the packages' examples.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -22,6 +22,6 @@ scrape_configs:
   - job_name: dcann-zone
     static_configs: [{targets: ["127.0.0.1:7412"]}]
   - job_name: dcann-attestor
-    static_configs: [{targets: ["127.0.0.1:7461"]}] # its setting monitor
+    static_configs: [{targets: ["127.0.0.1:7461"]}] # give it this address as monitor
   - job_name: dcann-coalition
-    static_configs: [{targets: ["127.0.0.1:7471"]}] # its setting monitor
+    static_configs: [{targets: ["127.0.0.1:7471"]}] # give it this address as monitor

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Makes the release of this commit for linux/amd64, makes it again elsewhere and compares, then installs it in each way.
-# It needs root, lintian, skopeo, umoci, man, systemd-nspawn, and a system that machine.sh has made.
+# It needs root, lintian, skopeo, umoci, man, systemd-nspawn, and two systems that machine.sh has made. The second has
+# caddy, prometheus, openssh-server and iproute2 too.
 #
-#   check.sh SYSTEM
+#   check.sh SYSTEM FIRST-DAY-SYSTEM
 set -euo pipefail
-system=$(realpath -e "$1")
+system=$(realpath -e "$1") first_day=$(realpath -e "$2")
 cd "$(dirname "$0")/../.."
 one_user=443de071f0cef60520578c6b53efa23b473af93b # the last release whose servers all have the user dcann
 work=$(mktemp -d)
@@ -47,6 +48,11 @@ for format in deb rpm; do
   on_new_machine $format new
   on_new_machine $format upgraded rebooted
 done
+
+echo '-- the first day'
+cp -a "$first_day" "$work/country"
+cp -r "$work/first" "$work/other clone/docs" scripts/release/{blocks,check-first-day}.sh "$work/country/root/"
+scripts/release/machine.sh run "$work/country" ./check-first-day.sh
 
 echo '-- lintian'
 wait $lintian || { cat "$work/lintian" && false; }
