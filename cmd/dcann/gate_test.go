@@ -19,6 +19,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -144,6 +145,32 @@ func TestAProviderBillsAndErasesACustomer(t *testing.T) {
 			return err
 		}))
 	}
+}
+
+// TestAGateChangesToPostgres follows the steps of docs/gate.md.
+func TestAGateChangesToPostgres(t *testing.T) {
+	t.Parallel()
+	store := storagetest.Postgres(t)(t)
+	s := newGateScene(t, "")
+	s.start()
+	c, backup := s.settle(""), s.file("backup")
+	kept, revoked := c.mustGive(), c.mustGive()
+	s.stop(syscall.SIGTERM)
+	s.start("--read-only")
+	s.says(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
+	if err := c.put("b.txt", "lost"); !errors.Is(err, vault.Unavailable) {
+		t.Errorf("a write to a read-only gate: %v", err)
+	}
+	_, err := c.Revoke(t.Context(), revoked)
+	s.check(err)
+	s.stop(syscall.SIGTERM)
+	s.says(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", s.file("new"), backup)
+	s.says(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
+	s.start("--store", store)
+	s.says(cli.ExitOK, "newest format", "upgrade")
+	s.check(os.Remove(s.dataFile("gate.db")))
+	c.shopGets(kept, "")
+	c.shopGets(revoked, grant.Revoked)
 }
 
 func TestGateBackupAndRestore(t *testing.T) {

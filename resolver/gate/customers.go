@@ -100,8 +100,9 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 		if !a.Customer {
 			return errNoCustomer(passport)
 		}
-		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active", Since: timeOrZero(row.Since / 1e6),
-			Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files, Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
+		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
+			Since: timeOrZero(row.Since / 1e6), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
+			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
 		switch {
 		case a.Erasing:
 			c.Status = "erasing"

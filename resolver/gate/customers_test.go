@@ -118,7 +118,8 @@ func TestAVaultFullOfVersionsSaysWhenItHasRoom(t *testing.T) {
 	wait := func(err error) time.Duration {
 		s.is(vault.Quota, err)
 		refusal, _ := errors.AsType[*grant.Error](err)
-		s.equal(strings.Contains(refusal.Detail, "room again from "+s.Now().Add(refusal.RetryAfter).UTC().Format("2006-01-02 15:")), true)
+		when := s.Now().Add(refusal.RetryAfter).UTC()
+		s.equal(strings.Contains(refusal.Detail, when.Format("room again from 2006-01-02 15:")), true)
 		return refusal.RetryAfter
 	}
 	// The first version was overwritten five hours ago, and the last one an hour ago.
@@ -227,7 +228,8 @@ func TestAMoveToPostgresLosesNothing(t *testing.T) {
 	t.Parallel()
 	database := storagetest.Postgres(t)
 	s, ctx := newJournalled(t, nil), t.Context()
-	kept, early, late := s.give(nil), s.give(func(c *grant.Content) { c.Nonce = "e" }), s.give(func(c *grant.Content) { c.Nonce = "l" })
+	kept, early, late := s.give(nil), s.give(func(c *grant.Content) { c.Nonce = "e" }),
+		s.give(func(c *grant.Content) { c.Nonce = "l" })
 	s.is("", s.read(s.under(kept)))
 	rows := must(postgres.Open(ctx, database(t)))
 	t.Cleanup(func() { rows.Close() })

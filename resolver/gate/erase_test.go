@@ -75,7 +75,8 @@ func TestAnErasedCustomerIsInNoFile(t *testing.T) {
 	live := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Subscribe} })
 	revoked := s.give(nil)
 	s.give(func(c *grant.Content) { c.Exp = c.Iat + 3600 })
-	s.is("", errors.Join(s.read(s.under(live)), second(s.holder().Revoke(ctx, revoked.Name)), s.holder().DeletePlace(ctx, "gone", gone)))
+	s.is("", errors.Join(s.read(s.under(live)), second(s.holder().Revoke(ctx, revoked.Name)),
+		s.holder().DeletePlace(ctx, "gone", gone)))
 	for _, content := range []string{"her first diary", "her second diary", "a damaged diary"} {
 		s.is("", s.put("her-own-diary.txt", content))
 	}
@@ -88,7 +89,8 @@ func TestAnErasedCustomerIsInNoFile(t *testing.T) {
 	s.Refresh()
 	s.is("", errors.Join(g.Scrub(ctx), g.Sweep(ctx), g.Backup(ctx, &before, true), g.Block(ctx, s.alice.ID, true)))
 
-	traces := []string{string(s.alice.ID)[len("did:dcann:xz:"):], "Alice Andersson", "her-own-diary", "her first diary", "her last diary"}
+	traces := []string{string(s.alice.ID)[len("did:dcann:xz:"):], "Alice Andersson", "her-own-diary",
+		"her first diary", "her last diary"}
 	for _, trace := range traces {
 		s.equal(filesWith(data, trace) != "", true)
 	}

@@ -167,7 +167,8 @@ func (g *Gate) assemble() {
 	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, contents: contents,
 		acceptor: acceptor, invitations: invitations, moves: moves, now: now, limits: c.Limits}
 	g.upkeep = &upkeep{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider, grants: grants, trash: trash,
-		places: g.places, customers: g.customers, meter: g.meter, retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
+		places: g.places, customers: g.customers, meter: g.meter,
+		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
 	g.upkeep.wiper, _ = c.Rows.(storage.Wiper)
 
 	g.router = &router{

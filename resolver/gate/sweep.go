@@ -32,9 +32,10 @@ var errNotDue = errors.New("not due")
 
 // sweep runs all work that is due. It schedules failed work again for ten minutes later.
 func (up *upkeep) sweep(ctx context.Context) error {
-	failure := errors.Join(up.meter.save(ctx), up.meter.beginMonth(ctx)) // before purges lower what is kept
-	awaited := false                                                     // all purges then stay due for the next sweep
-	for did := true; did; {                                              // work can schedule further work, so repeat until none is due
+	// The meter comes first, since purges lower what a customer keeps.
+	failure := errors.Join(up.meter.save(ctx), up.meter.beginMonth(ctx))
+	awaited := false        // all purges then stay due for the next sweep
+	for did := true; did; { // work can schedule further work, so repeat until none is due
 		did = false
 		now := timeKey(up.now().Add(time.Microsecond))
 		err := each(ctx, up.store, due, func(key string, _ anyValue) error {

@@ -115,7 +115,8 @@ and leave it so until it starts on the new stores, with the same journal. No wri
 		"bucket-instance-role")
 	r := s.Role.(*role)
 	replay := c.Flags().StringArray("replay", nil, "another gate's journal; can be repeated")
-	migrate := c.Flags().Bool("migrate", false, "the gate has been read-only since before the backup, so tell no holder of lost writes")
+	migrate := c.Flags().Bool("migrate", false,
+		"the gate has been read-only since before the backup, so tell no holder of lost writes")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := cmp.Or(s.Configure(), r.stores.check()); err != nil {
 			return err

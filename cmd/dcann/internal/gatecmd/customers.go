@@ -135,7 +135,7 @@ func newCustomerShowCommand(a *cli.Session) *cobra.Command {
 	return ofCustomer(a, &cobra.Command{
 		Use:         "show PASSPORT",
 		Short:       "show a customer, and her usage in each month",
-		Long:        "Shows a customer's label, plan and quota, what the gate keeps for her, and her usage. -o csv gives a row for each month.",
+		Long:        "Shows a customer's label, plan and quota, her data, and her usage. -o csv gives a row for each month.",
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
@@ -160,7 +160,8 @@ func showCustomer(a *cli.Session, c gate.Customer) error {
 	}
 	return a.Show(c, func(w io.Writer) {
 		cli.PrintNamed(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
-			{"plan", c.Plan}, {"status", c.Status}, {"since", date(c.Since)}, {"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
+			{"plan", c.Plan}, {"status", c.Status}, {"since", date(c.Since)},
+			{"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
 		}, func(row []string) bool { return row[1] == "" }))
 		fmt.Fprintln(w)
 		cli.PrintTable(w, text)

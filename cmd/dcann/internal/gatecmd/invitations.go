@@ -41,7 +41,8 @@ func addProfileFlags(c *cobra.Command) func() profileChanges {
 	f := c.Flags()
 	f.StringVar(&t.Label, "label", "", "your name or number for the customer; only you see it")
 	f.StringVar(&t.Plan, "plan", "", "the name of her plan, for your bills")
-	f.Var(process.Size[int64]{Bytes: &t.QuotaBytes}, "quota", "all her files together, such as 50GiB, in place of the gate's max-bytes")
+	f.Var(process.Size[int64]{Bytes: &t.QuotaBytes}, "quota",
+		"all her files together, such as 50GiB, in place of the gate's max-bytes")
 	f.Int64Var(&t.QuotaFiles, "quota-files", 0, "the number of her files, in place of the gate's max-files")
 	return func() profileChanges {
 		return profileChanges{given(f.Changed("label"), &t.Label), given(f.Changed("plan"), &t.Plan),
