@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/names"
@@ -132,9 +133,17 @@ func compare(was, record *registry.Record) (all []Detail) {
 // lines returns Details as text.
 func (p *Application) lines() (lines []string) {
 	for _, d := range p.Details() {
-		lines = append(lines, fmt.Sprintf("  %-12s  %s%s", d.Name, d.Value, render.After("  <- ", d.Change)))
+		lines = append(lines, line(d.Name, d.Value+render.After("  <- ", d.Change)))
 	}
 	return lines
+}
+
+// line returns a row for Session.Say. Say hides what looks like a password in a URL, but all that is signed must be seen.
+func line(name, value string) string {
+	if outbound.Redact(value) != value {
+		value = strings.ReplaceAll(value, "://", `:\x2f/`)
+	}
+	return fmt.Sprintf("  %-12s  %s", name, value)
 }
 
 // Describe says what an active status would confirm, and marks what has changed. epoch is that of --epoch.

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
@@ -46,6 +48,9 @@ func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decisio
 	if epoch == 0 {
 		epoch = max(1, p.Standing.Epoch)
 	}
+	if p.MayBeSold() && epoch == p.Standing.Epoch {
+		warnings = append(warnings, "it may be another legal entity now, and keeps the permissions that people gave to it")
+	}
 	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings}
 }
 
@@ -61,6 +66,12 @@ type File struct {
 
 const fileVersion, fileType = 1, "dcann-decisions"
 
+// Limits on the text that nothing proves, so that it cannot push what is signed off the screen.
+const (
+	maxWarnings = 20  // of a decision; the checks give fewer
+	maxShown    = 500 // characters of a warning or a note
+)
+
 // IsFile reports whether text is a File, or a part of one.
 func IsFile(text []byte) bool { return bytes.Contains(text, []byte(`"`+fileType+`"`)) }
 
@@ -68,13 +79,15 @@ func IsFile(text []byte) bool { return bytes.Contains(text, []byte(`"`+fileType+
 func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 	f := &File{V: fileVersion, Type: fileType, Policy: policy, Decisions: decisions}
 	for i, d := range decisions {
-		head, err := registry.ReplayOperation([]byte(d.Operation))
+		head, err := registry.ParseOperation([]byte(d.Operation))
 		switch {
 		case err != nil:
 		case head.Record == nil || head.Record.Kind != registry.Organisation:
 			err = fmt.Errorf("%s is no organisation", head.ID)
 		case !d.Verdict.Known():
 			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, PapersAsked)
+		case len(d.Warnings) > maxWarnings:
+			err = fmt.Errorf("it has %d warnings: expected at most %d", len(d.Warnings), maxWarnings)
 		case d.Verdict == Approved:
 			err = CheckName(head.Record.Name)
 		}
@@ -122,36 +135,49 @@ func (f *File) Count(v Verdict) (n int) {
 	return n
 }
 
-// Describe says in words what Sign signs, and what it leaves out. The details of an organisation come from the operation
-// that its status names. Notes and warnings are only the word of whoever wrote the file.
-func (f *File) Describe() (lines []string) {
+// Describe says in words what Sign leaves out, and then what it signs. The details of an organisation come from the
+// operation that its status names. Notes and warnings are only the word of whoever wrote the file.
+func (f *File) Describe() []string {
+	var left, signed []string
+	warned := 0
 	for i, d := range f.Decisions {
 		head := f.heads[i]
-		if d.Verdict != Approved {
-			lines = append(lines, fmt.Sprintf("not signed, %s: %q, %s", strings.ReplaceAll(string(d.Verdict), "-", " "),
-				head.Record.Name, head.ID))
-		} else {
-			lines = append(lines, fmt.Sprintf("to be signed: %s becomes active, with epoch %d", head.ID, d.Epoch))
-			lines = append(lines, (&Application{Head: head}).lines()...)
-			if d.Reason != "" {
-				lines = append(lines, fmt.Sprintf("  %-12s  %q", "public reason", d.Reason))
-			}
-			for _, warning := range d.warnings() {
-				lines = append(lines, "  WARNING: "+warning)
-			}
-		}
+		var note []string
 		if d.Note != "" {
-			lines = append(lines, fmt.Sprintf("  %-12s  %q", "note", d.Note))
+			note = append(note, line("note", strconv.Quote(unproved(d.Note))))
 		}
-	}
-	warned := 0
-	for _, d := range f.Decisions {
-		if d.Verdict == Approved && len(d.warnings()) > 0 {
-			warned++
+		if d.Verdict != Approved {
+			left = append(left, fmt.Sprintf("not signed, %s: %q, %s", strings.ReplaceAll(string(d.Verdict), "-", " "),
+				unproved(head.Record.Name), head.ID))
+			left = append(left, note...)
+			continue
 		}
+		signed = append(signed, fmt.Sprintf("to be signed: %s becomes active, with epoch %d", head.ID, d.Epoch))
+		signed = append(signed, (&Application{Head: head}).lines()...)
+		if d.Reason != "" {
+			signed = append(signed, line("public reason", strconv.Quote(d.Reason)))
+		}
+		for j, warning := range d.warnings() {
+			if signed = append(signed, "  WARNING: "+unproved(warning)); j == 0 {
+				warned++
+			}
+		}
+		signed = append(signed, note...)
 	}
-	return append(lines, fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
+	return append(append(left, signed...), fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
 		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked)))
+}
+
+// unproved shortens a text and removes its padding. A terminal would wrap a padded text into lines that look like ours.
+func unproved(text string) string {
+	text = strings.ReplaceAll(text, "\u2800", " ") // the empty Braille cell, which Unicode does not count as a space
+	if text = strings.Join(strings.Fields(text), " "); utf8.RuneCountInString(text) > maxShown {
+		text = string([]rune(text)[:maxShown]) + "…"
+	}
+	if names.CheckText(text) != nil {
+		return strconv.QuoteToASCII(text)
+	}
+	return text
 }
 
 func (d Decision) warnings() []string {
@@ -161,6 +187,8 @@ func (d Decision) warnings() []string {
 	}
 	if d.Standing.Epoch > 0 && d.Epoch > d.Standing.Epoch {
 		all = append(all, epochRises(d.Epoch))
+	} else if d.Epoch > 1 { // nothing proves Standing
+		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all
 }

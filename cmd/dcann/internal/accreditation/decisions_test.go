@@ -1,0 +1,67 @@
+package accreditation
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func applicationOf(t *testing.T, name string, epoch uint64) *Application {
+	key := testkit.Key()
+	op, err := registry.Content{Act: registry.Create, Country: "xz", Iat: 1, Record: &registry.Record{
+		Kind: registry.Organisation, Rotation: []jws.Multikey{key.Public().Multikey()}, Name: name, Jurisdiction: "xz",
+		Roles: []registry.Role{registry.RoleRecipient}}}.Sign(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &Application{Head: op, Standing: wire.Standing{Status: registry.OrgPending, Epoch: epoch}}
+}
+
+// shown returns what dcann sign prints for decisions.
+func shown(t *testing.T, decisions ...Decision) string {
+	f, err := ParseFile("file", (&File{V: fileVersion, Type: fileType, Decisions: decisions}).Bytes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return outbound.Redact(strings.Join(f.Describe(), "\n"))
+}
+
+func TestTheSignerSeesWhatItSigns(t *testing.T) {
+	renamed := applicationOf(t, "Buyer", 1)
+	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
+	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)
+	reasoned.Reason = "see https://certified@state.example"
+	for want, d := range map[string]Decision{
+		"Sparkasse@":                  applicationOf(t, "Shop http://Sparkasse@", 0).Decide(Approved, 0, nil),
+		"certified@":                  reasoned,
+		"unless its epoch is 7":       applicationOf(t, "Shop", 7).Decide(Approved, 0, nil),
+		"unless its epoch is 8":       applicationOf(t, "Shop", 0).Decide(Approved, 8, nil),
+		"may be another legal entity": renamed.Decide(Approved, 0, nil),
+	} {
+		if got := shown(t, d); !strings.Contains(got, want) {
+			t.Errorf("expected %q in\n%s", want, got)
+		}
+	}
+}
+
+func TestUnprovedTextHidesNoApproval(t *testing.T) {
+	for _, blank := range []string{" ", "\u00a0", "\u3000", "\u2800", "\u3164"} {
+		padded := strings.Repeat("x"+strings.Repeat(blank, 80)+"to be signed: another", 1000)
+		d := applicationOf(t, "Shop", 0).Decide(Approved, 0, []string{padded})
+		d.Note = padded
+		got := shown(t, d, applicationOf(t, "Other", 0).Decide(Declined, 0, nil))
+		if len(got) > 8000 || strings.Contains(got, strings.Repeat(blank, 20)) || !strings.HasPrefix(got, "not signed") {
+			t.Errorf("padded with %+q, %d bytes are shown: %.300s", blank, len(got), got)
+		}
+	}
+	flooded := applicationOf(t, "Shop", 0).Decide(Approved, 0, slices.Repeat([]string{"x"}, 1000))
+	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
+		t.Error("a file with 1000 warnings is accepted")
+	}
+}
