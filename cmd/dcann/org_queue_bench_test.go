@@ -48,7 +48,7 @@ func BenchmarkQueue(b *testing.B) {
 		})
 	}
 	l.check(work.Wait())
-	refill := func() { time.Sleep(3 * time.Second) } // the node's budget of requests for this address
+	refill := func() { time.Sleep(min(3*time.Second, time.Duration(b.N)*time.Millisecond)) } // the node's budget of requests
 	refill()
 	queue, command, _ := l.run("org", "queue", "-o", "csv")
 	if rows := strings.Count(queue, "\n") - 1; rows != b.N {

@@ -246,15 +246,18 @@ func TestDesk(t *testing.T) {
 	browse(t, page, form, 200, "Approved (1)")
 
 	stop()
+	a.listed.Store(&firm)
 	if again, _ := startDesk(t, a.line.URL, dir, address); again != link {
 		t.Errorf("the link has changed to %s", again)
 	}
 	browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
 	csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
-	a.expect(cli.ExitRefused, `refused +Firm 1 .*"declined"`, "org", "accredit", "--unsigned", a.file("unsigned.json"),
-		a.save("queue.csv", regexp.MustCompile(`.*,Silent,.*\n`).ReplaceAllString(csv, "")))
+	a.expect(cli.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
+		a.save("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
 	a.apply("Buyer Ltd")
-	a.expect(cli.ExitOK, `(?s)since the decision: its name looks like.*epoch rises to 2.*not signed, declined: "Firm 1"`,
+	browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
+	a.expect(cli.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
+		`since the decision: .*does not list.*epoch rises to 2`,
 		"sign", "--key", a.key, "--out", a.file("signed.json"),
 		a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
 	a.must("submit", a.file("signed.json"))

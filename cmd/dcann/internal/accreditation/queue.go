@@ -131,7 +131,7 @@ func (x Index) Queue(all []*Entry) (waiting []*Entry) {
 	return waiting
 }
 
-// The columns of the CSV file that dcann org accredit reads beside the identifier.
+// The columns of the CSV file that dcann org accredit looks at beside the identifier.
 const (
 	HeadColumn     = "head"     // the operation that the reader has seen
 	DecisionColumn = "decision" // a Verdict, or empty; only the desk adds it

@@ -182,6 +182,9 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 				n.Warnings = append(n.Warnings, "since the decision: "+other.String())
 			}
 		}
+		if row.Check.Result == accreditation.NotConfirmed && !slices.Contains(n.Warnings, row.Check.Detail) {
+			n.Warnings = append(n.Warnings, "since the decision: "+row.Check.Detail)
+		}
 		all = append(all, n.Decision)
 	}
 	f, err := accreditation.NewFile(about.Policy, all)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -22,7 +21,7 @@ import (
 // applicant is a row of a list for dcann org accredit.
 type applicant struct {
 	accreditation.Outcome        // has a Result once nothing is left to do
-	head, verdict         string // as the list has them; may be empty
+	head                  string // as the list has it; may be empty
 	asked                 *accreditation.Application
 	entry                 *accreditation.Entry
 }
@@ -34,6 +33,14 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		return nil, err
 	}
 	defer l.Close()
+	var columns []string
+	if l.Table != nil {
+		columns = l.Table.Header.Cells
+	}
+	if slices.Contains(columns, accreditation.DecisionColumn) { // it also has undecided rows, and does not tell of a sale
+		return nil, cli.Usagef("the list has the column %q, as the spreadsheet of dcann org desk does: "+
+			"save the decisions on that page, and sign them with dcann sign", accreditation.DecisionColumn)
+	}
 	seen := map[registry.ID]bool{}
 	for {
 		item, err := l.Next()
@@ -47,14 +54,10 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		case seen[item.ID]:
 			continue
 		}
-		cell := func(name string) string {
-			if l.Table == nil || !slices.Contains(l.Table.Header.Cells, name) {
-				return ""
-			}
-			return strings.TrimSpace(item.Cell(slices.Index(l.Table.Header.Cells, name)))
+		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}}
+		if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
+			a.head = strings.TrimSpace(item.Cell(i))
 		}
-		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}, head: cell(accreditation.HeadColumn),
-			verdict: cell(accreditation.DecisionColumn)}
 		all, seen[item.ID] = append(all, a), true
 	}
 }
@@ -73,8 +76,6 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 		a.Fail(errors.New("it is suspended: to end that, accredit it alone"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already
-	case a.verdict != "" && !strings.EqualFold(a.verdict, string(accreditation.Approved)):
-		a.Fail(fmt.Errorf("the list has the decision %q", a.verdict))
 	case a.head != "" && a.head != string(a.entry.Head):
 		a.Fail(errors.New("it has changed since the list was made: read it again"))
 	}
