@@ -103,6 +103,13 @@ func TestWalletRecovery(t *testing.T) {
 	script(t, "../internal/apps/webwallet/test", nil, "node", "recovery.mjs", strings.Join(bip39.GetWordList(), " "))
 }
 
+// TestWalletHandover checks that two tabs, or a browser whose storage fails, never delete the passkey of a passport.
+func TestWalletHandover(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	script(t, "../internal/apps/webwallet/test", nil, "node", "handover.mjs")
+}
+
 // TestWalletOffers holds the browser's matching and statement to the vectors that the Go code has.
 func TestWalletOffers(t *testing.T) {
 	t.Parallel()

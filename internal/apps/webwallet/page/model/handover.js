@@ -16,17 +16,19 @@ import { Store } from './store.js'
  * @typedef {Unproved & { country: string, pair: CryptoKeyPair, create: Operation, signed?: boolean }} Begun
  */
 
-/** @type {Begun | undefined} stands in if the browser allows no storage */
+/** @type {Begun | undefined} an attempt that the browser would not store. No other tab knows of it */
 let inMemory
 
 /** @param {Begun | undefined} begun */
+const store = (begun) => inDatabase('readwrite', (keys) => (begun ? keys.put(begun, 'begun') : keys.delete('begun')))
+
+/** @param {Begun | undefined} begun */
 async function keep(begun) {
-  inMemory = begun
-  await inDatabase('readwrite', (store) => (begun ? store.put(begun, 'begun') : store.delete('begun'))).catch(() => {})
+  inMemory = await store(begun).then(() => undefined, () => begun)
 }
 
 /** @returns {Promise<Begun | undefined>} */
-const kept = () => inDatabase('readonly', (store) => store.get('begun')).catch(() => undefined).then((b) => b ?? inMemory)
+const kept = async () => inMemory ?? inDatabase('readonly', (keys) => keys.get('begun')).catch(() => undefined)
 
 /** Deletes the throw-away key. The next beginPassport makes another passport. */
 export const endBegun = () => keep(undefined)
@@ -35,12 +37,24 @@ export const endBegun = () => keep(undefined)
  * Gives up an empty passport. Its passkey is deleted only if it cannot have got the passport.
  * @param {Begun} begun
  */
-export async function abandon(begun) {
-  const now = await kept() // another tab may have gone on
-  if (now?.id !== begun.id) return
-  await endBegun()
-  if (!now.signed) await forgetPasskey(begun)
-}
+export const abandon = (begun) =>
+  navigator.locks.request('begun', async () => {
+    const now = await kept() // another tab may have gone on
+    if (now?.id !== begun.id) return
+    await endBegun()
+    if (!now.signed) await forgetPasskey(begun)
+  })
+
+/**
+ * From here on, no tab deletes the passkey. It throws if one may have done so already.
+ * @param {Begun} begun
+ */
+const markSigned = (begun) =>
+  navigator.locks.request('begun', async () => {
+    if ((await kept())?.id !== begun.id) throw new Problem('error.begin.stopped')
+    if (inMemory) inMemory.signed = true
+    else await store({ ...begun, signed: true })
+  })
 
 /**
  * The passkey needs the identifier, so the create is signed before the prompt. It is sent only after it.
@@ -97,16 +111,17 @@ export async function beginPassport(host, country, name) {
  * @param {string} [sheet] its Multikey
  */
 export async function handOver(host, begun, device, sheet) {
+  await markSigned(begun)
   const after = await commit(host, begun.id, async (passport, when) => {
     if (passport.seq > 0) return undefined
     const draft = new Draft({ ...passport.record, rotation: sheet ? [sheet] : [] }, device.decoys)
     draft.addDevice({ rotation: device.rotation.multikey, grant: device.grant.multikey, auth: device.auth.multikey })
     await draft.pad()
-    await keep({ ...begun, signed: true })
     return update(await fromCryptoKeys(begun.pair), passport, draft.record, [], when)
   })
-  // Whoever else has used the throw-away key may have kept a way back.
-  if (!new Store(begun.id).get('made')?.includes(after.changes[1].name)) {
+  // Whoever else has used the throw-away key may have kept a way back. And an earlier attempt may have listed other keys.
+  const { name, record } = after.changes[1]
+  if (!new Store(begun.id).get('made')?.includes(name) || !record.rotation.includes(device.rotation.multikey)) {
     await endBegun()
     throw new Problem('error.begin.stopped')
   }
