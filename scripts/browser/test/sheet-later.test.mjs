@@ -148,6 +148,11 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
     await commit(await Host.load(location.origin), id, (passport, when) =>
       update(rotation, passport, { ...passport.record, rotation: [rotation.multikey] }, [], when));
   });
+  await onClearedBrowser(p); // her own device has the same passkey, and leads her to the sheet that she has
+  await says(p, 'Your recovery sheet was taken out of your passport');
+  await visit(p, '#/safety', 'Safety');
+  await follow(p, 'That was not me');
+  await shows(p, 'Get your passport back');
   const next = await phone();
   await next.open('#/recover');
   await typeSheet(next, sheet);

@@ -77,6 +77,14 @@ export const isHandover = ({ seq, signer, base, record }) =>
 export const finalAt = (passport, change) => change.time + passport.recoveryWindowSeconds * 1000
 
 /**
+ * Whether a weaker key has taken the first place from the sheet of a passport that listed this passkey. No wallet does that.
+ * @param {Change} change
+ * @param {string} passkey its rotation key
+ */
+export const displacesSheet = ({ signer, base, record }, passkey) =>
+  signer !== base.rotation[0] && base.rotation.indexOf(passkey) > 0 && record.rotation[0] !== base.rotation[0]
+
+/**
  * Sends an operation. It is stored first, and stays until the registry has answered, because the answer may get lost.
  * @param {Host} host
  * @param {string} country

@@ -1,7 +1,7 @@
 // A passport that she has opened on this device.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
 import { usePasskey } from './passkey.js'
-import { commit, finalAt, provedRecord, readPassport, refused, resend, sheetOf } from './passport.js'
+import { commit, displacesSheet, finalAt, provedRecord, readPassport, refused, resend, sheetOf } from './passport.js'
 import { Problem, isOutage } from './problem.js'
 import { Steps, Store } from './store.js'
 
@@ -84,6 +84,13 @@ export class Session {
     return (sheetOf(this.record) ?? this.device.rotation.multikey) !== this.device.rotation.multikey
   }
 
+  /** Whether her sheet was taken out so recently that it can undo that. */
+  get sheetTaken() {
+    const { passport, device } = this
+    return !this.hasSheet && passport.changes.some((c) =>
+      !c.undone && displacesSheet(c, device.rotation.multikey) && finalAt(passport, c) > this.now() * 1000)
+  }
+
   /** The strands in force, by name. */
   get strands() {
     const digests = new Set(this.record.strands.map((s) => s['...']))
@@ -115,14 +122,15 @@ export class Session {
     this.store.set('seen', last.seq)
   }
 
-  /** A browser that remembers nothing warns of what other keys have signed, as far as that can be undone. */
+  /** A browser that remembers nothing warns of what other keys have signed, and of a lost sheet, while that can be undone. */
   #beginNews() {
     const { changes, seq } = this.passport
     const own = this.device.rotation.multikey
     const since = changes.findIndex((c) => c.record.rotation.includes(own))
     if (since < 0) return
-    const foreign = changes.find((c) => c.seq > since && c.signer !== own && finalAt(this.passport, c) > this.now() * 1000)
-    this.store.set('made', [...(this.store.get('made') ?? []), ...changes.filter((c) => c.signer === own).map((c) => c.name)])
+    const isOwn = (/** @type {Change} */ c) => c.signer === own && !displacesSheet(c, own)
+    const foreign = changes.find((c) => c.seq > since && !isOwn(c) && finalAt(this.passport, c) > this.now() * 1000)
+    this.store.set('made', [...(this.store.get('made') ?? []), ...changes.filter(isOwn).map((c) => c.name)])
     this.store.set('seen', foreign ? foreign.seq - 1 : seq)
   }
 

@@ -37,6 +37,7 @@ export async function newSheet(host, id, add, done, lead) {
   return keepSheet(host, sheet, async (say) => {
     await add(sheet.multikey, say)
     shown = undefined
+    store.remove('sheetShown')
     const title = t('addSheet.done')
     // Only now is it certain that the earlier sheet has not got into the passport.
     if (sheet.second) await confirm({ title, body: t('addSheet.done.earlier'), yes: t('understood'), no: false })
@@ -58,8 +59,10 @@ export function needSheet({ session }, reason, later = () => go('#/data')) {
     say(t('addSheet.adding'))
     await addSheet(session, multikey)
   }
+  if (session.sheetTaken) session.store.remove('sheetShown') // she must not be told to destroy that sheet
   const unused = session.store.get('sheetShown') && shown?.id !== session.id && !session.store.get('outbox')
   return page({ title: t('addSheet.title'), lead: t(`addSheet.lead.${reason}`) },
+    takenNotice(session),
     unused && notice('warning', t('addSheet.unused')),
     card(points([['phone', t('addSheet.lose')], ['warning', t('addSheet.theft')], ['check', t('addSheet.stays')]])),
     actions(
@@ -72,7 +75,7 @@ export function needSheet({ session }, reason, later = () => go('#/data')) {
  * @param {Session} session
  */
 export function askForSheet(session) {
-  if (session.isNew || session.offline || session.store.get('sheetAsked')) return undefined
+  if (session.isNew || session.offline || session.sheetTaken || session.store.get('sheetAsked')) return undefined
   return needSheet({ session }, 'visit', () => {
     session.store.set('sheetAsked', true)
     return redraw()
@@ -80,8 +83,12 @@ export function askForSheet(session) {
 }
 
 /** @param {Session} session */
-export const noSheetNotice = (session) =>
-  !session.hasSheet && notice('warning', t('addSheet.notice'), ' ', h('a', { href: '#/add-sheet' }, t('addSheet.title')))
+const takenNotice = (session) =>
+  session.sheetTaken && notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
+
+/** @param {Session} session */
+export const noSheetNotice = (session) => takenNotice(session) ||
+  (!session.hasSheet && notice('warning', t('addSheet.notice'), ' ', h('a', { href: '#/add-sheet' }, t('addSheet.title'))))
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function addSheetScreen(context) {

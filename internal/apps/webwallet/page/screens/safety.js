@@ -16,6 +16,9 @@ import { localWarning } from './sign-in.js'
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
 
+/** Whether she has a sheet to recover with. @param {Session} session */
+const hadSheet = (session) => session.hasSheet || session.sheetTaken
+
 /** @param {import('../ui/router.js').Context} context */
 export default async function safety({ session, host, signal }) {
   await session.refresh()
@@ -33,7 +36,7 @@ export default async function safety({ session, host, signal }) {
     state !== 'removed' && session.strands.length > 0 && lastCopy(session),
     section(t('safety.wrong'),
       list(
-        session.hasSheet && row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
+        hadSheet(session) && row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
         row({ icon: 'clock', title: t('history.title'), detail: t('safety.history.detail'), href: '#/history' })),
       note(t('safety.watch')),
       h('details', null,
@@ -74,7 +77,7 @@ async function alarm(session, changes) {
       ? t('safety.left', { left: span(finalAt(passport, first) - now), time: new Date(finalAt(passport, first)) })
       : t(sheetThen ? 'safety.final' : 'safety.final.noSheet')),
     actions(
-      link(t('safety.notMine'), session.hasSheet || removed ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
+      link(t('safety.notMine'), hadSheet(session) || removed ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
       removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), mine)))
 }
 

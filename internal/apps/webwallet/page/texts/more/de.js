@@ -229,6 +229,9 @@ export default {
   'addSheet.theft': 'Wer Ihren Passkey oder diese Website kontrolliert, kann Ihnen den Pass ohne das Blatt für immer nehmen.',
   'addSheet.stays': 'Ihre Daten und Freigaben bleiben, wie sie sind.',
   'addSheet.unused': 'Das früher gezeigte Blatt gilt nicht, weil sein letzter Schritt nicht abgeschlossen wurde.',
+  'addSheet.taken':
+    'Ihr Notfallblatt wurde aus Ihrem Pass entfernt. Behalten Sie es und benutzen Sie es jetzt: Noch kann es das rückgängig ' +
+    'machen.',
   'addSheet.go': 'Mein Blatt erstellen',
   'addSheet.later': 'Nicht jetzt',
   'addSheet.adding': 'Das Blatt wird in Ihren Pass eingetragen …',

@@ -210,6 +210,7 @@ export default {
   'addSheet.theft': 'Without it, whoever gets your passkey or controls this website can take your passport for good.',
   'addSheet.stays': 'Your data and your permissions stay as they are.',
   'addSheet.unused': 'The sheet that you were shown earlier does not work, because its last step was not finished.',
+  'addSheet.taken': 'Your recovery sheet was taken out of your passport. Keep it, and use it now: it can still undo that.',
   'addSheet.go': 'Make my sheet',
   'addSheet.later': 'Not now',
   'addSheet.adding': 'Adding the sheet to your passport…',
