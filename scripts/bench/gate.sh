@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # it shares its variables with bench.sh
+# shellcheck shell=bash disable=SC2154,SC2034 # it shares its variables with bench.sh
 # The rows of a gate against nginx. Read by table.sh.
 
 # typed COMMAND …: a command of dcann whose messages matter only if it fails
@@ -51,7 +51,7 @@ http {
   server { listen 127.0.0.1:$port; root www; }
 }
 END
-  nginx -p "$PWD" -e nginx.log -c nginx.conf 2>>nginx.log &
+  nginx -p "$PWD" -e stderr -c nginx.conf 2>nginx.log &
   pids[nginx]=$!
   curl -sf --retry 20 --retry-connrefused --retry-delay 1 -o /dev/null "${nginx_url}small" || die "nginx does not answer: $(cat nginx.log)"
 }
