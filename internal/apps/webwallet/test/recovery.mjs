@@ -4,7 +4,7 @@
 import { deepStrictEqual as same, ok, strictEqual as is, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { nearIdentifiers, parseSheet, sheetText } from '../../../../registry/client/js/index.js'
-import { effects, ownKeys } from '../page/model/history.js'
+import { effects, ownKeys, ownSheets } from '../page/model/history.js'
 import { firstSuspect, isFamiliar } from '../page/model/recent.js'
 import { readSheet, typedSheet } from '../page/model/sheet-input.js'
 import german from '../page/texts/de.js'
@@ -77,3 +77,10 @@ for (const [last, kinds, suspect, familiar] of [
 const forged = history(['phone', both], ['sheet', [...both, 'tablet']], ['phone', ['phone']], ['phone', ['forged', 'phone']],
   ['forged', ['forged', 'phone', 'his']])
 same([...ownKeys(forged).keys()], ['once', 'phone', 'sheet', 'tablet'])
+
+// Her passkey is no sheet when a thief lists his keys below it, whether he has taken her sheet out or she has none yet.
+const stolen = history(['phone', both], ['phone', ['phone', 'his']], ['phone', ['phone', 'his', 'second']])
+same([[...ownKeys(stolen).keys()], [...ownSheets(stolen)]], [['once', 'phone', 'sheet'], ['sheet']])
+const early = history(['phone', ['phone', 'his']], ['phone', [...both, 'his']], ['sheet', [...both, 'his', 'tablet']])
+same([...ownKeys(early).keys()], ['once', 'phone', 'sheet', 'tablet'])
+same(early.slice(2, 4).map((c) => effects(c, known)[0].kind), ['device.added', 'sheet.added'])

@@ -42,7 +42,11 @@ export function effects(change, known) {
   const { act, base, record } = change
   /** @type {Effect[]} */
   const found = act === 'update' ? [] : [{ kind: act }]
-  if (sheetOf(base) !== sheetOf(record) && !isHandover(change)) found.push({ kind: sheetOf(base) ? 'sheet' : 'sheet.added' })
+  const before = sheetOf(base)
+  if (before !== sheetOf(record) && !isHandover(change)) {
+    if (newSheet(change) && (!before || record.rotation.includes(before))) found.push({ kind: 'sheet.added' })
+    else if (before) found.push({ kind: 'sheet' })
+  }
   const added = without(devicesOf(record), base.rotation).length
   const removed = without(devicesOf(base), record.rotation).length
   if (added > 0) found.push({ kind: 'device.added', count: added })
@@ -83,6 +87,29 @@ export function strandEffects(base, record, known) {
 }
 
 /**
+ * The key that a change has brought in as a sheet. A passkey that a thief has left in the first place is none.
+ * @param {Change} change
+ */
+function newSheet({ seq, base, record }) {
+  const sheet = sheetOf(record)
+  return sheet && (seq === 0 || !base.rotation.includes(sheet)) ? sheet : undefined
+}
+
+/**
+ * The keys of her first sheet, and of those that such a sheet has brought in.
+ * @param {Change[]} changes
+ */
+export function ownSheets(changes) {
+  /** @type {Set<string>} */
+  const sheets = new Set()
+  for (const change of changes.slice(changes[1] && isHandover(changes[1]) ? 1 : 0)) {
+    const sheet = newSheet(change)
+    if (sheet && (sheets.size === 0 || sheets.has(change.signer))) sheets.add(sheet)
+  }
+  return sheets
+}
+
+/**
  * The rotation keys that she herself has listed, each with its time: those of the set-up, her first sheet, and all that
  * such a sheet has added. A thief with one of her devices can list keys too, and a sheet of his own, but none of these.
  * @param {Change[]} changes
@@ -90,11 +117,11 @@ export function strandEffects(base, record, known) {
 export function ownKeys(changes) {
   /** @type {Map<string, number>} */
   const own = new Map()
-  const firstSheet = changes.find((c) => sheetOf(c.record) && !(changes[1] && c.seq === 0 && isHandover(changes[1])))
+  const sheets = ownSheets(changes)
   for (const change of changes) {
     const { seq, signer, base, record, time } = change
-    if (seq === 0 || change === firstSheet || (signer === sheetOf(base) && own.has(signer)))
-      for (const key of seq === 0 ? record.rotation : without(record.rotation, base.rotation)) own.set(key, time)
+    for (const key of seq === 0 ? record.rotation : without(record.rotation, base.rotation))
+      if (seq === 0 || isHandover(change) || sheets.has(signer) || sheets.has(key)) own.set(key, time)
   }
   return own
 }

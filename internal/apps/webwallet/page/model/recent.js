@@ -1,6 +1,6 @@
 // What a device can tell of a passport's recent changes: what they did, whose they are, and which to undo.
 import { isActive } from '../../../../../registry/client/js/index.js'
-import { effects, isSerious, ownKeys } from './history.js'
+import { effects, isSerious, ownKeys, ownSheets } from './history.js'
 import { party } from './parties.js'
 import { Store } from './store.js'
 
@@ -14,6 +14,7 @@ import { Store } from './store.js'
  * @property {Disclosure[]} known her strands, past ones too
  * @property {Map<string, string>} vaults the names of their providers, if these are accredited
  * @property {Map<string, number>} own see ownKeys
+ * @property {Set<string>} sheets see ownSheets
  * @property {string[]} hers the changes that this browser has sent, or that she has called hers in it. A signature cannot
  *   tell that, because a stolen phone signs with her key
  * @property {number} [seen] the newest change of which this browser does not warn
@@ -38,7 +39,8 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
     if (found && isActive(found, 'provider')) vaults.set(provider, found.record?.name)
   }))
   const store = new Store(id)
-  return { known, vaults, own: ownKeys(changes), hers: store.get('hers') ?? [], seen: store.get('seen') }
+  const [own, sheets] = [ownKeys(changes), ownSheets(changes)]
+  return { known, vaults, own, sheets, hers: store.get('hers') ?? [], seen: store.get('seen') }
 }
 
 /**

@@ -1,6 +1,6 @@
 // The changes of a passport, in words.
 import { effects, strandEffects } from '../model/history.js'
-import { isHandover, sheetOf } from '../model/passport.js'
+import { isHandover } from '../model/passport.js'
 import { gatherEvidence } from '../model/recent.js'
 import { badge } from '../ui/parts.js'
 import { countryName, date, dateTime, t } from '../ui/text.js'
@@ -30,11 +30,11 @@ export const whatChanged = (change, evidence) =>
  * @param {Evidence} evidence
  * @param {string} [passkey] the rotation key of this device
  */
-export function whenAndBy(change, { own }, passkey) {
-  const { time, signer, base, act } = change
+export function whenAndBy(change, { own, sheets }, passkey) {
+  const { time, signer, act } = change
   const listed = own.get(signer)
   if (act === 'create' || isHandover(change)) return dateTime(time)
-  const by = signer === passkey ? 'passkey' : !listed ? 'unknown' : signer === sheetOf(base) ? 'sheet' : 'device'
+  const by = signer === passkey ? 'passkey' : !listed ? 'unknown' : sheets.has(signer) ? 'sheet' : 'device'
   return t(`change.by.${by}`, { time: dateTime(time), added: listed && date(listed) })
 }
 
