@@ -313,3 +313,30 @@ func TestAFolderWhoseNameIsNoPath(t *testing.T) {
 	s.equal(errors.Is(second(os.Stat(folder)), os.ErrNotExist), true)
 	s.equal(rowsWith(s.vault.Config.Rows, "anna"), "")
 }
+
+// A gate of an earlier release would take the random path for the folder, and write her files there.
+func TestAFolderWhoseNameIsNoPathNeedsARaisedStore(t *testing.T) {
+	t.Parallel()
+	s, ctx := newJournalled(t, nil), t.Context() // its store counts as shared
+	add := func() error { return s.vault.Gate.AddPlace(ctx, s.alice.ID, "mail", "anna@example.org") }
+	s.is(vault.Invalid, add())
+	s.is("", errors.Join(s.vault.Gate.Upgrade(ctx), add()))
+}
+
+func TestOneCustomersDamagedRowsStopNoBillAndNoReplay(t *testing.T) {
+	t.Parallel()
+	s, ctx := newJournalled(t, nil), t.Context()
+	g, bob := s.vault.Gate, s.Passport()
+	s.is("", g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
+	s.is("", s.rows.Update(ctx, func(tx storage.Tx) error {
+		her := string(s.alice.ID)
+		return errors.Join(tx.Put("m/"+her, []byte{0xff}), tx.Put("q/"+her+"/2020-01", []byte{0xff}))
+	}))
+	s.is("", g.Customers().Each(ctx, func(gate.Customer) error { return nil }))
+	goBack := s.snapshot()
+	s.is("", second(g.Customers().Erase(ctx, bob.ID)))
+	goBack(true)
+	s.compared()
+	s.is(vault.NotFound, second(g.Customers().Get(ctx, bob.ID)))
+	s.is("", s.put("b", "b"))
+}

@@ -89,8 +89,21 @@ func (e erasure) dropSome(t *rows, paths *[]string) bool {
 	for _, d := range scan[deleted](t, deletedOf+her, "", page) {
 		t.schedule(e.now(), workBlob, d.value.File.Blob)
 	}
-	return t.deleteSome(deletedOf+her) || t.deleteSome(marks+deletedOf+her) || t.deleteSome(receiptsOf+her) ||
-		t.deleteSome(placesOf+her)
+	return t.deleteSome(deletedOf+her) || t.deleteSome(marks+deletedOf+her) || t.deleteSome(placesOf+her) ||
+		!t.isGrantee(e.holder) && t.deleteSome(receiptsOf+her)
+}
+
+// isGrantee reports whether the receipts of an identifier are those of others' grants. A provider can give a company a place
+// by mistake, and then erase it.
+func (t *rows) isGrantee(id registry.ID) bool {
+	var text string
+	var row grantRow
+	first := scan[anyValue](t, receiptsOf+string(id)+"/", "", 1)
+	if len(first) == 0 || decodeRow("", first[0].value, &text) != nil {
+		return false
+	}
+	r, err := grant.ParseReceipt(text)
+	return err == nil && t.get(grants+string(r.Grant), &row) && row.Content.Grantee.ID == id
 }
 
 // stripGrant ends a grant, and leaves only what names no passport: the grantee, the expiry, and how the grant has ended.
@@ -118,7 +131,10 @@ func (e erasure) dropAccount(t *rows, work []string) {
 	her := string(e.holder)
 	t.lock(usageOf)
 	t.deleteSome(usageOf + her + "/")
-	for _, key := range append(work, accounts+her, customerOf+her, receiptsOf+her+"~") {
+	if !t.isGrantee(e.holder) {
+		t.delete(receiptsOf + her + "~")
+	}
+	for _, key := range append(work, accounts+her, customerOf+her) {
 		t.delete(key)
 	}
 	t.rewindScrub(accounts + her)

@@ -25,6 +25,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 	"github.com/dcann/dcann/resolver/gate/upstream"
@@ -165,4 +166,26 @@ func TestSweepFinishesAnErase(t *testing.T) {
 	s.Pass(time.Hour)
 	s.is("", s.vault.Gate.Sweep(ctx))
 	s.equal(rowsWith(s.rows, string(s.alice.ID))+filesWith(root, "hello"), "")
+}
+
+// An erase removes her places before her trash, and can be interrupted between the two.
+func TestAPurgeLeavesTheNextHolderOfAPathAlone(t *testing.T) {
+	t.Parallel()
+	s, ctx := newScene(t, nil), t.Context()
+	g, rows, bob := s.vault.Gate, s.vault.Config.Rows, s.Passport()
+	s.is("", errors.Join(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"), g.RemovePlace(ctx, "accounts/1"),
+		rows.Update(ctx, func(tx storage.Tx) error {
+			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
+		}), g.AddPlace(ctx, bob.ID, "mail", "accounts/1"), g.Customers().Purge(ctx, s.alice.ID)))
+	s.equal(must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
+}
+
+func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
+	t.Parallel()
+	s, ctx := newScene(t, nil), t.Context()
+	given := s.give(nil)
+	s.is("", errors.Join(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1"),
+		second(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)), s.read(s.under(given))))
+	s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")
+	s.is(vault.NotFound, second(s.vault.Gate.Customers().Get(ctx, s.shop.ID)))
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// storeFormat keeps grants with shapes or subscribe out of a store that a gate of an earlier release may use. That gate
-// would ignore shapes and since, and count no changes. It refuses to start on a store with formatShapes.
+// storeFormat keeps grants with shapes or subscribe, and places with mappedPrefix, out of a store that a gate of an earlier
+// release may use. That gate would ignore shapes and since, count no changes, and use the wrong folder. It refuses to start
+// on a store with formatShapes.
 type storeFormat struct {
 	store     store
 	exclusive bool        // no other gate can have the store open
@@ -38,16 +39,20 @@ func (f *storeFormat) offersShapes(ctx context.Context) (bool, error) {
 	return found >= formatShapes, err
 }
 
-// admit prepares the store for a grant, or refuses that. A single gate raises its store only with the first such grant,
-// so its provider can go back to an earlier release until then.
+// admit prepares the store for a grant, or refuses that.
 func (f *storeFormat) admit(ctx context.Context, p grant.Permission) error {
-	lacks := "limit a grant to shapes and months"
-	if len(p.Shapes) == 0 {
-		if !p.Allows(grant.Subscribe) {
-			return nil
-		}
-		lacks = "tell a company of changes"
+	switch {
+	case len(p.Shapes) > 0:
+		return f.require(ctx, "limit a grant to shapes and months")
+	case p.Allows(grant.Subscribe):
+		return f.require(ctx, "tell a company of changes")
 	}
+	return nil
+}
+
+// require raises the store, or says what the vault lacks. A single gate raises its store only when it must, so its
+// provider can go back to an earlier release until then.
+func (f *storeFormat) require(ctx context.Context, lacks string) error {
 	switch offered, err := f.offersShapes(ctx); {
 	case err != nil:
 		return err

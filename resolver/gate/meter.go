@@ -20,6 +20,9 @@ type Usage struct {
 	Received int64  `json:"receivedBytes"`  // from her and from companies
 }
 
+// failClosed bills nothing for a damaged row, which the log names.
+func (u *Usage) failClosed() { *u = Usage{} }
+
 const monthLayout = "2006-01"
 
 // meter counts the traffic of each customer in memory, so that no read waits for a write. Each gate adds its counts to

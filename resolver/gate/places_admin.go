@@ -91,6 +91,11 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 	if err := cmp.Or(checkPlaceID(id), checkFolder(folder)); err != nil {
 		return MappedPlace{}, err
 	}
+	if !registry.ValidPath(folder) {
+		if err := ps.grants.format.require(ctx, "take a folder with such a name"); err != nil {
+			return MappedPlace{}, err
+		}
+	}
 	path := folder
 	err := ps.store.update(ctx, passport, func(t *rows) error {
 		t.lock(places)

@@ -40,6 +40,9 @@ type customerRow struct {
 	Since   int64 // when she became a customer, in microseconds; 0 if that was under an earlier release
 }
 
+// failClosed leaves her the gate's quota.
+func (c *customerRow) failClosed() { *c = customerRow{} }
+
 func (t *rows) customer(passport registry.ID) (c customerRow) {
 	t.get(customerOf+string(passport), &c)
 	return c

@@ -17,7 +17,7 @@ import (
 // The versions of the rows and of their backups. A store begins with formatFirst, and a journal keeps that.
 const (
 	formatFirst  = 1
-	formatShapes = 2 // grants may have shapes, since and the action subscribe: see storeFormat
+	formatShapes = 2 // grants may have shapes, since and the action subscribe, and places a folder: see storeFormat
 )
 
 // The keys of all rows. Values are CBOR maps with the names of the fields, so renaming a field needs a new

@@ -170,7 +170,7 @@ func (tr *trash) purge(ctx context.Context, key string) error {
 				return errAwaited
 			case d.Name != "":
 				tr.dropFile(t, holder, d.File)
-			case t.get(places+d.Path, &p):
+			case t.get(places+d.Path, &p) && p.Holder == holder: // an unfinished erase may have freed the path
 				done = tr.dropPlace(t, p)
 			}
 			if done {

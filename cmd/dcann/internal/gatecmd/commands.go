@@ -47,7 +47,8 @@ func newPlaceCommand(a *cli.Session) *cobra.Command {
 is your customer's. No place may contain another. The command can be repeated.
 
 It warns if the upstream has no such folder. If the folder has a name that cannot be the path of a
-strand, such as anna@example.org, the place gets a random path that leads to it.`,
+strand, such as anna@example.org, the place gets a random path that leads to it. No gate of an
+earlier release starts on the store afterwards; with --store, run dcann gate upgrade first.`,
 		Example: "  dcann gate place add --config gate.yaml did:dcann:fr:b… purchases accounts/4711",
 		Args:    cli.Exactly("PASSPORT", "ID", "PATH"),
 	}, func(ctx context.Context, o *operator, args []string) error {
