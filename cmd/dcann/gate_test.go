@@ -118,7 +118,10 @@ func TestAProviderBillsAndErasesACustomer(t *testing.T) {
 		}
 		return nil
 	})
-	s.says(cli.ExitOK, ",2020-01,0,0,0\n", "customer", "list", "--month", "2020-01", "-o", "csv")
+	s.says(cli.ExitOK, ",2099-01,0,0,0\n", "customer", "list", "--month", "2099-01", "-o", "csv")
+	if bill := s.says(cli.ExitOK, "", "customer", "list", "--month", "2020-01", "-o", "csv"); strings.Contains(bill, alice) {
+		t.Errorf("the bill of a month before she joined is\n%s", bill)
+	}
 	s.says(cli.ExitUsage, "--yes", "customer", "purge", alice)
 	s.says(cli.ExitOK, "deleted versions: 0 bytes", "customer", "purge", "--yes", alice)
 	s.check(c.put("a.txt", "third"))
@@ -129,7 +132,7 @@ func TestAProviderBillsAndErasesACustomer(t *testing.T) {
 
 	s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
 	s.says(cli.ExitOK, "erased "+alice, "customer", "erase", "--yes", alice)
-	s.says(cli.ExitOK, "has no customer", "customer", "erase", alice)
+	s.says(cli.ExitOK, "nothing was erased", "customer", "erase", alice)
 	s.says(cli.ExitRefused, "was erased", "customer", "show", alice)
 	c.shopGets(name, grant.Revoked)
 	s.says(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))

@@ -150,7 +150,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 	})
 }
 
-// findCustomers returns the customer with the call's passport if there is one, or else all with the call's month.
+// findCustomers returns the customer with the call's passport if there is one, or else those of the call's month.
 func findCustomers(ctx context.Context, cs *gate.Customers, c call) (all []gate.Customer, _ error) {
 	if c.Passport != "" {
 		one, err := cs.Get(ctx, c.Passport)
@@ -160,6 +160,9 @@ func findCustomers(ctx context.Context, cs *gate.Customers, c call) (all []gate.
 		return []gate.Customer{one}, err
 	}
 	err := cs.Each(ctx, func(one gate.Customer) error {
+		if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
+			return nil
+		}
 		one.Months = []gate.Usage{usageIn(one, c.Month)}
 		all = append(all, one)
 		return nil

@@ -96,7 +96,9 @@ func newCustomerListCommand(a *cli.Session) *cobra.Command {
 		Long: `Lists each customer with what the gate keeps for her now, and with her usage in one month (UTC): the
 most that the gate has kept, with deleted versions, and the bytes that it has sent and received.
 The traffic of other gates on the same store is up to a minute old. With --upstream, the gate knows
-only the traffic. -o csv and -o json give exact numbers.`,
+only the traffic. -o csv and -o json give exact numbers.
+
+It leaves out those who became customers after that month.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
@@ -265,7 +267,9 @@ With several gates, run it at each: every gate has its own cache of passports. I
 			return fmt.Errorf("the erase has not finished, so run it again: %w", err)
 		}
 		if !done.Known {
-			return a.Did(done, "the store has no customer %s; this gate's cache no longer has the passport", id)
+			a.Say("WARNING: unless you have erased her before, or at another gate, this is the wrong passport: " +
+				`find hers with "dcann gate customer list"`)
+			return a.Did(done, "nothing was erased: the store has no customer %s; this gate's cache does not have it either", id)
 		}
 		return a.Did(done, "erased %s; earlier backups still have her data, so keep the journal while you keep them", id)
 	})
