@@ -89,9 +89,10 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 		return nil, err
 	}
 	path := filepath.Join(string(d), ".lock")
-	if unlock, err = lockedfile.MutexAt(path).Lock(); err == nil {
+	lock, err := lockedfile.OpenFile(path, owner.LockFlags, 0o666)
+	if err == nil {
 		owner.Give(path)
-		return unlock, nil
+		return func() { _ = lock.Close() }, nil
 	}
 	// The file of another user can be locked without the permission to write.
 	if theirs := flock.New(path, flock.SetFlag(os.O_RDONLY)); errors.Is(err, fs.ErrPermission) && theirs.Lock() == nil {
@@ -108,7 +109,6 @@ type File struct {
 
 // Write durably writes files, in their order. The caller holds the lock.
 func (d Dir) Write(files ...File) error {
-	_ = os.Remove(filepath.Join(string(d), ".new")) // a crash may have left the temporary file of another user
 	for _, f := range files {
 		if old, _ := Read(context.Background(), d, f.Name); !bytes.Equal(old, f.Text) {
 			if err := durable.WriteFile(filepath.Join(string(d), f.Name), f.Text, 0o644); err != nil {

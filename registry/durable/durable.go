@@ -34,11 +34,11 @@ func Replace(path string, content []byte, mode fs.FileMode) error {
 // WriteVia replaces the file at path by way of the file tmp, which must be on the same file system, and which
 // nobody else may be writing. Readers see the old content or the new. Only a crash leaves tmp behind.
 func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	f, err := createAnew(tmp, mode)
 	if err != nil {
 		return err
 	}
-	// The file has another mode under a strict umask, or if a crash has left it. Some file systems have no modes.
+	// The file has another mode under a strict umask. Some file systems have no modes.
 	if err = f.Chmod(mode); errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
 		err = nil
 	}
@@ -52,6 +52,14 @@ func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp))
 	}
 	return SyncDir(filepath.Dir(path))
+}
+
+// createAnew removes a file or a link that is in the way. The file may be another user's, and the link may lead anywhere.
+func createAnew(path string, mode fs.FileMode) (*os.File, error) {
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type()&^fs.ModeSymlink == 0 {
+		_ = os.Remove(path) // OpenFile refuses a link that stays, or that comes back
+	}
+	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|noFollow, mode)
 }
 
 // Create writes a file that must not exist yet. The error is fs.ErrExist if it does. After another error

@@ -55,7 +55,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
 	// The lock has a file of its own, because on Windows it would keep others from reading the journal.
-	lock := flock.New(path+".lock", flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	lock := flock.New(path+".lock", flock.SetFlag(owner.LockFlags))
 	if locked, err := lock.TryLock(); err != nil {
 		log.Warn("the journal cannot be locked: make sure that no other gate uses it", "error", err)
 	} else if !locked {

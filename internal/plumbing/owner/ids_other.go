@@ -7,4 +7,6 @@ import (
 	"os"
 )
 
+const noFollow = 0
+
 func idsOf(fs.FileInfo) ids { return ids{uid: os.Geteuid()} }

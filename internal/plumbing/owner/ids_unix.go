@@ -8,6 +8,8 @@ import (
 	"syscall"
 )
 
+const noFollow = syscall.O_NOFOLLOW
+
 func idsOf(info fs.FileInfo) ids {
 	if has, ok := info.Sys().(*syscall.Stat_t); ok {
 		return ids{int(has.Uid), int(has.Gid), int(has.Nlink)}

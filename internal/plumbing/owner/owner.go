@@ -10,8 +10,12 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"time"
 )
+
+// LockFlags open or create a lock file, but no symbolic link: the directory's owner could point one at any file of root.
+const LockFlags = os.O_RDWR | os.O_CREATE | noFollow
 
 // ids are the owner and the group of a file, and the number of its names.
 type ids struct{ uid, gid, links int }
@@ -84,18 +88,21 @@ func giveTree(dir string, to ids, since time.Time, except string) error {
 	})
 }
 
-// Explain adds the cause and the cure to an error from opening path, if root's file or directory is in the way.
+// Explain adds the cause and the cure to an error from opening path, if root's file or directory, or a link, is in the way.
 func Explain(path string, err error) error {
+	file, absent := os.Lstat(path)
+	if absent == nil && file.Mode()&fs.ModeSymlink != 0 && errors.Is(err, syscall.ELOOP) {
+		return fmt.Errorf("%w: expected a plain file: remove the link", err)
+	}
 	dir := filepath.Dir(path)
 	parent, missing := os.Stat(dir)
 	if !errors.Is(err, fs.ErrPermission) || missing != nil {
 		return err
 	}
-	file, missing := os.Lstat(path)
 	switch uid := idsOf(parent).uid; {
 	case uid == 0:
 		return fmt.Errorf("%w: the directory belongs to root: expected one of the user %s", err, Name(os.Geteuid()))
-	case missing == nil && idsOf(file).uid == 0:
+	case absent == nil && idsOf(file).uid == 0:
 		return fmt.Errorf("%w: root has run a command in this directory. When that has ended, type as root: chown -R %s: %s",
 			err, Name(uid), dir)
 	}

@@ -32,7 +32,7 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	if err := checkOwn(dir, log); err != nil {
 		return nil, err
 	}
-	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(os.O_RDWR|os.O_CREATE))
+	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(owner.LockFlags))
 	switch locked, err := lock.TryLock(); {
 	case err != nil:
 		return nil, fmt.Errorf("data directory: lock %s: %w", dir, owner.Explain(lock.Path(), err))
@@ -41,7 +41,10 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 			dir, holder(lock.Path()))
 	}
 	giveBack := owner.Borrow(lock.Path())
-	_ = os.WriteFile(lock.Path(), fmt.Appendf(nil, "%d\n", os.Getpid()), 0o600) // only for the message above
+	if f, err := os.OpenFile(lock.Path(), owner.LockFlags|os.O_TRUNC, 0o600); err == nil { // only for the message above
+		_, _ = fmt.Fprintln(f, os.Getpid())
+		_ = f.Close()
+	}
 	return &DirLock{lock, giveBack}, nil
 }
 

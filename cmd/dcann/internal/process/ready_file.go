@@ -34,7 +34,8 @@ func ClearReadyFile(path string) error {
 	if path == "" {
 		return nil
 	}
-	err := errors.Join(Unannounce(path), os.WriteFile(unannounced(path), nil, 0o644))
+	_ = os.Remove(unannounced(path)) // it may be a link, and Create follows none
+	err := errors.Join(Unannounce(path), durable.Create(unannounced(path), nil, 0o644))
 	if err == nil {
 		err = os.Remove(unannounced(path))
 	}
