@@ -8,6 +8,7 @@ import (
 	"maps"
 	"reflect"
 	"regexp"
+	"strings"
 
 	"golang.org/x/oauth2"
 )
@@ -37,12 +38,21 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 		return err
 	}
 	for name, value := range more {
-		if flag := name + "_verified"; isTrue(claims[flag]) && !reflect.DeepEqual(value, claims[name]) {
-			delete(claims, flag) // it was about the ID token's value
+		if !reflect.DeepEqual(value, claims[name]) {
+			l.unverify(claims, name)
 		}
 	}
 	maps.Copy(claims, more)
 	return nil
+}
+
+// unverify removes the flags that call a claim of the provider verified, under its name and under ours.
+func (l *login) unverify(claims map[string]any, their string) {
+	for flag, value := range claims {
+		if name, ok := strings.CutSuffix(flag, "_verified"); ok && isTrue(value) && (name == their || l.Names[name] == their) {
+			delete(claims, flag)
+		}
+	}
 }
 
 // Some providers send flags as strings.

@@ -31,6 +31,8 @@ func TestWhichNumberIsAttested(t *testing.T) {
 		{name: "a null flag", token: claims{"msisdn_verified": nil}, want: nothing, logged: "NAME_verified"},
 		{name: "another claim's flag", token: claims{"phone_number": other, "phone_number_verified": true}, want: nothing},
 		{name: "userinfo has another number", token: verified, info: claims{"msisdn": other}, want: nothing},
+		{name: "userinfo has another number than the flag under our name", token: claims{"phone_number_verified": true},
+			info: claims{"msisdn": other}, want: nothing},
 		{name: "userinfo verifies another number", token: verified, info: claims{"msisdn": other, "msisdn_verified": true},
 			want: other},
 		{name: "userinfo refuses", token: verified, status: 401, want: number, logged: "ID token alone"},
