@@ -201,7 +201,11 @@ func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of 
 	prompt := &signing.Prompt{Session: a}
 	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
 	return func(ctx context.Context, of gate.Customer, question string) error {
-		yes, err := prompt.Confirm(ctx, []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}, question)
+		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
+		if of.Places > 0 && of.Files == 0 {
+			lines = append(lines, "files at an upstream are not counted")
+		}
+		yes, err := prompt.Confirm(ctx, lines, question)
 		if err == nil && !yes {
 			return errors.New("nothing was changed")
 		}
