@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -205,6 +206,64 @@ func browse(t testing.TB, address string, form url.Values, status int, want stri
 	return string(body)
 }
 
+// fillIn opens an application, and returns its address and its form with a decision.
+func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
+	page, form := link+"application?id="+id, url.Values{"verdict": {verdict}, "note": {note}}
+	hidden := regexp.MustCompile(`name="(read|warned)" value="(\w+)"`)
+	for _, field := range hidden.FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
+		form.Set(field[1], field[2])
+	}
+	return page, form
+}
+
+func TestDeskAlertsToAnOlderFile(t *testing.T) {
+	t.Parallel()
+	a := newApplicants(t)
+	fraud, grows := a.apply("Evergreen"), a.apply("Falcon")
+	a.status(grows, "active")
+	a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
+	link, _ := startDesk(t, a.line.URL, a.file("desk"), testkit.Address(t))
+	decide := func(id, verdict string, inFile bool) {
+		t.Helper()
+		page, form := fillIn(t, link, id, verdict, "fraud")
+		if got := browse(t, page, form, 200, ""); strings.Contains(got, "still approves") != inFile {
+			t.Errorf("expected that a file still approves it: %t, in\n%s", inFile, got)
+		}
+	}
+	alerts := func(ids ...string) {
+		t.Helper()
+		got := browse(t, link, nil, 200, "")
+		for _, id := range []string{fraud, grows} {
+			if strings.Contains(got, "--status suspended "+id) != slices.Contains(ids, id) {
+				t.Fatalf("expected alerts for %q in\n%s", ids, got)
+			}
+		}
+	}
+	decide(fraud, "approved", false)
+	decide(fraud, "declined", false)
+	decide(fraud, "approved", false)
+	decide(grows, "approved", false)
+	older := a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
+	decide(fraud, "declined", true)
+	decide(grows, "", true)
+	alerts()
+
+	a.expect(cli.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
+		"sign", "--key", a.key, "--out", a.file("signed.json"), older)
+	a.must("submit", a.file("signed.json"))
+	alerts(fraud, grows)
+	browse(t, link, nil, 200, "Declined (1)")
+	browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
+
+	a.update(fraud, "--use", "Marketing:Age", "--use", "Marketing:Location") // a new application does not end the alert
+	decide(fraud, "approved", false)
+	decide(fraud, "declined", false)
+	decide(grows, "approved", false)
+	alerts(fraud)
+	a.status(fraud, "suspended")
+	alerts()
+}
+
 func TestDesk(t *testing.T) {
 	t.Parallel()
 	a := newApplicants(t)
@@ -216,14 +275,7 @@ func TestDesk(t *testing.T) {
 	a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
 	link, stop := startDesk(t, a.line.URL, dir, address)
 	browse(t, link, nil, 200, "Domain not checked yet")
-	open := func(id, verdict, note string) (string, url.Values) {
-		page, form := link+"application?id="+id, url.Values{"verdict": {verdict}, "note": {note}}
-		hidden := regexp.MustCompile(`name="(read|warned)" value="(\w+)"`)
-		for _, field := range hidden.FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
-			form.Set(field[1], field[2])
-		}
-		return page, form
-	}
+	open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
 
 	page, form := open(firm, "approved", "seen")
 	browse(t, "http://"+address+"/", nil, 403, "whole link")

@@ -40,7 +40,8 @@ type Decision struct {
 	Reason    string        `json:"reason,omitzero"` // goes into the status, for everybody to read
 	Note      string        `json:"note,omitzero"`   // stays with the operator
 	Warnings  []string      `json:"warnings,omitempty"`
-	Status    string        `json:"status,omitzero"` // the signed statement of an approval
+	Changes   []string      `json:"changes,omitempty"` // since its last accreditation, in words
+	Status    string        `json:"status,omitzero"`   // the signed statement of an approval
 }
 
 // Decide returns a verdict on the application. An epoch of 0 keeps the organisation's.
@@ -51,7 +52,26 @@ func (p *Application) Decide(v Verdict, epoch uint64, warnings []string) Decisio
 	if p.MayBeSold() && epoch == p.Standing.Epoch {
 		warnings = append(warnings, "it may be another legal entity now, and keeps the permissions that people gave to it")
 	}
-	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings}
+	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Standing: p.Standing, Epoch: epoch, Warnings: warnings,
+		Changes: p.changes()}
+}
+
+// changes says what has changed since the last accreditation, for a signer who cannot ask the registry.
+func (p *Application) changes() (all []string) {
+	if past := p.Past(); past != "" && p.Standing.Epoch > 0 {
+		return []string{past}
+	}
+	for _, d := range p.Details() {
+		if d.Change != "" && d.Use != nil {
+			all = append(all, d.Change+" use "+d.Value)
+		} else if d.Change != "" {
+			all = append(all, d.Name+" "+d.Change)
+		}
+	}
+	if len(all) > maxChanges {
+		all = append(all[:maxChanges-1], fmt.Sprintf("and %d more changes of its uses", len(all)-maxChanges+1))
+	}
+	return all
 }
 
 // File takes decisions to the machine with the accreditation key, and back with their statuses.
@@ -69,7 +89,8 @@ const fileVersion, fileType = 1, "dcann-decisions"
 // Limits on the text that nothing proves, so that it cannot push what is signed off the screen.
 const (
 	maxWarnings = 20  // of a decision; the checks give fewer
-	maxShown    = 500 // characters of a warning or a note
+	maxChanges  = 20  // of a decision
+	maxShown    = 500 // characters of a warning, a change or a note
 )
 
 // IsFile reports whether text is a File, or a part of one.
@@ -88,6 +109,8 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, PapersAsked)
 		case len(d.Warnings) > maxWarnings:
 			err = fmt.Errorf("it has %d warnings: expected at most %d", len(d.Warnings), maxWarnings)
+		case len(d.Changes) > maxChanges:
+			err = fmt.Errorf("it has %d changes: expected at most %d", len(d.Changes), maxChanges)
 		case d.Verdict == Approved:
 			err = CheckName(head.Record.Name)
 		}
@@ -136,7 +159,7 @@ func (f *File) Count(v Verdict) (n int) {
 }
 
 // Describe says in words what Sign leaves out, and then what it signs. The details of an organisation come from the
-// operation that its status names. Notes and warnings are only the word of whoever wrote the file.
+// operation that its status names. Notes, warnings and changes are only the word of whoever wrote the file.
 func (f *File) Describe() []string {
 	var left, signed []string
 	warned := 0
@@ -152,10 +175,20 @@ func (f *File) Describe() []string {
 			left = append(left, note...)
 			continue
 		}
-		signed = append(signed, fmt.Sprintf("to be signed: %s becomes active, with epoch %d", head.ID, d.Epoch))
+		verb := "becomes"
+		if d.Standing.Status == registry.OrgActive {
+			verb = "stays"
+		}
+		signed = append(signed, fmt.Sprintf("to be signed: %s %s active, with epoch %d", head.ID, verb, d.Epoch))
 		signed = append(signed, (&Application{Head: head}).lines()...)
 		if d.Reason != "" {
 			signed = append(signed, line("public reason", strconv.Quote(d.Reason)))
+		}
+		if len(d.Changes) > 0 || verb == "stays" {
+			signed = append(signed, "  its old status and these changes come from dcann org desk or accredit, and are not signed:")
+		}
+		for _, change := range d.Changes {
+			signed = append(signed, line("  change", unproved(change)))
 		}
 		for j, warning := range d.warnings() {
 			if signed = append(signed, "  WARNING: "+unproved(warning)); j == 0 {

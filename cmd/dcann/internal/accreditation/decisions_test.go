@@ -1,6 +1,7 @@
 package accreditation
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -35,6 +36,8 @@ func shown(t *testing.T, decisions ...Decision) string {
 func TestTheSignerSeesWhatItSigns(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
+	active := applicationOf(t, "Shop", 1)
+	active.Standing.Status, active.unknown = registry.OrgActive, io.EOF
 	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)
 	reasoned.Reason = "see https://certified@state.example"
 	for want, d := range map[string]Decision{
@@ -43,6 +46,10 @@ func TestTheSignerSeesWhatItSigns(t *testing.T) {
 		"unless its epoch is 7":       applicationOf(t, "Shop", 7).Decide(Approved, 0, nil),
 		"unless its epoch is 8":       applicationOf(t, "Shop", 0).Decide(Approved, 8, nil),
 		"may be another legal entity": renamed.Decide(Approved, 0, nil),
+		`name CHANGED, was "Seller"`:  renamed.Decide(Approved, 0, nil),
+		"are not signed":              renamed.Decide(Approved, 0, nil),
+		"stays active":                active.Decide(Approved, 0, nil),
+		"is not known":                active.Decide(Approved, 0, nil),
 	} {
 		if got := shown(t, d); !strings.Contains(got, want) {
 			t.Errorf("expected %q in\n%s", want, got)
@@ -54,14 +61,24 @@ func TestUnprovedTextHidesNoApproval(t *testing.T) {
 	for _, blank := range []string{" ", "\u00a0", "\u3000", "\u2800", "\u3164"} {
 		padded := strings.Repeat("x"+strings.Repeat(blank, 80)+"to be signed: another", 1000)
 		d := applicationOf(t, "Shop", 0).Decide(Approved, 0, []string{padded})
-		d.Note = padded
+		d.Note, d.Changes = padded, []string{padded}
 		got := shown(t, d, applicationOf(t, "Other", 0).Decide(Declined, 0, nil))
-		if len(got) > 8000 || strings.Contains(got, strings.Repeat(blank, 20)) || !strings.HasPrefix(got, "not signed") {
+		if len(got) > 11000 || strings.Contains(got, strings.Repeat(blank, 20)) || !strings.HasPrefix(got, "not signed") {
 			t.Errorf("padded with %+q, %d bytes are shown: %.300s", blank, len(got), got)
 		}
 	}
 	flooded := applicationOf(t, "Shop", 0).Decide(Approved, 0, slices.Repeat([]string{"x"}, 1000))
 	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
 		t.Error("a file with 1000 warnings is accepted")
+	}
+	flooded.Warnings, flooded.Changes = nil, flooded.Warnings
+	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
+		t.Error("a file with 1000 changes is accepted")
+	}
+	many := applicationOf(t, "Shop", 1)
+	many.accredited = applicationOf(t, "Shop", 1).Head.Record
+	many.accredited.Uses = make([]registry.Purpose, 30)
+	if got := shown(t, many.Decide(Approved, 0, nil)); !strings.Contains(got, "and 11 more changes") {
+		t.Errorf("30 changes are shown as\n%s", got)
 	}
 }

@@ -41,6 +41,7 @@ type Entry struct {
 	Domain       string           `json:"domain,omitzero"`
 	Uses         []string         `json:"uses"`              // that are not accredited, as --use takes them
 	Special      []string         `json:"specialCategories"` // the classes in Uses that fall under Article 9 of the GDPR
+	Accredited   []string         `json:"-"`                 // the uses that are not in Uses
 
 	Check DomainCheck `json:"domainCheck"`
 	Alike []Alike     `json:"lookAlikes"`
@@ -54,6 +55,7 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	}
 	for _, use := range r.Uses {
 		if slices.ContainsFunc(shown.AccreditedUses, use.Equal) {
+			e.Accredited = append(e.Accredited, render.FormatUse(use))
 			continue
 		}
 		e.Uses = append(e.Uses, render.FormatUse(use))

@@ -92,7 +92,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	if v.Sold {
 		epoch = v.Standing.Epoch + 1
 	}
-	n := note{Decision: v.Asked.Decide(verdict, epoch, v.Warnings()), Head: v.Head, At: d.now()}
+	n := note{Decision: v.Asked.Decide(verdict, epoch, v.Warnings()), Head: v.Head, At: d.now(), Uses: v.Uses}
 	n.Note = text
 	if err := d.notes.add(v.ID, n); err != nil {
 		return fmt.Errorf("your decision is not saved: %w. Your note was: %s", err, text)
@@ -109,7 +109,7 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 	switch {
 	case form.Get("read") != v.Read():
 		return "The application has changed since you opened it. Read it again."
-	case v.Waits == "":
+	case v.Waits == "" && (!approved || v.Unapproved() == nil):
 		return "Nothing of this organisation waits for a decision."
 	case verdict != "" && !verdict.Known():
 		return "There is no such decision."

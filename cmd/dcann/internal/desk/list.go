@@ -57,12 +57,44 @@ type row struct {
 	Notes []note
 }
 
-// Decided returns the newest note if it is about the application as it is now. Otherwise the verdict is empty.
+// Decided returns the newest note if it is about the application as it is now. If nothing waits, it returns that of
+// Unapproved. Otherwise the verdict is empty.
 func (r *row) Decided() note {
 	if len(r.Notes) > 0 && r.Notes[0].about(&r.Entry) {
 		return r.Notes[0]
 	}
+	if n := r.Unapproved(); n != nil && r.Waits == "" {
+		return *n
+	}
 	return note{}
+}
+
+// Unapproved returns her last decision on an application that is in force although that decision is no approval, or nil.
+// An approval confirms the whole record, so it settles all earlier applications.
+func (r *row) Unapproved() *note {
+	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
+	for i, n := range r.Notes {
+		switch {
+		case i > 0 && n.Head == r.Notes[i-1].Head && n.Standing == r.Notes[i-1].Standing: // she has decided it again
+		case n.Standing.Since > r.Standing.Since: // the note is newer than the registry's list
+		case n.Verdict == accreditation.Approved || r.Standing.Status != registry.OrgActive:
+			return nil
+		case n.Standing.Status != registry.OrgActive || slices.ContainsFunc(n.Uses, accredited):
+			return &n
+		}
+	}
+	return nil
+}
+
+// StillInFile returns an approval that she has changed since it went into a file, or nil.
+func (r *row) StillInFile() *note {
+	now := r.Decided()
+	for _, n := range r.Notes {
+		if r.Waits != "" && !n.Saved.IsZero() && n.about(&r.Entry) && (now.Verdict != n.Verdict || now.Epoch != n.Epoch) {
+			return &n
+		}
+	}
+	return nil
 }
 
 // Overtaken reports whether the application has changed since her last decision.
@@ -70,18 +102,19 @@ func (r *row) Overtaken() bool {
 	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].about(&r.Entry)
 }
 
-// rows returns what waits, oldest first, from a list that is younger than life.
+// rows returns what waits and what is in force without her approval, oldest first, from a list that is younger than life.
 func (d *Desk) rows(ctx context.Context, life time.Duration) ([]*row, error) {
 	l, err := d.queue.list(ctx, life)
 	if err != nil {
 		return nil, err
 	}
-	rows := make([]*row, len(l.waiting))
-	for i, e := range l.waiting {
+	rows := make([]*row, len(l.all))
+	for i, e := range l.all {
 		rows[i] = &row{Entry: *e}
 		rows[i].Check, _ = d.queue.result(e)
 	}
-	return rows, d.notes.fill(rows...)
+	err = d.notes.fill(rows...)
+	return slices.DeleteFunc(rows, func(r *row) bool { return r.Waits == "" && r.Unapproved() == nil }), err
 }
 
 const rowsPerPage = 50
@@ -115,6 +148,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	saved := savedIn(rows, q.Get("saved"))
+	unapproved := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Unapproved() == nil })
 	rows = slices.DeleteFunc(rows, func(row *row) bool {
 		if len(words) == 0 {
 			return row.Decided().Verdict != verdict
@@ -126,7 +160,8 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	from = min(max(from, 0), len(rows))
 	to := min(from+rowsPerPage, len(rows))
 	return show(w, http.StatusOK, "list", "Applications", map[string]any{"Tabs": tabs, "Approved": tabs[2].Count, "Saved": saved,
-		"Rows": rows[from:to], "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": to, "More": to < len(rows)})
+		"Rows": rows[from:to], "Found": int64(len(rows)), "Query": q.Get("q"), "Show": verdict, "Next": to, "More": to < len(rows),
+		"Unapproved": unapproved})
 }
 
 // savedIn returns the row with this identifier, or nil.
@@ -147,14 +182,17 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	entries, decided := make([]*accreditation.Entry, len(rows)), map[registry.ID]note{}
+	entries, cells := make([]*accreditation.Entry, len(rows)), map[registry.ID][]string{}
 	for i, row := range rows {
-		entries[i], decided[row.ID] = &row.Entry, row.Decided()
+		n, alert := row.Decided(), ""
+		if row.Unapproved() != nil {
+			alert = "accredited without your approval"
+		}
+		entries[i], cells[row.ID] = &row.Entry, []string{string(n.Verdict), n.Note, alert}
 	}
 	d.offer(w, "text/csv; charset=utf-8", "queue", ".csv")
-	_ = accreditation.WriteCSV(w, entries, []string{accreditation.DecisionColumn, "note"}, func(e *accreditation.Entry) []string {
-		return []string{string(decided[e.ID].Verdict), decided[e.ID].Note}
-	}) // an error means that the browser has gone
+	_ = accreditation.WriteCSV(w, entries, []string{accreditation.DecisionColumn, "note", "alert"},
+		func(e *accreditation.Entry) []string { return cells[e.ID] }) // an error means that the browser has gone
 	return nil
 }
 
@@ -172,6 +210,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	var all []accreditation.Decision
+	var unsaved []*row
 	for _, row := range rows {
 		n := row.Decided()
 		if n.Verdict == "" || n.Verdict != accreditation.Approved && d.now().Sub(n.At) > reportedFor {
@@ -185,10 +224,15 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 		if row.Check.Result == accreditation.NotConfirmed && !slices.Contains(n.Warnings, row.Check.Detail) {
 			n.Warnings = append(n.Warnings, "since the decision: "+row.Check.Detail)
 		}
-		all = append(all, n.Decision)
+		if all = append(all, n.Decision); n.Verdict == accreditation.Approved && n.Saved.IsZero() {
+			unsaved = append(unsaved, row)
+		}
 	}
 	f, err := accreditation.NewFile(about.Policy, all)
 	if err != nil {
+		return err
+	}
+	if err := d.notes.markSaved(unsaved, d.now()); err != nil {
 		return err
 	}
 	d.offer(w, "application/json", "decisions", ".json")

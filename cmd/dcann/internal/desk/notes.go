@@ -21,6 +21,8 @@ type note struct {
 	accreditation.Decision `json:",inline"`
 	Head                   registry.OpID `json:"head"`
 	At                     time.Time     `json:"at"`
+	Uses                   []string      `json:"uses,omitempty"` // that waited
+	Saved                  time.Time     `json:"saved,omitzero"` // when an approval first went into a file of decisions
 }
 
 // about reports whether the note is about the application as it is now.
@@ -76,10 +78,31 @@ func (s notes) add(id registry.ID, n note) error {
 		if err != nil {
 			return err
 		}
-		row, err := json.Marshal(append([]note{n}, earlier...), jsontext.AllowInvalidUTF8(true))
-		if err != nil {
-			return err
-		}
-		return tx.Bucket(bucket).Put([]byte(id), row)
+		return putNotes(tx, id, append([]note{n}, earlier...))
 	})
+}
+
+// markSaved records that the newest note of each row goes into a file.
+func (s notes) markSaved(rows []*row, at time.Time) error {
+	return s.db.Update(func(tx *bolt.Tx) error {
+		for _, r := range rows {
+			all, err := notesIn(tx, r.ID)
+			if err != nil {
+				return err
+			}
+			all[len(all)-len(r.Notes)].Saved = at // she may have added a note since the row was read
+			if err := putNotes(tx, r.ID, all); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func putNotes(tx *bolt.Tx, id registry.ID, all []note) error {
+	row, err := json.Marshal(all, jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		return err
+	}
+	return tx.Bucket(bucket).Put([]byte(id), row)
 }

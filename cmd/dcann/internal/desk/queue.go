@@ -18,9 +18,9 @@ const (
 
 // listing is the registry's list at one time. It is immutable.
 type listing struct {
-	at      time.Time
-	waiting []*accreditation.Entry
-	index   accreditation.Index
+	at           time.Time
+	all, waiting []*accreditation.Entry
+	index        accreditation.Index
 }
 
 // claim is an organisation's claim to a domain.
@@ -63,7 +63,7 @@ func (q *queue) list(ctx context.Context, life time.Duration) (listing, error) {
 	if err != nil {
 		return l, err
 	}
-	l = listing{at: began, index: accreditation.NewIndex(all)}
+	l = listing{at: began, all: all, index: accreditation.NewIndex(all)}
 	l.waiting = l.index.Queue(all)
 	q.mu.Lock()
 	q.last = l
