@@ -43,8 +43,10 @@ test('a company has one row; a second yes ends the first; she is told what remai
   await shows(p, 'Corner Shop');
   await says(p, 'Current (3)');
   await addFolder(p, 'Returns', { vault: 'Vault Two' });
-  const paid = await yes('returns', 'May add to: Purchases',
-    { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } });
+  const pays = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } };
+  const paid = await yes('returns', 'May add to: Purchases', pays);
+  await yes('returns', 'May read: Returns', pays);
+  await filesUnder(paid, world.vault2);
 
   await visit(p, '#/permissions', 'Permissions');
   await says(p, 'Current (1)');
@@ -53,10 +55,10 @@ test('a company has one row; a second yes ends the first; she is told what remai
   }
   await check(p.page, 'companies');
   await follow(p, 'Corner Shop');
-  await says(p, 'Current (4)');
+  await says(p, 'Current (5)');
   await check(p.page, 'company');
   await press(p, 'Take back: May add to: Purchases');
-  await p.page.getByRole('dialog', { name: 'Corner Shop still has 3 other permissions' })
+  await p.page.getByRole('dialog', { name: 'Corner Shop still has 4 other permissions' })
     .getByText('May read: Returns').waitFor();
   await check(p.page, 'company-remains');
   await revoked(other);
@@ -68,9 +70,13 @@ test('a company has one row; a second yes ends the first; she is told what remai
   await check(p.page, 'company-left');
   await revoked(second);
   await filesUnder(paid, world.vault2);
-  await p.page.unrouteAll({ behavior: 'wait' });
   await visit(p, '#/permissions', 'Permissions');
-  await press(p, 'Take back: Corner Shop');
+  await says(p, 'Your permissions at Vault Two are missing');
+  assert.doesNotMatch(await p.page.locator('main').innerText(), /Ended/i);
+  await p.page.unrouteAll({ behavior: 'wait' });
+  await visit(p, '#/data', 'My data');
+  await visit(p, '#/permissions', 'Permissions');
+  await press(p, 'Take all back: Corner Shop');
   await says(p, 'Ended (1)');
   await revoked(paid, world.vault2);
   await visit(p, `#/company/${encodeURIComponent(world.vault.id)}`, 'Vault One');

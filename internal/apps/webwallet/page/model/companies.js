@@ -7,10 +7,16 @@ import { grantsAt, revoke } from './permissions.js'
 import { Problem } from './problem.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
+/** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
 /** @import { Permit } from './permissions.js' */
 /** @import { Session } from './session.js' */
 
 const atOnce = 8
+
+/** The grants at silent vaults that have not ended, as far as this browser has kept them.
+ * @param {Session} session @param {import('./parties.js').Unreached[]} unreached */
+export const keptAt = async (session, unreached) => (unreached.length > 0 ? await keptGrants(session) : [])
+  .filter(({ ended, content }) => !ended && unreached.some(({ provider }) => provider === content.aud))
 
 /**
  * A company's grants that have not ended, newest first. For a silent vault, those that this browser has kept stand in.
@@ -20,8 +26,7 @@ const atOnce = 8
 export async function heldBy(session, company) {
   const listing = await Listing.open(session)
   const { unreached } = listing
-  const kept = unreached.length > 0 ? await keptGrants(session) : []
-  const all = [...(await listing.of(company)), ...kept.filter(({ content }) => unreached.some((u) => u.provider === content.aud))]
+  const all = [...(await listing.of(company)), ...(await keptAt(session, unreached))]
   return { open: all.filter(({ ended, content }) => !ended && content.grantee.id === company), unreached }
 }
 
@@ -54,16 +59,20 @@ const reach = ({ content: { grantee, paths }, shown = [] }) =>
 const areTwins = (a, b) => reach(a) === reach(b) &&
   coveredBy({ permission: a.content, links: [] }, b) && coveredBy({ permission: b.content, links: [] }, a)
 
+/** Whether a yes to a request ends its twins. Offers and sign-ins have rules of their own against a second grant. A paid
+ * grant stays, because its end would cost her what it still earns. @param {GrantRequest} request */
+export const endsTwins = (request) => !request.signIn && !offerIdOf(request) && !request.permission.consideration
+
 /**
  * Revokes the earlier grants that give the same as her latest yes. The new grant cannot be their successor, because it has
- * the nonce of another request. Offers and sign-ins have rules of their own against a second grant. It can be repeated.
+ * the nonce of another request. It can be repeated.
  * @param {Session} session
- * @param {import('../../../../../registry/client/js/index.js').GrantRequest} request
+ * @param {GrantRequest} request
  * @param {Grant} grant of that yes, which is returned
  */
 export async function endTwins(session, request, grant) {
   const { aud, iat, nonce } = grant.content
-  if (request.signIn || offerIdOf(grant.content)) return grant
+  if (!endsTwins(request)) return grant
   try {
     for (const old of await grantsAt(session, aud)) {
       const earlier = old.content.nonce !== nonce && old.content.iat <= iat && !offerIdOf(old.content)

@@ -1,7 +1,6 @@
 // One company: all that it may do, and how she ends one permission or all.
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { offerIdOf } from '../../../../../registry/client/js/offer.js'
-import { endAll, heldBy } from '../model/companies.js'
+import { endAll, endsTwins, heldBy } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
 import { describe, revoke } from '../model/permissions.js'
@@ -68,9 +67,8 @@ export function hasAlready(session, request, company, signal) {
   const element = h('div', { role: 'status', hidden: true })
   whenShown(signal, () => heldBy(session, request.company).then(async ({ open }) => {
     if (open.length === 0) return
-    const replaces = !request.signIn && !offerIdOf(request) // as in endTwins
     replace(element, notice('info', h('p', null, h('strong', null, t('company.has', { company }))), await summary(session, open),
-      replaces && h('p', null, t('company.has.same'))))
+      endsTwins(request) && h('p', null, t('company.has.same'))))
     element.hidden = false
   }).catch(() => {})) // her answer tells of a vault that fails
   return element

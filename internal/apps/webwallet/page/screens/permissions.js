@@ -1,4 +1,5 @@
 // Permissions: a row for each company, and what she is owed.
+import { keptAt } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
 import { describe } from '../model/permissions.js'
 import { earned } from '../model/receipts.js'
@@ -25,7 +26,7 @@ export default async function permissions({ session, signal }) {
     const [{ unreached }, grants] = await Promise.all([listing, listing.then((found) => found.all(signal))])
     return !signal.aborted && [
       silentVaults(session, unreached),
-      await overview(session, grants, true, signal),
+      await overview(session, grants, true, signal, await keptAt(session, unreached)),
       grants.length + unreached.length === 0 && empty('key', h('p', null, t('permissions.none'))),
     ]
   }
@@ -61,12 +62,14 @@ function silentVaults(session, unreached) {
  * @param {Permit[]} grants
  * @param {boolean} whole
  * @param {AbortSignal} signal
+ * @param {Permit[]} [kept] those at silent vaults, whose companies do not count as ended either
  */
-async function overview(session, grants, whole, signal) {
+async function overview(session, grants, whole, signal, kept = []) {
   const latest = grants.filter(({ ended, successors }) => !ended || successors.length === 0)
   const companies = Map.groupBy(Map.groupBy(latest, ({ content }) => content.grantee.id).values(), (own) => {
     const open = own.filter(({ ended }) => !ended)
-    if (open.length === 0) return 'ended'
+    if (open.length === 0)
+      return kept.some(({ content }) => content.grantee.id === own[0].content.grantee.id) ? 'unknown' : 'ended'
     return open.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
   })
   const groups = await Promise.all(/** @type {const} */ (['urgent', 'open', 'ended']).map(async (key) => {

@@ -294,7 +294,7 @@ export default {
   'may.subscribe': 'Erfährt von Änderungen',
   'may.see': 'Darf sehen: {what}',
   'company.more': 'Und {count} weitere',
-  'company.none': '{company} hat keine Freigabe und kann nichts von Ihnen lesen.',
+  'company.none': '{company} hat keine eigene Freigabe.',
   'company.revoke': 'Alles widerrufen',
   'company.revoked': 'Alles widerrufen: {company}',
   'company.keep': 'Behalten',

@@ -270,7 +270,7 @@ export default {
   'may.subscribe': 'Is told of changes',
   'may.see': 'May see: {what}',
   'company.more': 'And {count} more',
-  'company.none': '{company} has no permission. It can read nothing of yours.',
+  'company.none': '{company} has no permission of its own.',
   'company.revoke': 'Take all back',
   'company.revoked': 'All taken back: {company}',
   'company.keep': 'Keep',
