@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readGrant } from '../../../registry/client/js/index.js';
 import { startConnector } from '../lib/connector.mjs';
 import { firefox } from '../lib/firefox.mjs';
 import { check, dcann, phone, register, test, until, world } from '../lib/index.mjs';
@@ -260,6 +261,45 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   await p.open('#/records/transaction');
   await comeBack(p);
   await says(p, 'Salary');
+});
+
+test('after faults, she has seen the price, her first month holds, and her no leaves no grant', async (t) => {
+  const domain = `--role recipient --domain ${new URL(world.shop.url).host} --use ServicePersonalisation:Transaction`;
+  const [by] = await Promise.all([register('Tax App', domain), suggest(t), configure(t, world.vault, '--price', '1 EUR/month')]);
+  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`));
+  const p = await phone({ synced: true });
+  await p.page.route(`${world.vault.url}/**`, (route) => route.abort());
+  const detail = { class: ['https://w3id.org/dpv/pd#Transaction'], shapes: ['transaction'] };
+  await p.open(await requestLink({ by, detail, links: [{ type: 'urn:dcann:signin' }] }));
+  const buffer = Buffer.from('Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n2026-02-15,Bakery,-4.20,EUR\n');
+  await p.page.getByLabel('an export').setInputFiles({ name: 'bank.csv', mimeType: 'text/csv', buffer });
+  await press(p, 'Continue');
+  await p.page.getByText('Look at them').click();
+  await p.page.getByLabel('First month to share').selectOption('2026-02');
+  await p.page.unrouteAll({ behavior: 'wait' });
+  await press(p, 'Yes, allow');
+  await complains(p, 'Vault One costs €1.00 a month');
+  assert.equal(await passkeys(p), 0);
+
+  await p.page.route('**/*2026-02*', (route) => route.abort());
+  await press(p, 'Yes, allow');
+  await complains(p, 'The vault does not answer');
+  await p.page.unrouteAll({ behavior: 'wait' });
+  await p.page.reload();
+  await says(p, 'Vault One (€1.00 a month)');
+  let grant;
+  await p.page.route('**/dcann/grants', async (route) => {
+    grant = await readGrant(route.request().postData().match(/eyJ[\w-]+\.[\w-]+\.[\w-]+/)[0]);
+    await route.fetch();
+    await route.abort();
+  });
+  await press(p, 'Yes, allow');
+  await complains(p, 'The vault does not answer');
+  assert.equal(grant.content.since, '2026-02');
+  await filesUnder(grant.name, world.vault, by);
+  await press(p, 'No, decline');
+  assert.equal((await sentBack(p)).get('error'), 'access_denied');
+  await assert.rejects(filesUnder(grant.name, world.vault, by), { reason: 'revoked' });
 });
 
 test('the first yes in Firefox', async (t) => {

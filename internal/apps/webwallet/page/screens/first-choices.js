@@ -37,6 +37,8 @@ export function homeChoice(host, vaults, saved, more) {
         [vaultList(vaults, t('firstVault.legend'), [saved.vault]), note(t('firstVault.note')), invitationField(saved.invitation)],
       more))
   const chosen = () => vaults.find(({ id }) => id === /** @type {any} */ (element.querySelector('[name=vault]:checked'))?.value)
+  /** @type {unknown} the vault whose offer the line shows */
+  let shown
   const draw = async () => {
     const vault = chosen()
     const write = (/** @type {string | false} */ price) => replace(line,
@@ -45,6 +47,7 @@ export function homeChoice(host, vaults, saved, more) {
     write(false)
     const offer = vault && (await offerOf(vault).catch(() => undefined))
     if (vault !== chosen()) return
+    shown = offer && vault
     if (offer?.price) write(priceOf(offer))
     // She must look before she agrees to a price.
     if (vaults.length > 0 && (!offer || offer.invitations || typeof offer.price === 'object')) element.open = true
@@ -54,12 +57,22 @@ export function homeChoice(host, vaults, saved, more) {
   draw()
   return {
     element,
-    /** Runs a check of her choices, and shows them if it fails. @param {() => Promise<void>} task */
-    check: (task) => task().catch((error) => {
-      element.open = true
-      element.scrollIntoView()
-      throw error
-    }),
+    /** Runs a check of her choices, and shows them if it fails. So it does with a price that she has not seen yet.
+     * @param {() => Promise<void>} task */
+    async check(task) {
+      const unseen = chosen() !== shown && chosen()
+      try {
+        await task()
+        const offer = unseen && (await offerOf(unseen))
+        if (!offer || typeof offer.price !== 'object') return
+        await draw()
+        throw new Problem('error.first.price', { vault: unseen.name, price: priceOf(offer) })
+      } catch (error) {
+        element.open = true
+        element.scrollIntoView()
+        throw error
+      }
+    },
   }
 }
 

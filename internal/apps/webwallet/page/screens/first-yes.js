@@ -133,6 +133,9 @@ class FirstYes {
       if (signal.aborted) throw new Problem('error.first.stopped')
       say(`${t('step', { at: all.indexOf(name) + 1, of: all.length })}: ${text}`)
     }
+    // After a reload the field for her first month is gone with the export, whose records may be stored already.
+    const { passport, since } = tabDraft.get(this.company.id) ?? {}
+    if (passport && since && request.permission.shapes && !data.has('since')) data.set('since', since)
     step('passport')
     await checkRequest(host.visitor, request).catch(inWords)
     this.#made ??= await this.#passport(String(data.get('registry')), (text) => step('passport', text))

@@ -3,6 +3,7 @@ import { GrantRequest, Refusal } from '../../../../../registry/client/js/index.j
 import { checkRequest, earlierYes, emptyStrand, fitting, sayYes, waitsForSheet } from '../model/answer.js'
 import { hasKey, signedIn, signerFor, withoutConsent } from '../model/company-login.js'
 import { nameOf, party } from '../model/parties.js'
+import { revoke } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { ensureStrands } from '../model/records.js'
 import { demandShapes, demandSubscribe, holdings } from '../model/shared-records.js'
@@ -99,11 +100,13 @@ export const linksAsked = ({ links }) =>
 /** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
 export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
 
-/** Says no, unless an earlier try has said yes. @param {Session} session @param {GrantRequest} request @param {string} company */
+/** Says no, unless an earlier try has said yes. The grant of a sign-in that never reached the company is revoked instead.
+ * @param {Session} session @param {GrantRequest} request @param {string} company */
 export async function decline(session, request, company) {
-  const earlier = !request.signIn && (await earlierYes(session, request))
-  if (earlier) show(answered(request, company, earlier))
-  else leaveFor(request.denied())
+  const earlier = await earlierYes(session, request)
+  if (earlier && !request.signIn) return show(answered(request, company, earlier))
+  if (earlier) await revoke(session, earlier)
+  return leaveFor(request.denied())
 }
 
 /**

@@ -31,6 +31,7 @@ export default {
   'error.first.reading': 'Ihr Export wird noch gelesen. Versuchen Sie es gleich noch einmal.',
   'error.first.unfit': '{vault} kann diese Anfrage nicht durchsetzen. Wählen Sie einen anderen Tresor.',
   'error.first.invitation': '{vault} verlangt eine Einladung. Geben Sie den Code ein oder wählen Sie einen anderen Tresor.',
+  'error.first.price': '{vault} kostet {price}. Sagen Sie noch einmal ja, oder wählen Sie einen anderen Tresor.',
   'error.first.elsewhere': 'Ihre Daten liegen schon bei {vault}. Wählen Sie wieder diesen Tresor; Sie können später wechseln.',
 
   // What a vault offers

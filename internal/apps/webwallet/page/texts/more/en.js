@@ -31,6 +31,7 @@ export default {
   'error.first.reading': 'Your export is still being read. Try again in a moment.',
   'error.first.unfit': '{vault} cannot enforce this request. Choose another vault.',
   'error.first.invitation': '{vault} needs an invitation. Type its code, or choose another vault.',
+  'error.first.price': '{vault} costs {price}. Say yes again, or choose another vault.',
   'error.first.elsewhere': 'Your data is at {vault} already. Choose that vault again: you can move later.',
 
   // What a vault offers
