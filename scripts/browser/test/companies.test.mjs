@@ -56,6 +56,7 @@ test('a company has one row; a second yes ends the first; she is told what remai
   await check(p.page, 'companies');
   await follow(p, 'Corner Shop');
   await says(p, 'Current (5)');
+  await says(p, 'Replaced by a newer yes');
   await check(p.page, 'company');
   await press(p, 'Take back: May add to: Purchases');
   await p.page.getByRole('dialog', { name: 'Corner Shop still has 4 other permissions' })

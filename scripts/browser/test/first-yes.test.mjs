@@ -287,6 +287,7 @@ test('after faults, she has seen the price, her first month holds, and her no le
   await p.page.unrouteAll({ behavior: 'wait' });
   await p.page.reload();
   await says(p, 'Vault One (€1.00 a month)');
+  await says(p, 'Pick your export again');
   let grant;
   await p.page.route('**/dcann/grants', async (route) => {
     grant = await readGrant(route.request().postData().match(/eyJ[\w-]+\.[\w-]+\.[\w-]+/)[0]);

@@ -247,6 +247,10 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await says(p, `6 purchases since ${monthName(20)}`);
   await visit(p, `#/import/${encodeURIComponent(details)}`, 'Import an export');
   await says(p, 'Your last import did not finish.');
+  await says(p, '· Not finished');
+  await reopen(p, details);
+  await p.page.getByText('Your import is not finished.').waitFor();
+  await visit(p, `#/import/${encodeURIComponent(details)}`, 'Import an export');
   await read(p, amazon(range(11, 0)));
   await store(p, 6);
   await follow(p, 'Back to the request');
@@ -259,6 +263,8 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   // The second import had all twelve, so they stay until she takes that back too.
   await reopen(p, '#/import');
   const imports = p.page.getByRole('button', { name: /^Take back: Purchases/ });
+  await imports.nth(1).waitFor();
+  assert.equal(await p.page.getByText(/not finish/i).count(), 0);
   for (const [at, count] of [[1, 0], [0, 12]]) {
     await imports.nth(at).click();
     await answer(p, 'Take back');

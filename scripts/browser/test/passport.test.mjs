@@ -226,6 +226,7 @@ test('the browser joins a passport of the command line, from its file', async ()
   await complains(p, 'cannot read PDFs or documents');
   const text = readFileSync(join(world.dir, 'of-terminal.txt'), 'utf8');
   await file.setInputFiles({ name: 'sheet.txt', mimeType: 'text/plain', buffer: Buffer.from(`\ufeff${text}`, 'utf16le') });
+  await p.page.getByText('cannot read PDFs or documents').waitFor({ state: 'detached' });
   await press(p, 'Continue');
   await press(p, 'Create a passkey');
   await signedIn(p);

@@ -1,7 +1,8 @@
 // Every language has the keys of English, with the same parameters, and every key that the page names exists.
-import { deepStrictEqual as same, ok } from 'node:assert'
+import { deepStrictEqual as same, match, ok } from 'node:assert'
 import { readFileSync, readdirSync } from 'node:fs'
-import { languages } from '../page/ui/text.js'
+import { languages, loadMoreTexts } from '../page/ui/text.js'
+import { reviewed } from '../page/ui/words.js'
 
 const page = new URL('../page/', import.meta.url)
 const read = (name) => readFileSync(new URL(name, page), 'utf8')
@@ -29,3 +30,8 @@ const named = readdirSync(page, { recursive: true })
   .flatMap((match) => match.slice(1).filter(Boolean))
 ok(named.length > 100, `only ${named.length} texts were found in the sources`)
 same(named.filter((key) => !(key in english)), [], 'texts that the page names, and English lacks')
+
+// The review does not call a successor's time that of her yes.
+await loadMoreTexts()
+match(reviewed({ content: { iat: 1, exp: 2 } }, 'Purchases'), /^Purchases · given /)
+match(reviewed({ content: { iat: 1, exp: 2, replaces: 'old' } }, 'Purchases'), /^Purchases · renewed or moved /)

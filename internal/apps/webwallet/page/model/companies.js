@@ -76,7 +76,10 @@ export async function endTwins(session, request, grant) {
   try {
     for (const old of await grantsAt(session, aud)) {
       const earlier = old.content.nonce !== nonce && old.content.iat <= iat && !offerIdOf(old.content)
-      if (earlier && !old.ended && areTwins(old, grant)) await revoke(session, old)
+      if (!earlier || old.ended || !areTwins(old, grant)) continue
+      // Its receipt will say only that it was revoked.
+      session.store.set('superseded', [...(session.store.get('superseded') ?? []).slice(-199), old.name])
+      await revoke(session, old)
     }
   } catch (cause) {
     throw new Problem('error.company.twin', {}, { cause })

@@ -28,6 +28,8 @@ export class Import {
   /** store takes out the months that are done. @type {(Batch & { strand?: Strand })[]} */
   #batches
   #session
+  /** @type {string[]} the names of its notes */
+  #notes = []
 
   /** @param {Session} session @param {ReturnType<Known['compare']>} compared */
   constructor(session, { counts, batches }) {
@@ -72,11 +74,11 @@ export class Import {
   store(vault, { signal, onProgress }) {
     const session = this.#session
     return session.exclusive('import', async () => {
-      session.steps.begin('import')
+      session.steps.begin('import', begun(session))
       for (const batch of this.#batches) {
         signal?.throwIfAborted()
         const { shape, source, months } = batch
-        const strand = (batch.strand ??= await writeNote(session, await ensureStrand(session, shape, vault), batch))
+        const strand = (batch.strand ??= await writeNote(session, await ensureStrand(session, shape, vault), batch, this.#notes))
         await eachFile([...months], async ([month, records]) => {
           await changeFile(session, { strand, name: fileName(shape, month, source) }, (old) => {
             const ids = new Set(old.map(({ id }) => id))
@@ -87,7 +89,8 @@ export class Import {
           onProgress?.(this.stored, this.count)
         }, { signal })
       }
-      session.steps.end('import')
+      unmark(session, this.#notes)
+      if (begun(session).length > 0) await unfinishedImports(session).catch(() => {}) // an earlier one stays marked
     })
   }
 }
@@ -96,12 +99,41 @@ export class Import {
 const noteText = ({ added, had }) => new Blob(
   [JSON.stringify({ v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) })], { type: 'application/json' })
 
-/** @param {Session} session @param {Strand} strand @param {Batch} batch */
-async function writeNote(session, strand, { shape, source, months, had }) {
+/** The names of the notes whose imports this browser has begun and not seen finished. @param {Session} session
+ * @returns {string[]} */
+const begun = (session) => [session.steps.get('import')].flat().filter((name) => typeof name === 'string')
+
+/** @param {Session} session @param {string[]} names */
+function unmark(session, names) {
+  const left = begun(session).filter((name) => !names.includes(name))
+  if (left.length > 0) session.steps.begin('import', left)
+  else session.steps.end('import')
+}
+
+/** The names of the notes whose imports still lack records. One that was completed or taken back loses its mark.
+ * @param {Session} session @param {Note[]} [notes] all of hers */
+export async function unfinishedImports(session, notes) {
+  const marked = begun(session)
+  const open = new Set()
+  for (const note of (notes ?? (await listImports(session))).filter(({ name }) => marked.includes(name)))
+    await eachFile([...(await readNote(session, note)).added], async ([month, ids]) => {
+      const { records } = await readFile(session, { strand: note.strand, name: fileName(note.shape, month, note.source) })
+      const stored = new Set(records.map(({ id }) => id))
+      if (ids.some((id) => !stored.has(id))) open.add(note.name)
+    })
+  unmark(session, marked.filter((name) => !open.has(name)))
+  return open
+}
+
+/** @param {Session} session @param {Strand} strand @param {Batch} batch @param {string[]} names gets the note's */
+async function writeNote(session, strand, { shape, source, months, had }, names) {
   // takeBack relies on the order of the notes, and the clocks of her devices may differ.
   const time = Math.max(Math.floor(session.now() * 1000), ...(await notesIn(session, strand)).map((note) => note.time + 1))
   const added = new Map([...months].map(([month, records]) => [month, records.map(({ id }) => id)]))
-  await (await filesOf(session, strand)).put(`imports/${time}.${shape}.${source}.json`, noteText({ added, had }), { isNew: true })
+  const name = `imports/${time}.${shape}.${source}.json`
+  names.push(name)
+  session.steps.begin('import', [...begun(session), name])
+  await (await filesOf(session, strand)).put(name, noteText({ added, had }), { isNew: true })
   return strand
 }
 
@@ -163,5 +195,6 @@ export const takeBack = (session, note, options) =>
       return removed
     }, options)
     await deleteFile(session, note)
+    unmark(session, [note.name])
     return counts.reduce((sum, count) => sum + count, 0)
   })

@@ -21,6 +21,7 @@ import { Store } from './store.js'
  * @property {Pick<ReceiptContent, 'event' | 'iat' | 'provider' | 'successor'>} [end] of the verified receipt that has ended it
  * @property {boolean} ended for good, and its vault agrees
  * @property {string} status live; unconfirmed or disputed, if the vault's word and its receipts differ; or a gate's reason
+ * @property {boolean} [superseded] a newer yes in this browser has revoked it
  * @property {boolean} movable another vault would take a successor of it
  * @property {string} company the name in the registry. Only describe sets it
  * @property {Permit[]} successors among the grants that were listed with it
@@ -153,6 +154,7 @@ function assess(session, grant, parties) {
   const { held, key, end } = grant
   const passport = { keys: session.record.keys, strands: session.strands.map((d) => d.strand) }
   const { status, disputed, movable } = judge(grant, { now: session.now(), held, end: end?.event, key, ...passport, ...parties })
+  grant.superseded = status === 'revoked' && session.store.get('superseded')?.includes(grant.name)
   return Object.assign(grant, { status: disputed ? 'disputed' : status, ended: isFinal(status) && !disputed, movable })
 }
 

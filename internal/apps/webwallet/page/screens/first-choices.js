@@ -80,14 +80,15 @@ export function homeChoice(host, vaults, saved, more) {
  * A field for an export. The browser reads it at once, and stores nothing. Questions about it come on a screen of their own.
  * @param {import('../ui/router.js').Context} context @param {Permission} permission
  * @param {string[]} wanted shapes. Records of others are left out
+ * @param {boolean} lost she had picked one before a reload
  */
-export function exportChoice({ host, signal }, permission, wanted) {
+export function exportChoice({ host, signal }, permission, wanted, lost) {
   /** @type {Part[] | undefined} undefined while it is read */
   let parts = []
   const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map() }))
   let remembered = {}
   const input = h('input', { type: 'file', multiple: true })
-  const found = h('div', { class: 'stack', 'aria-live': 'polite' })
+  const found = h('div', { class: 'stack', 'aria-live': 'polite' }, lost && notice('warning', t('first.export.again')))
   const what = listOf(wanted.map(shapeName))
   const read = async (/** @type {import('../ui/actions.js').Say} */ say) => {
     const screen = /** @type {HTMLElement} */ (main.firstElementChild)

@@ -60,7 +60,7 @@ export async function firstYes(context, request, company, { open, ways }) {
   const saved = tabDraft.get(company.id) ?? {}
   const readable = permission.actions.includes('read') ? shapesAsked(request) : []
   const names = Object.entries(asks).flatMap(([shape, members]) => (readable.includes(shape) ? members : []))
-  const picked = exportChoice(context, permission, readable.filter((shape) => shapes[shape].dated))
+  const picked = exportChoice(context, permission, readable.filter((shape) => shapes[shape].dated), Boolean(saved.picked))
   const home = homeChoice(host, vaults, saved, [!signInAlone && daysChoice(request, saved.days), ways])
   const steps = new FirstYes(context, request, company)
   const form = decisionForm(request, async (data, say) => {
@@ -78,7 +78,10 @@ export async function firstYes(context, request, company, { open, ways }) {
     const imported = new Set(parts.map(({ shape }) => shape))
     await steps.run(data, say, { typed, parts, filled: [...filled, ...imported] }, picked.keep)
   }, () => (steps.session ? decline(steps.session, request, company.record.name).finally(tabDraft.clear) : no()))
-  form.addEventListener('input', () => steps.save(new FormData(form)))
+  form.addEventListener('input', ({ target }) => {
+    const { files } = /** @type {HTMLInputElement} */ (target)
+    steps.save(new FormData(form), files ? { picked: files.length > 0 } : {})
+  })
   const given = (names.length > 0 || picked.element) && card(
     names.map((name) => detailField(name, saved[name])), picked.element,
     !permission.shapes && note(t('first.whole')))

@@ -1,6 +1,6 @@
 // Import: she chooses an export, or takes an earlier import back. The next steps are import-questions.js and import-preview.js.
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { Import, listImports, takeBack } from '../model/import.js'
+import { Import, listImports, takeBack, unfinishedImports } from '../model/import.js'
 import { Problem } from '../model/problem.js'
 import { button, form, stoppable } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -39,7 +39,6 @@ import { questionScreen } from './import-questions.js'
 export default function importScreen({ session, signal, params: [wanted] }) {
   const next = wanted.startsWith('#') ? wanted : ''
   const unfinished = session.steps.get('import')
-  session.steps.end('import')
   const stop = stoppable(signal, t('import.stop'))
   const begin = async (/** @type {FormData} */ data, /** @type {Say} */ say) => {
     const files = /** @type {File[]} */ (data.getAll('files')).filter((file) => file.name)
@@ -121,10 +120,12 @@ function inWords(error) {
 /** @param {Session} session */
 async function earlierImports(session) {
   const notes = await listImports(session)
+  const open = await unfinishedImports(session, notes)
   return notes.length > 0 && section(t('import.earlier'), await paged(notes, (some) => some.map((one) => {
     const title = dotted(t(`shapes.${one.shape}`), sourceName(one.source))
     const label = `${t('import.undo')}: ${dotted(title, dateTime(one.time))}`
-    return row({ title, detail: dateTime(one.time), end: button(t('import.undo'), (say) => undo(session, one, say), { label }) })
+    const detail = dotted(dateTime(one.time), open.has(one.name) ? t('import.partial') : '')
+    return row({ title, detail, end: button(t('import.undo'), (say) => undo(session, one, say), { label }) })
   })))
 }
 

@@ -29,6 +29,7 @@ export default function recover(context) {
   const file = h('input', { type: 'file' })
   const words = h('textarea', { name: 'words', rows: 5, lang: 'en', ...secretField })
   words.addEventListener('input', () => (file.value = '')) // what she gave last counts
+  file.addEventListener('change', () => file.form?.querySelector('.error')?.remove())
 
   return page({ title: t(`${mode}.title`), lead: t(`${mode}.lead`), back: session ? '#/safety' : '#/welcome' },
     card(points(mode === 'recover'

@@ -5,8 +5,8 @@ import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { choices, note, notice, page } from '../ui/parts.js'
 import { proceed } from '../ui/router.js'
-import { dateTime, t } from '../ui/text.js'
-import { ending, granteeName, sharedIn } from '../ui/words.js'
+import { t } from '../ui/text.js'
+import { granteeName, reviewed, sharedIn } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
 
@@ -38,11 +38,7 @@ export default async function review({ session }) {
     choices({ legend: t('review.legend'), name: 'keep', several: true }, grants.map((grant) => ({
       value: grant.name,
       label: granteeName(grant),
-      detail: t('review.detail', {
-        data: sharedIn(session, grant),
-        given: dateTime(grant.content.iat * 1000),
-        until: ending(grant),
-      }),
+      detail: reviewed(grant, sharedIn(session, grant)),
     }))),
     note(t('review.note'))),
     hints)

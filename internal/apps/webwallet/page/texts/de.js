@@ -260,6 +260,7 @@ export default {
     'Diese wurden auf einem Gerät erteilt, das nicht mehr in Ihrem Pass steht; sie ruhen deshalb. Jede davon könnte ein Dieb ' +
     'erteilt haben.',
   'review.legend': 'Kreuzen Sie an, was Sie erteilt haben und behalten wollen',
+  'review.renewed': '{data} · erneuert oder umgezogen am {given} · {until}',
   'review.detail': '{data} · erteilt am {given} · {until}',
   'review.none': 'Ihr Pass ist auf dem neuesten Stand',
   'review.none.lead': 'Keine Freigabe wartet auf Ihre Entscheidung.',

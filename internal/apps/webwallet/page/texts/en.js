@@ -245,6 +245,7 @@ export default {
   'review.lead':
     'These were given on a device that is out of your passport now, so they have stopped. A thief may have given any of them.',
   'review.legend': 'Tick those that you gave, and want to keep',
+  'review.renewed': '{data} · renewed or moved {given} · {until}',
   'review.detail': '{data} · given {given} · {until}',
   'review.none': 'Your passport is up to date',
   'review.none.lead': 'No permission waits for your decision.',

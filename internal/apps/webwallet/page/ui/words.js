@@ -4,7 +4,7 @@ import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { isCoalitionEnd, linkStrandId } from '../model/permissions.js'
 import { h } from './dom.js'
 import { badge, card, note, points, section } from './parts.js'
-import { date, hasText, locale, t } from './text.js'
+import { date, dateTime, hasText, locale, t } from './text.js'
 
 /** @import { Permission } from '../../../../../registry/client/js/permission.js' */
 /** @import { Permit } from '../model/permissions.js' */
@@ -171,10 +171,15 @@ export const companyName = (id, name) =>
 export const granteeName = ({ content, company }) => companyName(content.grantee.id, company)
 
 /** @param {Permit} grant */
-export function statusBadge({ status, ended }) {
+export function statusBadge({ status, ended, superseded }) {
+  if (ended && superseded) return badge(t('status.superseded'), 'plain')
   if (ended || status === 'live') return badge(t(`status.${status}`), ended ? 'plain' : 'good')
   return badge(t(['paused', 'disputed', 'unconfirmed'].includes(status) ? 'status.check' : 'status.blocked'), 'warning')
 }
+
+/** A grant in the review. A successor's time is that of a renewal or a move. @param {Permit} grant @param {string} data */
+export const reviewed = (grant, data) => t(grant.content.replaces ? 'review.renewed' : 'review.detail',
+  { data, given: dateTime(grant.content.iat * 1000), until: ending(grant) })
 
 /** When a grant ends, or has ended. @param {Permit} grant */
 export const ending = ({ content, end, ended }) =>

@@ -16,6 +16,7 @@ export default {
   'first.whole': 'Das Unternehmen kann alle Jahre lesen, und was Sie später hinzufügen.',
   'first.export': '{what}: ein Export (freiwillig)',
   'first.export.hint': 'Die Datei selbst bleibt auf diesem Gerät.',
+  'first.export.again': 'Wählen Sie Ihren Export erneut. Diese Seite hat die Datei nicht mehr.',
   'first.export.none': 'Dieser Export enthält keine {what}. Nichts davon wird gespeichert.',
   'first.export.kept': 'Ihr Tresor verwahrt alle Monate für Sie, auch die nicht freigegebenen.',
   'first.step.passport': 'Ihr Pass wird angelegt …',
@@ -180,6 +181,7 @@ export default {
     'Die Einträge, die er hinzugefügt hat, werden gelöscht, außer wenn ein späterer Import sie ebenfalls enthielt. Alle ' +
     'anderen bleiben. Unternehmen behalten, was sie schon gelesen haben.',
   'import.undone': { one: '1 Eintrag ist gelöscht', other: '{count} Einträge sind gelöscht' },
+  'import.partial': 'Nicht fertig',
   'import.unfinished':
     'Ihr letzter Import wurde nicht fertig. Wählen Sie dieselben Dateien erneut: Nur das Fehlende kommt hinzu. Oder nehmen ' +
     'Sie ihn unten zurück.',
@@ -314,6 +316,7 @@ export default {
   'status.live': 'Aktiv',
   'status.revoked': 'Widerrufen',
   'status.replaced': 'Ersetzt',
+  'status.superseded': 'Durch neueres Ja ersetzt',
   'status.expired': 'Abgelaufen',
   'status.check': 'Bitte prüfen',
   'status.blocked': 'Ruht',

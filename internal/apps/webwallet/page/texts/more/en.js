@@ -16,6 +16,7 @@ export default {
   'first.whole': 'They can read all years, and what you add later.',
   'first.export': '{what}: an export (optional)',
   'first.export.hint': 'The file itself stays on this device.',
+  'first.export.again': 'Pick your export again. This page no longer has the file.',
   'first.export.none': 'This export has no {what}, so nothing of it is stored.',
   'first.export.kept': 'Your vault keeps all months for you, also those that you do not share.',
   'first.step.passport': 'Making your passport…',
@@ -172,6 +173,7 @@ export default {
     'The records that it added are deleted, unless a later import had them too. All others stay. Companies keep what they ' +
     'have read already.',
   'import.undone': { one: '1 record is deleted', other: '{count} records are deleted' },
+  'import.partial': 'Not finished',
   'import.unfinished':
     'Your last import did not finish. Choose the same files again: only what is missing is added. Or take it back below.',
   'error.import.noFile': 'Choose a file first.',
@@ -288,6 +290,7 @@ export default {
   'status.live': 'Active',
   'status.revoked': 'Taken back',
   'status.replaced': 'Replaced',
+  'status.superseded': 'Replaced by a newer yes',
   'status.expired': 'Expired',
   'status.check': 'Please check',
   'status.blocked': 'On hold',
