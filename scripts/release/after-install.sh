@@ -7,8 +7,9 @@ directories='@DIRECTORIES@' # each is USER:MODE:PATH
 
 # The first releases had only the user dcann, who owns their files. So their servers keep that user, by the package's
 # systemd generator. The node's user is made last, so an interrupted first installation does not look like an upgrade.
+# An operator may have made users for the servers of those releases, but they had no connector.
 shared=/etc/dcann/shared-user
-if getent passwd dcann >/dev/null && ! getent passwd dcann-wallet >/dev/null; then
+if getent passwd dcann >/dev/null && ! getent passwd dcann-connector >/dev/null; then
   echo "$users" | tr ' ' '\n' >$shared
   chmod 0644 $shared
   echo 'dcann: its servers keep the user dcann. To give each its own, see /usr/share/doc/dcann/docs/installing.md'

@@ -100,3 +100,18 @@ func TestHelpStaysTextInManualPages(t *testing.T) {
 		t.Errorf("%s: expected %s", got, want)
 	}
 }
+
+// The script runs with shell functions in place of the commands for users, and with its files in a temporary directory.
+func TestUpgradeKeepsTheSharedUser(t *testing.T) {
+	for users, want := range map[string]bool{"": false, "dcann": true, "dcann dcann-wallet": true, "dcann dcann-connector": false} {
+		dir := t.TempDir()
+		script := `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }; groupadd() { :; }; useradd() { :; }` + "\n" +
+			strings.NewReplacer("@USERS@", "dcann-gate dcann", "@DIRECTORIES@", "", "/etc/dcann", dir, "/run", dir).Replace(afterInstall)
+		cmd := exec.Command("sh", "-c", script)
+		cmd.Env = append(os.Environ(), "KNOWN="+users)
+		out, err := cmd.CombinedOutput()
+		if _, missing := os.Stat(filepath.Join(dir, "shared-user")); err != nil || (missing == nil) != want {
+			t.Errorf("with the users %q: %v, %s, %v: expected the list to exist: %t", users, err, out, missing, want)
+		}
+	}
+}
