@@ -29,7 +29,7 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 			return again(ctx, s, stdout, args...)
 		}),
 		serve.NewCommand(s),
-		operator.NewCountryCommand(s),
+		operator.NewCountryCommand(s, serve.Node()),
 		operator.NewClusterCommand(s),
 		operator.NewBackupCommand(s, gatecmd.ShowBackup),
 		operator.NewRestoreCommand(s),

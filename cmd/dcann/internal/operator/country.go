@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/input"
@@ -39,13 +40,13 @@ var keyUsers = []string{"zone", "witness", "audit", "gate"}
 
 func keyOf(server string) string { return settingsDir + server + "-key.pem" }
 
-// NewCountryCommand returns dcann country.
-func NewCountryCommand(s *cli.Session) *cobra.Command {
+// NewCountryCommand returns dcann country. nodeKind checks the node's settings.
+func NewCountryCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
 		`Sets up one server with a registry, a new root zone, a witness, an auditor, a resolver, a gate
 and a wallet's host, for the units of the package. The manual's first-day.md has all steps.
 For several nodes, or to join a zone that exists, see dcann cluster init.`,
-		newCountryInitCommand(s), newCountryPackCommand(s))
+		newCountryInitCommand(s), newCountryPackCommand(s, nodeKind))
 }
 
 // countryInit holds the flags of dcann country init.

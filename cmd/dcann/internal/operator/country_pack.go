@@ -13,12 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/node"
 )
 
-func newCountryPackCommand(s *cli.Session) *cobra.Command {
+func newCountryPackCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "pack --dir DIR",
 		Short: "publish the signed zone, and put all that the server needs into one archive",
@@ -36,6 +37,9 @@ the user of its unit. It replaces the settings of Caddy and Prometheus.`,
 	c.RunE = func(*cobra.Command, []string) error {
 		if err := publishFirst(s, *dir); err != nil {
 			return cli.ConfigError(err)
+		}
+		if c := process.Check(s, []process.Kind{nodeKind}, filepath.Join(*dir, firstNode, nodeFile)); len(c.Problems) > 0 {
+			return cli.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}
 		archive, err := packServer(s, *dir)
 		if err != nil {
