@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 function watch() {
   const seen = new WeakMap();
   const look = () => {
+    window.metered({ changed: Date.now() });
     const title = document.querySelector('main:not([inert]) h1')?.textContent;
     if (!title) return;
     const texts = [];
@@ -19,27 +20,32 @@ function watch() {
     if (texts.length > 0) window.metered({ screen: `${location.host} ${title}`, texts });
   };
   new MutationObserver(() => requestAnimationFrame(look)).observe(document, { childList: true, subtree: true, attributes: true });
-  addEventListener('click', () => { look(); window.metered({ tap: true }); }, true);
+  addEventListener('click', () => { look(); window.metered({ tap: Date.now() }); }, true);
 }
 
 /** @param {import('./phone.mjs').Phone} p */
 export async function meter({ page, cdp }) {
-  let now;
-  await page.exposeFunction('metered', ({ tap, screen, texts }) => {
+  let now, tapped, lastChange;
+  await page.exposeFunction('metered', ({ tap, changed, screen, texts }) => {
+    tapped = tap ?? tapped;
+    lastChange = changed ?? lastChange;
     if (tap && now) now.taps++;
-    else now?.screens.set(screen, [...now.screens.get(screen) ?? [], ...texts]);
+    else if (screen) now?.screens.set(screen, [...now.screens.get(screen) ?? [], ...texts]);
   });
   await page.addInitScript(watch);
   for (const event of ['credentialAdded', 'credentialAsserted']) cdp.on(`WebAuthn.${event}`, () => now && now.ceremonies++);
   return {
-    /** Taps a control, which must be in view without scrolling. The time until next has settled counts as waiting. */
+    /**
+     * Taps a control, which must be in view without scrolling. Waiting lasts until the last change of a page before next has
+     * settled. The page's own times count, since Playwright looks only every half second after a while.
+     */
     async tap(control, next) {
       const { y, height } = await control.boundingBox();
       assert.ok(y >= 0 && y + height <= page.viewportSize().height, `${control} is not in view`);
-      const began = Date.now();
       await control.click({ noWaitAfter: true });
       await next();
-      now.waiting += Date.now() - began;
+      await page.evaluate(() => new Promise((painted) => void requestAnimationFrame(painted)));
+      now.waiting += lastChange - tapped;
     },
     /** Returns the counts of a task, and all its text. */
     async count(task) {

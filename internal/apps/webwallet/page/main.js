@@ -19,6 +19,9 @@ async function checkBrowser() {
 
 const home = () => tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
 
+// A request's first screen would otherwise wait for two more rounds of modules. A failure shows when they are needed.
+if (location.hash.startsWith('#request=')) Promise.allSettled([import('./screens/welcome.js'), import('./screens/company-login.js')])
+
 mountFrame()
 try {
   await useLanguage()
