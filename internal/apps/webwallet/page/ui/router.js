@@ -154,7 +154,8 @@ export async function redraw() {
   let screen
   try {
     const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
-    const [loaded] = await Promise.all([route.load(), (location.hash !== '#/welcome' || requestWaits()) && loadMoreTexts()])
+    const plainWelcome = location.hash === '#/welcome' && !requestWaits() && !loginWaits()
+    const [loaded] = await Promise.all([route.load(), plainWelcome || loadMoreTexts()])
     screen = await loaded.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
   } catch (error) {
     if (!signal.aborted) screen = failure(error, redraw)
