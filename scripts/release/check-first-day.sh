@@ -61,9 +61,10 @@ check_holder() {
   passport=$(dcann wallet init --sheet /root/sheet.txt 2>/run/printed)
   invitation=$(dcann gate invite --config /etc/dcann/gate.yaml 2>/run/printed)
   echo '{"shoes":38}' >size.json
+  # The gate is ready before it has seen its accreditation.
+  # shellcheck disable=SC2154 # the page sets provider
+  eventually dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$provider" --invitation "$invitation" --yes
   {
-    # shellcheck disable=SC2154 # the page sets provider
-    dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$provider" --invitation "$invitation" --yes
     dcann vault put purchases size.json
     dcann vault get purchases/size.json | cmp - size.json
     DCANN_WALLET=/root/stranger dcann resolve "$passport" | grep 'cosigned by the quorum "zone"'

@@ -86,7 +86,8 @@ export const layoutFaults = (page) => page.evaluate(() => {
     for (const { 0: word, index } of node.data.matchAll(/(?<=^|\s)\p{L}{2,12}(?=[.,:;?!]?(\s|$))/gu)) {
       range.setStart(node, index);
       range.setEnd(node, index + word.length);
-      if ([...range.getClientRects()].filter(({ width }) => width > 0).length > 1) faults.push(`the word ${word} is broken`);
+      const lines = new Set([...range.getClientRects()].filter(({ width }) => width > 0).map(({ top }) => top));
+      if (lines.size > 1) faults.push(`the word ${word} is broken`);
     }
   }
   return faults;

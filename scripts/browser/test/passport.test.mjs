@@ -18,7 +18,7 @@ const fromHost = (path) => fetch(world.wallet.url.replace('dcann-wallet.', '') +
 /** @param {import('../lib/phone.mjs').Phone} p */
 async function upToTheSheet(p) {
   await p.open('#/begin');
-  await p.page.getByLabel('Test country XZ').check();
+  await p.page.getByLabel(/^Test country XZ/).check();
   await press(p, 'Continue');
   return readSheet(p);
 }
@@ -160,7 +160,7 @@ test('a dead country makes no passport, and one that exists still opens', async 
   const [p, late] = [await phone(), await phone()];
   await begin(p, { country: 'xy' });
   await late.open('#/begin');
-  await late.page.getByLabel('Test country XY').check();
+  await late.page.getByLabel(/^Test country XY/).check();
   await world.xy.stop();
   await press(late, 'Continue');
   await complains(late, 'The registry cannot answer right now');

@@ -133,7 +133,7 @@ for (const prf of [true, false]) {
     let p = await phone({ prf });
     const { result: { id }, reads } = await connectShop(p, () => begin(p, { country: 'xy', prf }));
     await reopen(p, '#/move-country');
-    await p.page.getByLabel('Test country XZ').check();
+    await p.page.getByLabel(/^Test country XZ/).check();
     await see(p, 'move');
     await press(p, 'Begin the move');
     await answer(p, 'Begin the move');
@@ -221,7 +221,7 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
     assert.deepEqual([status, to, record.rotation.length], ['active', undefined, 2]);
   }
   await visit(p, '#/move-country', 'Move to another country');
-  await p.page.getByLabel('Test country XY').check();
+  await p.page.getByLabel(/^Test country XY/).check();
   await press(p, 'Begin the move');
   await answer(p, 'Begin the move');
   await shows(p, 'Moving to Test country XY');

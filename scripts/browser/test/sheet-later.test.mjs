@@ -31,7 +31,7 @@ const passkeys = async (p) => (await p.cdp.send('WebAuthn.getCredentials', { aut
 async function openBegin(p, odd) {
   await p.page.goto('about:blank');
   await p.open('#/begin');
-  await p.page.getByLabel('Test country XZ').check();
+  await p.page.getByLabel(/^Test country XZ/).check();
   await p.page.evaluate((odd) => {
     let tapped = false;
     addEventListener('click', () => (tapped = true), true);

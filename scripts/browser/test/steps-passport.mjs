@@ -73,7 +73,7 @@ export async function begin(p, { country = 'xz', vault = 'Vault One', prf = true
   await otherWays(p);
   await see('welcome');
   await follow(p, 'Get a passport');
-  await p.page.getByLabel(`Test country ${country.toUpperCase()}`).check();
+  await p.page.getByLabel(new RegExp(`^Test country ${country.toUpperCase()}`)).check();
   await see('begin-country');
   await press(p, 'Continue');
   const sheet = await readSheet(p);
