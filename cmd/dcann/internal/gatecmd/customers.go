@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver/gate"
@@ -198,7 +197,7 @@ keeps deletes nothing: she can add no file until she is below it.`,
 
 // confirmFlag adds --yes, and returns a function that asks before something is destroyed.
 func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of gate.Customer, question string) error {
-	prompt := &signing.Prompt{Session: a}
+	prompt := &cli.Prompt{Session: a}
 	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
 	return func(ctx context.Context, of gate.Customer, question string) error {
 		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}

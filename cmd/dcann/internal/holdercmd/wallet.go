@@ -30,7 +30,7 @@ type walletInitOptions struct {
 }
 
 func newWalletInitCommand(s *cli.Session) *cobra.Command {
-	opts := &walletInitOptions{Access: Access{session: s, prompt: signing.Prompt{Session: s}}}
+	opts := &walletInitOptions{Access: Access{session: s, prompt: signing.NewPrompt(s)}}
 	c := &cobra.Command{
 		Use:   "init [--sheet FILE]",
 		Short: "make keys, a passport and its recovery sheet",

@@ -62,7 +62,7 @@ type accreditOptions struct {
 func newAccreditCommand(s *cli.Session) *cobra.Command {
 	opts := &accreditOptions{
 		statusOptions: statusOptions{session: s, status: string(registry.OrgActive)},
-		prompt:        signing.Prompt{Session: s},
+		prompt:        signing.NewPrompt(s),
 	}
 	c := &cobra.Command{
 		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|LIST…",

@@ -25,7 +25,7 @@ type signOptions struct {
 
 // NewSignCommand returns dcann sign.
 func NewSignCommand(s *cli.Session) *cobra.Command {
-	opts := &signOptions{prompt: signing.Prompt{Session: s}}
+	opts := &signOptions{prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{
 		Use:   "sign --key FILE [--out FILE] UNSIGNED",
 		Short: "sign a prepared change or decisions with a key in a safe, without a network",

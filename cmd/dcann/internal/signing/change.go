@@ -23,7 +23,7 @@ type Change struct {
 }
 
 // NewChange returns a Change for flags to fill.
-func NewChange(s *cli.Session) Change { return Change{Prompt: Prompt{Session: s}} }
+func NewChange(s *cli.Session) Change { return Change{Prompt: NewPrompt(s)} }
 
 // Next drafts the operation that follows a verified history. It is called again if the record changes meanwhile.
 type Next func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)

@@ -11,34 +11,14 @@ import (
 	"github.com/dcann/dcann/internal/holder/inventory"
 )
 
-// Prompt asks the user of one command for confirmation. It is not safe for concurrent use.
+// Prompt also shows the user what she is about to sign.
 type Prompt struct {
-	Session  *cli.Session
-	Yes      bool // --yes: every answer is yes
-	Scripted bool // standard input counts as no terminal, even if it is one
-
+	cli.Prompt
 	approved inventory.Effects // shown last by Approve
 }
 
-// Asks reports whether questions go to a terminal.
-func (p *Prompt) Asks() bool { return !p.Yes && !p.Scripted && p.Session.Interactive() }
-
-// Attended reports whether questions get an answer, from a terminal or from --yes.
-func (p *Prompt) Attended() bool { return p.Yes || p.Asks() }
-
-// Confirm prints lines and asks a question that needs an answer. Without a terminal or --yes, that is a usage error.
-func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (bool, error) {
-	for _, line := range lines {
-		p.Session.Say("%s", line)
-	}
-	switch {
-	case p.Yes:
-		return true, nil
-	case !p.Asks():
-		return false, cli.Usagef("there is no terminal to ask at. %s If so, add --yes", question)
-	}
-	return p.Session.Ask(ctx, question)
-}
+// NewPrompt returns the prompt of one command.
+func NewPrompt(s *cli.Session) Prompt { return Prompt{Prompt: cli.Prompt{Session: s}} }
 
 // Approve prints what is about to be signed. If the change removes anything, it prompts at a terminal and prints a
 // warning elsewhere. A change that has to be signed again is not shown again.
