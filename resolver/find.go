@@ -96,7 +96,8 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			earlierStay := donors != nil && !a.purged() && a.Seq < donors[len(donors)-1].Seq // its way only leads back
+			// The way of an earlier stay only leads back. The counts show that, even if its history is purged.
+			earlierStay := donors != nil && a.Openings[country].Count <= donors[len(donors)-1].Openings[country].Count
 			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.inCircle(append(donors, a))
 			}

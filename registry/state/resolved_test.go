@@ -233,21 +233,27 @@ func TestANodeThatPointsTheWrongWay(t *testing.T) {
 }
 
 func TestAResolverDoesNotFollowAnEarlierMoveAgain(t *testing.T) {
-	n := newNetwork(t)
-	alice, r, from := n.xc.create(), n.resolver(), n.xc
-	for _, to := range []*world{n.xb, n.xc, n.xa} {
-		n.move(alice, from, to)
-		from = to
+	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
+		t.Run(name, func(t *testing.T) {
+			n := newNetwork(t)
+			alice, r, from := n.xc.create(), n.resolver(), n.xc
+			for _, to := range []*world{n.xb, n.xc, n.xa} {
+				n.move(alice, from, to)
+				from.ok(n.report(alice, from, to))
+				from = to
+			}
+			n.pass(later)
+			n.resolves(r, alice, "")
+			n.close(alice, n.xa, n.xb)
+			n.failing["xc"] = resolver.Unverifiable // xb still says that she has left for xc
+			if _, e := n.resolves(r, alice, resolver.Moved); e.Result.To != "xb" {
+				t.Errorf("%v: expected it on its way to xb", e)
+			}
+			n.failing["xb"] = resolver.Unreachable
+			n.pass(2 * resolver.DefaultRefresh)
+			n.resolves(r, alice, resolver.Unreachable)
+		})
 	}
-	n.resolves(r, alice, "")
-	n.close(alice, n.xa, n.xb)
-	n.failing["xc"] = resolver.Unverifiable // xb still says that she has left for xc
-	if _, e := n.resolves(r, alice, resolver.Moved); e.Result.To != "xb" {
-		t.Errorf("%v: expected it on its way to xb", e)
-	}
-	n.failing["xb"] = resolver.Unreachable
-	n.pass(2 * resolver.DefaultRefresh)
-	n.resolves(r, alice, resolver.Unreachable)
 }
 
 func TestAPassportOutlivesItsOldCountry(t *testing.T) {
