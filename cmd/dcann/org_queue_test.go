@@ -286,7 +286,7 @@ func TestDesk(t *testing.T) {
 	a.update(firm, "--use", "Marketing:Location")
 	browse(t, page, form, 409, "has changed since you opened it")
 	page, form = open(firm, "approved", "")
-	a.apply("Firm 1")
+	a.apply("Firm 1", "--use", "Marketing:Location") // the same record, signed in the same second, would be the same organisation
 	browse(t, link, nil, 200, "To decide (4)")
 	browse(t, page, form, 409, "Look into each warning")
 	page, form = open(firm, "declined", "")
