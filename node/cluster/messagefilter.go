@@ -38,10 +38,22 @@ func (f *messageFilter) forward() {
 		case rpc := <-f.Transport.Consumer():
 			if f.passes(rpc) {
 				f.deliver(rpc)
+				f.followSender(rpc)
 			}
 		case <-f.quit:
 			return
 		}
+	}
+}
+
+// followSender gives Raft a heartbeat from the sender of a state, since only a leader sends one.
+//
+// In Raft v1.7.3 a candidate takes the sender for its leader, and stays a candidate. Only a follower ever gives
+// a leader up. If the sender fails before its next message, this node would refuse its vote for ever.
+func (f *messageFilter) followSender(rpc raft.RPC) {
+	if q, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok {
+		heartbeat := &raft.AppendEntriesRequest{RPCHeader: q.RPCHeader, Term: q.Term}
+		f.deliver(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
 	}
 }
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +22,9 @@ type stalledSender struct {
 	begun   atomic.Bool   // a sender has stopped already
 	reached chan struct{} // closed when the sender stops
 	goOn    chan struct{} // closed to make the sender give up
+
+	// If ready is set, the state waits for it, and the receiver gets nothing else from the sender from then on.
+	ready func(receiver string) bool
 }
 
 // Read blocks the first sender until goOn is closed.
@@ -72,7 +76,7 @@ func (l *stallLinks) Transport() (raft.Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &stallTransport{trans.(*memTransport), l.still}, nil
+	return &stallTransport{memTransport: trans.(*memTransport), still: l.still}, nil
 }
 
 // Interrupt implements Interrupter.
@@ -90,13 +94,29 @@ func (l *stallLinks) Interrupt() {
 
 type stallTransport struct {
 	*memTransport
-	still *stalledSender
+	still   *stalledSender
+	unheard atomic.Value // the raft.ServerID that gets no entries and no heartbeats
+}
+
+// AppendEntries implements raft.Transport.
+func (t *stallTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	if t.unheard.Load() == id {
+		return errors.New("the message was lost")
+	}
+	return t.memTransport.AppendEntries(id, target, q, a)
 }
 
 // InstallSnapshot implements raft.Transport.
 func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
 	if q.Size <= t.still.after {
 		return fmt.Errorf("a state of %d bytes: expected more than %d, for a part of them to be sent", q.Size, t.still.after)
+	}
+	if t.still.ready != nil && !t.still.begun.Load() {
+		t.unheard.Store(id)
+		ready := testkit.Condition("the receiver", func() bool { return t.still.ready(string(id)) })
+		if err := testkit.Poll(context.Background(), testkit.Patience, ready); err != nil {
+			return err
+		}
 	}
 	data = struct{ io.Reader }{data} // hides io.WriterTo, which would begin again
 	first := io.LimitReader(data, t.still.after)
@@ -172,16 +192,24 @@ func (s *server) mustHalt(doing string) {
 const inPart = 257 << 10
 
 // Raft receives a state in its main loop. Former bug: when the leader that sent it stood still, the receiver
-// could not vote for another leader for as long as the connection stayed open.
+// could not vote for another leader for as long as the connection stayed open. A receiver that stood for
+// election when the state came refused its vote for ever.
 func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name  string
-		after int64
-	}{{"before it", 0}, {"within it", inPart}} {
+		name      string
+		after     int64
+		candidate bool
+	}{{"before it", 0, false}, {"within it", inPart, false}, {"to a candidate", inPart, true}} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			f, still := startWithStalledSender(t, tt.after)
+			if tt.candidate {
+				still.ready = func(receiver string) bool {
+					n := f.server(receiver).node()
+					return n != nil && n.raft.State() == raft.Candidate
+				}
+			}
 			leader := f.allUp()
 			name := leader.cfg.Name
 			receiver := f.behind(leader, int(tt.after)+1)
