@@ -118,7 +118,10 @@ func TestALeaderIsLetInByWhoWasDownWhenItJoined(t *testing.T) {
 	}
 	f.net.setAdmits(f.admits)
 	n3.start()
-	f.mustHold("n3", all...)
+	testkit.Eventually(t, "n3 has the writes from n4", func() bool {
+		n := n3.node()
+		return f.leads("n4") && n != nil && !slices.ContainsFunc(all, func(p *passport) bool { return !n.holds(p) })
+	})
 }
 
 // admits reports whether one node (at) accepts a connection from another (from). As in package node,

@@ -89,6 +89,8 @@ func (s *server) config(dir string) Config {
 	}
 	// Most tests begin with a new cluster. There is no existing member that could greet its founders.
 	cfg.FoundingWait = 1
+	// On a slow disk a transfer of leadership seems to hang, and nobody would start the node anew.
+	cfg.TransferStall = 30 * time.Second
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
 	}

@@ -253,16 +253,25 @@ func (n *node) voters() (names []string) {
 func (f *fleet) makeLeader(name string) (leader *node) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" leads", func() bool {
-		if n := f.leader(); n.cfg.Name != name {
-			ctx, cancel := context.WithTimeout(f.t.Context(), 3*time.Second)
-			defer cancel()
-			_ = n.TransferLeadership(ctx, name)
+		if !f.leads(name) {
 			return false
 		}
 		leader = f.settled()
 		return leader.cfg.Name == name
 	})
 	return leader
+}
+
+// leads reports whether the named node leads. If another one does, it asks that one to hand leadership over.
+func (f *fleet) leads(name string) bool {
+	f.t.Helper()
+	n := f.leader()
+	if n.cfg.Name != name {
+		ctx, cancel := context.WithTimeout(f.t.Context(), 3*time.Second)
+		defer cancel()
+		_ = n.TransferLeadership(ctx, name)
+	}
+	return n.cfg.Name == name
 }
 
 // mustJoin makes p a member through node n. Like an operator, it retries while the registry is unavailable.

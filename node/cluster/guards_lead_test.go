@@ -210,7 +210,7 @@ func TestATransferThatHangsEnds(t *testing.T) {
 		}
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) {
 			c.LeaderWait, c.HeartbeatTimeout = 50*time.Millisecond, 500*time.Millisecond
-			if off {
+			if c.TransferStall = 0; off { // 0 is the default
 				c.TransferStall = time.Hour
 			}
 			withLongElections(c, off)

@@ -21,7 +21,7 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 		}
 		return nil
 	}
-	f := startClusterOn(t, 3, network, inMemory, nil)
+	f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { c.TransferStall = 0 }) // the default
 	leader := f.settled()
 	lost.Store(true)
 	began := time.Now()

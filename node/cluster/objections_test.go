@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -266,11 +267,18 @@ func TestAnUnpublishedCheckpointIsNoObjection(t *testing.T) {
 			f.mustPublish()
 			var cosigned atomic.Bool
 			ws.servers[0].Answer(func(w http.ResponseWriter, r *http.Request) {
-				lost := httptest.NewRecorder()
-				if ws.honest[0].ServeHTTP(lost, r); r.Method == http.MethodPost && lost.Code == http.StatusOK {
+				answer := httptest.NewRecorder()
+				if ws.honest[0].ServeHTTP(answer, r); r.Method == http.MethodPost && answer.Code == http.StatusOK {
 					cosigned.Store(true)
 				}
-				w.WriteHeader(http.StatusServiceUnavailable)
+				if cosigned.Load() {
+					w.WriteHeader(http.StatusServiceUnavailable)
+					return
+				}
+				// After an election the leader consults the witness before it signs.
+				maps.Copy(w.Header(), answer.Header())
+				w.WriteHeader(answer.Code)
+				_, _ = answer.Body.WriteTo(w)
 			})
 			f.fill("n1", 1)
 			testkit.Eventually(t, "the witness has cosigned", cosigned.Load)
