@@ -75,10 +75,12 @@ func (w *World) Stores(c *gate.Config) {
 
 // Sibling returns another gate with v.Config. It knows nothing but what is in the stores.
 func (v *Vault) Sibling() *gate.Gate {
-	g, err := gate.New(v.w.T.Context(), v.Config)
+	c := v.Config
+	c.Trust = countedTrust{c.Trust, &v.w.underWay}
+	g, err := gate.New(v.w.T.Context(), c)
 	v.w.check(err)
 	v.w.T.Cleanup(func() { g.Close() })
-	_, _ = g.Ready(v.w.T.Context()) // ends its first look-up, which would fail if World.Pass came in between
+	_, _ = g.Ready(v.w.T.Context()) // it has proved its provider before the test makes the registry fail
 	return g
 }
 

@@ -39,6 +39,7 @@ type World struct {
 
 	registry *rogue.Registry
 	ahead    atomic.Int64
+	underWay underWay
 
 	mu      sync.Mutex
 	view    rogue.View
@@ -86,10 +87,12 @@ func (w *World) publish() {
 // Now is the clock of the registry and of all gates.
 func (w *World) Now() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }
 
-// Pass puts the clock forward.
+// Pass puts the clock forward, between two look-ups of the gates.
 func (w *World) Pass(d time.Duration) {
-	w.registry.Skew = time.Duration(w.ahead.Add(int64(d)))
-	w.publish()
+	w.check(w.underWay.between(func() {
+		w.registry.Skew = time.Duration(w.ahead.Add(int64(d)))
+		w.publish()
+	}))
 }
 
 // Refresh lets so much time pass that gates ask the registry again.
