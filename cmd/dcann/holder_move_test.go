@@ -80,11 +80,11 @@ func (m *market) beforeUpstream(v *testVault) string {
 	return root
 }
 
-// before runs a function once, before the first request with a method whose path has a text.
-func (v *testVault) before(method, text string, do func()) {
+// before runs a function once, before the first request with a method whose path has these whole segments.
+func (v *testVault) before(method, segments string, do func()) {
 	var once sync.Once
 	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if r.Method == method && strings.Contains(r.URL.Path, text) {
+		if r.Method == method && strings.Contains(r.URL.Path+"/", "/"+strings.Trim(segments, "/")+"/") {
 			once.Do(func() { v.disturb(nil); do() })
 		}
 		pass.ServeHTTP(w, r)
