@@ -23,7 +23,7 @@ type stalledSender struct {
 	reached chan struct{} // closed when the sender stops
 	goOn    chan struct{} // closed to make the sender give up
 
-	// If ready is set, the state waits for it, and the receiver gets nothing else from the sender from then on.
+	// If ready is set, the state waits for it, and the receiver gets nothing else from the sender in that term.
 	ready func(receiver string) bool
 }
 
@@ -95,12 +95,17 @@ func (l *stallLinks) Interrupt() {
 type stallTransport struct {
 	*memTransport
 	still   *stalledSender
-	unheard atomic.Value // the raft.ServerID that gets no entries and no heartbeats
+	unheard atomic.Value // the followerInTerm that gets no entries and no heartbeats
+}
+
+type followerInTerm struct {
+	id   raft.ServerID
+	term uint64
 }
 
 // AppendEntries implements raft.Transport.
 func (t *stallTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
-	if t.unheard.Load() == id {
+	if t.unheard.Load() == (followerInTerm{id, q.Term}) {
 		return errors.New("the message was lost")
 	}
 	return t.memTransport.AppendEntries(id, target, q, a)
@@ -112,9 +117,9 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 		return fmt.Errorf("a state of %d bytes: expected more than %d, for a part of them to be sent", q.Size, t.still.after)
 	}
 	if t.still.ready != nil && !t.still.begun.Load() {
-		t.unheard.Store(id)
+		t.unheard.Store(followerInTerm{id, q.Term})
 		ready := testkit.Condition("the receiver", func() bool { return t.still.ready(string(id)) })
-		if err := testkit.Poll(context.Background(), testkit.Patience, ready); err != nil {
+		if err := testkit.Poll(context.Background(), 10*time.Second, ready); err != nil { // another node may lead by then
 			return err
 		}
 	}
