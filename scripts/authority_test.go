@@ -154,7 +154,7 @@ func TestOwnAuthority(t *testing.T) {
 		d.start("D/" + name + "/node.yaml")
 	}
 	d.awaitHealthy("D/n1", 3)
-	if out := d.typed("dcann cluster status --config D/n2/node.yaml"); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
+	if out := d.statusWithLeader("dcann cluster status --config D/n2/node.yaml"); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("expected a leader and two that vote:\n%s", out)
 	}
 	if out := d.typed("dcann cluster check --config D/n3/node.yaml"); !strings.Contains(out, "equal: hashes of 3 nodes") {

@@ -14,8 +14,27 @@ import (
 // lead makes a node the leader.
 func (d *desk) lead(name string) {
 	d.t.Helper()
-	d.typed("dcann cluster transfer --config D/n1/node.yaml --to " + name)
-	d.await(name+" leads", func() bool { o, _ := d.overview("D/n2"); return o.Leader == name })
+	d.transfer("dcann cluster transfer --config D/n1/node.yaml --to "+name, name)
+}
+
+// transfer types a transfer until n2 sees this node lead. An election may undo a transfer at any time.
+func (d *desk) transfer(line, to string) {
+	d.t.Helper()
+	d.await(to+" leads", func() bool {
+		d.typed(line)
+		o, _ := d.overview("D/n2")
+		return o.Leader == to
+	})
+}
+
+// statusWithLeader types dcann cluster status, and returns its first output that is not from within an election.
+func (d *desk) statusWithLeader(line string) (out string) {
+	d.t.Helper()
+	d.await("a status with a leader", func() bool {
+		out = d.typed(line)
+		return !strings.Contains(out, "nobody leads")
+	})
+	return out
 }
 
 func procedureMinority(t *testing.T) {

@@ -26,7 +26,7 @@ func procedureFounding(t *testing.T) {
 	g.do(starts[1])
 	g.run("until curl")
 	d.awaitHealthy("D/n2", 3)
-	if out := g.run("dcann cluster status"); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
+	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("expected a leader and two that vote:\n%s", out)
 	}
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
@@ -51,7 +51,7 @@ func procedureReplica(t *testing.T) {
 	g.run("dcann cluster join")
 	g.run("until curl")
 	d.awaitHealthy("D/r1", 4)
-	if out := g.run("dcann cluster status"); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
+	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
 		t.Errorf("expected three that vote, and a replica:\n%s", out)
 	}
 	g.end()
@@ -70,7 +70,7 @@ func procedurePromotion(t *testing.T) {
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Making a read replica vote")
 	g.upTo("dcann cluster join")
-	if out := g.run("dcann cluster status"); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
+	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
 		t.Errorf("expected a leader and three that vote:\n%s", out)
 	}
 	g.end()
@@ -136,8 +136,7 @@ func procedureRollingRestart(t *testing.T) {
 	}
 	g.run("dcann cluster status")
 	d.awaitHealthy("D/n1", 3)
-	g.run("dcann cluster transfer")
-	d.await("n1 leads", func() bool { o, _ := d.overview("D/n2"); return o.Leader == "n1" })
+	d.transfer(g.next("dcann cluster transfer"), "n1")
 	w.more(5)
 	g.end()
 	d.holds(w.end(), "7401", "7402", "7403")

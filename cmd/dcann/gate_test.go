@@ -19,6 +19,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -215,9 +216,9 @@ func TestGateBackupAndRestore(t *testing.T) {
 	s.says(cli.ExitOK, "frequencies count anew", "restore", "--data", s.file("trial"), backup)
 	s.says(cli.ExitOK, "later revocations replayed: 1", "restore", backup)
 	s.start()
-	if !strings.Contains(s.log(), "the journal and the store share a disk") {
-		t.Error("the gate does not warn that its journal is on the disk of its store")
-	}
+	testkit.Eventually(t, "the gate warns that its journal is on the disk of its store", func() bool { // its log has a queue
+		return strings.Contains(s.log(), "the journal and the store share a disk")
+	})
 	c.shopGets(kept, "")
 	c.shopGets(revoked, grant.Revoked)
 
