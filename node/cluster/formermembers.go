@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"sync"
 
@@ -145,12 +144,7 @@ func (f *formerMembersFilter) respond(rpc raft.RPC, err error) {
 	case *raft.RequestPreVoteRequest:
 		rpc.Respond(&raft.RequestPreVoteResponse{Term: q.Term}, nil)
 	case *raft.InstallSnapshotRequest:
-		// Read the stream to its end, or Raft would take the rest for the next message. Closing the transport
-		// ends this.
-		go func() {
-			_, _ = io.Copy(io.Discard, rpc.Reader)
-			rpc.Respond(&raft.InstallSnapshotResponse{}, err)
-		}()
+		refuseState(rpc, 0, err)
 	default:
 		rpc.Respond(&raft.TimeoutNowResponse{}, err)
 	}

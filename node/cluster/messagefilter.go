@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"io"
 
 	"github.com/hashicorp/raft"
 
@@ -91,6 +92,11 @@ func (f *messageFilter) passes(rpc raft.RPC) bool {
 	if f.refuse != nil && f.refuse(rpc) {
 		return false
 	}
+	// Raft would refuse it too, but read it in its main loop first, where nothing notices that the sender stands still.
+	if q, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok && q.Term < f.raft.CurrentTerm() {
+		refuseState(rpc, f.raft.CurrentTerm(), nil)
+		return false
+	}
 	if q, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
 		q.LeaderCommitIndex = min(q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries)))
 		if index, term := f.data.State.Applied(); q.PrevLogEntry == index && q.PrevLogTerm == term {
@@ -98,6 +104,15 @@ func (f *messageFilter) passes(rpc raft.RPC) bool {
 		}
 	}
 	return true
+}
+
+// refuseState answers the sender of a state. It reads the stream to its end first, or Raft would take the rest for
+// the next message. Closing the transport ends that.
+func refuseState(rpc raft.RPC, term uint64, err error) {
+	go func() {
+		_, _ = io.Copy(io.Discard, rpc.Reader)
+		rpc.Respond(&raft.InstallSnapshotResponse{Term: term}, err)
+	}()
 }
 
 // Consumer implements raft.Transport.

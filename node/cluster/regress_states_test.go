@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -225,6 +226,23 @@ func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
 			f.write(other, op)
 		})
 	}
+}
+
+// Raft refuses the state of an earlier term, but reads it to its end in its main loop.
+func TestADeposedLeaderThatStandsStillWhileItSendsItsStateStopsNobody(t *testing.T) {
+	t.Parallel()
+	f, still := startWithStalledSender(t, inPart)
+	names := f.followers(f.allUp())
+	from, to := names[0], names[1]
+	state := &raft.InstallSnapshotRequest{Term: f.server(to).node().raft.CurrentTerm() - 1, Size: 2 * inPart,
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
+	sender := f.server(from).node().entrance.trans.trans
+	go func() {
+		_ = sender.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state, new(raft.InstallSnapshotResponse),
+			bytes.NewReader(make([]byte, state.Size)))
+	}()
+	f.wait(still, from, to)
+	f.mustHold(to, f.fill(from, 1)...)
 }
 
 func TestANodeCanBeStoppedWhileItReceivesAState(t *testing.T) {
