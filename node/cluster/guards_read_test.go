@@ -175,8 +175,7 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) { only(off, unconfirmed)(c) })
 		f.settled()
-		n1 := f.makeLeader("n1")
-		resumeRaft := n1.pauseRaft(t)
+		n1, resumeRaft := f.pauseLeader(t, "n1")
 		resumeRest := n1.pauseFollow(t)
 		f.net.isolate("n1")
 		p, op := create()
@@ -201,6 +200,20 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 		}
 		resumeRaft()
 	})
+}
+
+// pauseLeader makes the named node the leader, and pauses its Raft. It begins anew if an election came in between.
+func (f *fleet) pauseLeader(t *testing.T, name string) (leader *node, resume func()) {
+	t.Helper()
+	testkit.Eventually(t, name+" is paused while it leads", func() bool {
+		if resume != nil {
+			resume()
+		}
+		leader = f.makeLeader(name)
+		resume = leader.pauseRaft(t)
+		return leader.raft.State() == raft.Leader
+	})
+	return leader, resume
 }
 
 // pauseRaft stops the main loop of a leader's Raft in the middle of a log write, until resume is called.

@@ -18,7 +18,8 @@ func TestARemovedNodeSaysSo(t *testing.T) {
 			t.Parallel()
 			var mu sync.Mutex
 			said := 0
-			f := startCluster(t, 3, func(name string, c *Config) {
+			// During an election, a node that has not heard of the removal would make n3 doubt it, and say it again.
+			f := startSteady(t, func(name string, c *Config) {
 				c.OnChange = func(what string) {
 					mu.Lock()
 					defer mu.Unlock()
