@@ -288,12 +288,12 @@ func TestAFolderWhoseNameIsNoPath(t *testing.T) {
 	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
 	t.Cleanup(server.Close)
 	s := newScene(t, func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) })
-	g, name := s.vault.Gate, "users/anna@example.org"
+	g, name := s.vault.Gate, "users/annabella@example.org"
 	folder := filepath.Join(root, name)
 	s.is("", errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600)))
 	p := must(g.MapPlace(ctx, s.alice.ID, "mail", name))
 	s.equal(must(g.MapPlace(ctx, s.alice.ID, "mail", name)), gate.MappedPlace{Path: p.Path, Folder: name})
-	s.equal(strings.Contains(p.Path, "anna"), false)
+	s.equal(strings.Contains(p.Path, "annabella"), false)
 	for _, taken := range []string{"users", name, name + "/x"} {
 		s.is(vault.Conflict, g.AddPlace(ctx, s.shop.ID, "other", taken))
 	}
@@ -311,7 +311,7 @@ func TestAFolderWhoseNameIsNoPath(t *testing.T) {
 	s.equal(len(must(os.ReadDir(folder))), 2)
 	s.is("", second(g.Customers().Erase(ctx, s.alice.ID)))
 	s.equal(errors.Is(second(os.Stat(folder)), os.ErrNotExist), true)
-	s.equal(rowsWith(s.vault.Config.Rows, "anna"), "")
+	s.equal(rowsWith(s.vault.Config.Rows, "annabella"), "")
 }
 
 // A gate of an earlier release would take the random path for the folder, and write her files there.

@@ -104,6 +104,7 @@ func TestADamagedFileIsAnErrorThatNamesIt(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
 	s, ctx := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }), t.Context()
+	s.is("", s.vault.Gate.StopBackground(ctx)) // its scrub could find large-changed early
 	large, shop, blobs := strings.Repeat("0123456789", 30_000), s.under(s.give(nil)), map[string]string{}
 	for _, c := range []struct {
 		name, was, is string
@@ -191,6 +192,7 @@ func TestARestoreKeepsAMendedBlob(t *testing.T) {
 func TestTheScrubCompletesWhatAReleaseStored(t *testing.T) {
 	t.Parallel()
 	s, ctx := newScene(t, nil), t.Context()
+	s.is("", s.vault.Gate.StopBackground(ctx)) // after a pass of its scrub, none would be due
 	g := s.give(nil)
 	s.is("", s.put("cut", "12"))
 	s.setBlob(s.blobOf("cut"), "1")

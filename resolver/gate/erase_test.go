@@ -83,8 +83,8 @@ func TestAnErasedCustomerIsInNoFile(t *testing.T) {
 	}
 	s.is("", s.put("her-own-diary.txt", "her last diary"))
 	s.is("", os.Remove(data+strings.Fields(filesWith(data, "a damaged diary"))[0]))
-	s.Pass(2 * time.Hour)
 	s.World.Fail(s.alice.ID, gatetest.Down) // the log gets an error about her
+	s.Pass(2 * time.Hour)                   // only now, or the counting of her changes could prove her record anew
 	s.is(grant.CountryUnreachable, s.read(s.under(live)))
 	s.World.Fail(s.alice.ID, nil)
 	s.Refresh()

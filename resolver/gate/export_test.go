@@ -21,6 +21,13 @@ func (g *Gate) bearer(c *call) (bearer, error) {
 // ResumeScrub does what the scrub in the background does each minute.
 func (g *Gate) ResumeScrub(ctx context.Context) error { return newScrub(g.damages, true).resume(ctx) }
 
+// StopBackground ends the gate's background work, and forgets how far its scrub has come. The gate goes on serving.
+func (g *Gate) StopBackground(ctx context.Context) error {
+	g.stop()
+	g.stopped.Wait()
+	return g.store.update(ctx, keyScrub, func(t *rows) error { t.delete(keyScrub); return nil })
+}
+
 // ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
 func ReadsAsLive(key string, value []byte) bool {
 	var row grantRow
