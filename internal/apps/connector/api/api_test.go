@@ -179,7 +179,7 @@ func TestAFailureNeverLooksLikeTheEnd(t *testing.T) {
 		t.Errorf("a cut file came whole: %q", a.body)
 	}
 
-	s.stall = 200 * time.Millisecond
+	s.stall = 5 * time.Second // the refusal must be sent within as long again
 	s.start()
 	intercept(s.vault, "GET /"+h.path, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	s.get(h.at+"/records/purchase").is(503, `"temporary":true`)

@@ -78,8 +78,10 @@ func TestSuccessors(t *testing.T) {
 		t.Errorf("the permission %s became %s", h.permission, got.Permission)
 	}
 	s.reads(h)
+	s.stop()
 	h = s.replace(h, third)
 	s.revoke(h) // before the connector has seen it
+	s.start()
 	s.notify(second.ID)
 	s.expect(h, "granted", "replaced", "revoked")
 }
@@ -247,6 +249,7 @@ func TestStoreAndLogHaveNoDataOfHers(t *testing.T) {
 	if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {
 		t.Errorf("the access shows %v", shown[0].Claims)
 	}
+	s.settle() // the connector follows her country only once it has proved her record
 	s.World.Fail(h.ID, gatetest.Down)
 	s.announce(h.ID)
 	testkit.Eventually(t, "a job fails", func() bool { return s.news.Stats().JobFailures > 1 })
