@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { check, phone, register, test, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, openLink, requestLink, saved, says, sentBack, upload } from './steps-grants.mjs';
-import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
+import { answer, begin, closeTab, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
 
 const question = 'Corner Shop asks for your data';
 const markup = '"><img src=x onerror=alert(1)>';
@@ -80,6 +80,7 @@ for (const prf of [true, false]) {
     await p.page.getByRole('dialog').getByText('for 7 days from now').waitFor();
     await answer(p, 'Renew');
     await p.page.getByText('The permission is renewed').waitFor();
+    await shows(p, 'Corner Shop'); // the message comes before the new screen
     await see('permission');
     await p.page.goto(shop);
     await p.page.getByText('You have spent €52.50').waitFor();
@@ -174,7 +175,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   }));
   await press(p, 'Yes, allow');
   await complains(p, 'Another tab');
-  await tab.close();
+  await closeTab(p, tab);
 
   // The vault takes the grant, and its answer is lost. Neither a no nor a reload may then say that there is no grant.
   await p.page.route('**/dcann/grants', (route) => route.fetch().then(() => route.abort()), { times: 1 });

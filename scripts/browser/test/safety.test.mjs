@@ -4,7 +4,7 @@ import { check, phone, test, until, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, says } from './steps-grants.mjs';
 import { chooseVault, grantOne } from './steps-move.mjs';
 import {
-  answer, begin, comeBack, complains, follow, otherWays, press, shows, signedIn, typeSheet, visit,
+  answer, begin, closeTab, comeBack, complains, follow, otherWays, press, shows, signedIn, typeSheet, visit,
 } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
@@ -156,7 +156,7 @@ for (const prf of [true, false]) {
       p = await secondTab(first);
       await press(p, 'Finish the move');
       await complains(p, 'Another tab or window is doing this');
-      await first.page.close();
+      await closeTab(p, first.page);
     }
     const departure = p.page.waitForResponse((response) => response.url().endsWith('/v1/departures') && response.ok());
     await press(p, 'Finish the move');

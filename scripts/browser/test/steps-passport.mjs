@@ -1,5 +1,5 @@
 // The steps by which a person gets a passport, opens it, and gets it back.
-import { check, secret } from '../lib/index.mjs';
+import { check, secret, until } from '../lib/index.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
@@ -31,6 +31,14 @@ export async function signedIn(p) {
 export async function visit(p, hash, title) {
   await p.page.evaluate((to) => { location.hash = to; }, hash);
   await shows(p, title);
+}
+
+/** Closes another tab, and waits until its task has lost its lock. Chromium frees that later.
+ * @type {(p: Phone, tab: import('playwright-core').Page) => Promise<void>} */
+export async function closeTab(p, tab) {
+  await tab.close();
+  await until('the lock of the closed tab to end', () =>
+    p.page.evaluate(async () => !(await navigator.locks.query()).held.some(({ name }) => name.includes('/task/'))));
 }
 
 /** @type {WeakMap<Phone, Sheet>} */
