@@ -52,8 +52,9 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
 
   // After the copy, she gives one more permission here, and revokes one on her other device.
   const later = await grantOne(p);
+  await says(p, 'Shared with 1 company'); // the screen has read her grants
+  await p.page.route(`${world.vault.url}/**`, (route) => route.abort()); // so that this browser does not hear of the end
   await terminal(`grant revoke ${revoked}`);
-  await p.page.route(`${world.vault.url}/**`, (route) => route.abort()); // so that this browser does not hear of that
   await world.vault.stop();
 
   const sent = p.requests.length;

@@ -32,6 +32,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await choose(p, ['a%20b\u202e.txt', 'second']);
   await answer(p, 'Replace it');
   await p.page.getByText('The file is in your vault').waitFor();
+  await shows(p, /^My cafe$/); // the message comes before the new screen
   await check(p.page, 'folder');
   for (const [name, text] of [[`${markup}.html`, '<script>alert(1)</script>'], ['drawing.svg', '<svg onload'],
     ['export.csv', 'Brötchen;0,45'], ['backup.bin', 'only text and pictures'], ['a%20b_.txt', 'second']]) {

@@ -29,6 +29,7 @@ test('the explorer shows countries, organisations, a proof and the log', async (
 
   await page.getByLabel('Identifier').fill(passport);
   await page.keyboard.press('Enter');
+  await page.waitForURL((url) => decodeURIComponent(url.href).includes(passport)); // the vault's page has a seal too
   await page.getByText('The seal is in the public log.').waitFor();
   await shows(`${world.vault.url}/s/`);
   await check(page, 'explorer-passport');
