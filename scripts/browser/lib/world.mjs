@@ -190,8 +190,13 @@ export async function register(name, flags, { country = 'xz', accredited = true 
 export const world = /** @type {{dir: string, xz: Server, xy: Server, wallet: Server,
   vault: Server & Organisation, vault2: Server & Organisation, shop: Server & Organisation}} */ ({ dir });
 
+/** A port that looks free may belong to a server that is stopped or yet to start, and directories are named after ports.
+ * @type {Set<number>} */
+const drawn = new Set();
+
 /**
- * Returns free ports below those of outgoing connections, so that a server that restarts finds its port free.
+ * Returns free ports below those of outgoing connections, so that a server that restarts finds its port free. No port is
+ * returned twice.
  * @param {number} count
  */
 export async function freePorts(count) {
@@ -199,6 +204,8 @@ export async function freePorts(count) {
   const held = new Map();
   while (held.size < count) {
     const port = 20000 + Math.floor(Math.random() * 12000);
+    if (drawn.has(port)) continue;
+    drawn.add(port);
     const server = createServer().listen(port, '127.0.0.1');
     await once(server, 'listening').then(() => held.set(port, server), () => {});
   }
