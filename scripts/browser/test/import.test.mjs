@@ -15,7 +15,7 @@ const hidden = {
   street: '12 Quiet Lane', card: 'Visa-4711', gift: 'For-you-Ida', iban: 'DE02120300000000202051', file: 'my-own-file',
 };
 
-const now = new Date();
+let now = new Date();
 const firstOf = (ago) => new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - ago, 1));
 const month = (ago) => firstOf(ago).toISOString().slice(0, 7);
 const monthName = (ago) => firstOf(ago).toLocaleDateString('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
@@ -109,6 +109,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   const p = await phone();
   const sent = await watch(p);
   await begin(p);
+  now = new Date(); // the shop counts from its own month, which may have turned during the earlier journeys
   await follow(p, /Import an export/);
   await shows(p, 'Import an export');
   assert.deepEqual((await sent()).filter(({ url }) => url.includes('/js/import/')), []);
