@@ -264,7 +264,7 @@ func (r *run) goBack(v *vault) {
 		},
 	}
 	if other := slices.IndexFunc(r.strands, func(o *strand) bool { return o != s && o.at == v }); other >= 0 {
-		steps = append(steps, func() { r.moveAway(r.furnish(r.strands[other])) })
+		steps = append(steps, func() { r.moveAway(r.strands[other]) })
 	}
 	if r.coin() {
 		steps = append(steps, func() { r.stopGate(pick(r, v.gates), os.Kill); r.startGates(v) })
@@ -297,9 +297,12 @@ func (r *run) goBack(v *vault) {
 }
 
 // moveAway moves a strand from a vault that is going to lose a span. The companies follow at once: a vault that has lost
-// a grant cannot name its successor.
+// a grant cannot name its successor. For the same reason one device gives the grant and moves it. Another one would
+// list it as missing, and could not confirm it.
 func (r *run) moveAway(s *strand) {
-	r.move(s, r.elsewhere(s))
+	r.onlyDevice = r.device()
+	r.move(r.furnish(s), r.elsewhere(s))
+	r.onlyDevice = ""
 	for _, p := range r.grants {
 		if p.strand == s && !p.asked {
 			r.do(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file)
