@@ -46,6 +46,7 @@ type write struct {
 	content digest
 	when    span
 	acked   bool // the command has succeeded, or the file was seen with this content
+	settled bool // an audit has found the file as this write left it
 	inMove  bool // a move of the strand was under way
 	doomed  bool // the store that got it goes back to an earlier time
 	lost    bool // it is doomed, and she was told of a lost span that has it
@@ -58,12 +59,18 @@ type file struct{ writes []*write }
 // judge checks what she has found under the name, and returns the write that explains it. That is the last
 // acknowledged write that was not reported as lost, or any write after it.
 func (f *file) judge(found digest) (*write, *failure) {
+	deletedInMove := false
 	for i, w := range slices.Backward(f.writes) {
 		if w.content == found || found == damaged && w.damaged {
 			return w, nil
 		}
-		// A move keeps a copy if it cannot tell a deletion from a loss. The manual says so.
-		if !w.acked || w.lost || w.content == absent && w.inMove {
+		// A move keeps a copy if it cannot tell a deletion from a loss. The manual says so. That copy may be older than
+		// what she wrote between the copying and the deletion.
+		if w.acked && w.content == absent && w.inMove {
+			deletedInMove = !w.settled
+			continue
+		}
+		if !w.acked || w.lost || deletedInMove && w.inMove && !w.settled {
 			continue
 		}
 		failed := &failure{lostFile, fmt.Sprintf("found %.16s, and expected %.16s of %s", found, w.content,
@@ -90,6 +97,7 @@ func (f *file) judge(found digest) (*write, *failure) {
 func (f *file) settle(w *write) {
 	f.writes = f.writes[:slices.Index(f.writes, w)+1]
 	w.acked = w.acked || w.content != absent // a delete without an answer may be in no journal
+	w.settled = true
 }
 
 // excuse marks the doomed writes that lie in a reported span. It spares deletes, which the journal must repeat.
@@ -135,6 +143,16 @@ func TestTheJudge(t *testing.T) {
 		f.excuse([]span{at(10)})
 		if _, failed := f.judge(c.found); failed == nil && c.want != "" || failed != nil && failed.reason != c.want {
 			t.Errorf("%s: %v; expected %q", name, failed, c.want)
+		}
+	}
+}
+
+func TestTheJudgeAllowsTheCopyOfAFileDeletedInAMove(t *testing.T) {
+	for _, settled := range []bool{false, true} {
+		f := &file{[]*write{{content: "old", acked: true}, {content: "new", acked: true, inMove: true, settled: settled},
+			{content: absent, acked: true, inMove: true}}}
+		if _, failed := f.judge("old"); (failed != nil) != settled {
+			t.Errorf("the version in between is settled: %v; the failure: %v", settled, failed)
 		}
 	}
 }
