@@ -12,6 +12,7 @@ page=/root/docs/first-day.md typed=/root/typed-first-day
 # shellcheck source=scripts/release/blocks.sh
 . /root/blocks.sh
 export DEBIAN_FRONTEND=noninteractive
+export DCANN_PROOF_WAIT=2m # zone status needs the first checkpoint, for which only org create waits
 
 # prepare gives the machine what the page asks for. The address counts as public, and exists only on this loopback.
 prepare() {
@@ -34,11 +35,18 @@ prepare() {
   mkdir /etc/systemd/system/caddy.service.d
   printf '%s\n' '[Service]' "ExecStartPre=+sed -i '/admin off/r /etc/caddy/test.options' /etc/caddy/Caddyfile" \
     >/etc/systemd/system/caddy.service.d/test.conf
+
+  # The page asks Prometheus soon after its restart, which would not wait until it answers.
+  mkdir /etc/systemd/system/prometheus.service.d
+  printf '%s\n' '[Service]' 'TimeoutStartSec=5min' \
+    'ExecStartPost=+curl -sSf --retry 240 --retry-delay 1 --retry-all-errors http://127.0.0.1:9090/-/ready' \
+    >/etc/systemd/system/prometheus.service.d/test.conf
   systemctl daemon-reload
 }
 
+# One slow write of the node keeps DcannDiskSlow pending for five minutes, and is_quiet needs another.
 eventually() {
-  local end=$((SECONDS + 240))
+  local end=$((SECONDS + 480))
   until "$@" >/run/printed 2>&1; do
     [ $SECONDS -lt $end ] || return 1
     sleep 1
