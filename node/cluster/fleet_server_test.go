@@ -83,7 +83,7 @@ func (s *server) config(dir string) Config {
 	cfg := Config{
 		Dir: filepath.Join(dir, "raft"), Name: s.name, MinFree: 1, Net: s.f.net.of(s.name, s.address),
 		Address: s.address, Nodes: s.f.founders, Replica: s.replica,
-		HeartbeatTimeout: 300 * time.Millisecond, LeaseTimeout: 240 * time.Millisecond, TrailingBytes: 16 << 20,
+		HeartbeatTimeout: 500 * time.Millisecond, LeaseTimeout: 480 * time.Millisecond, TrailingBytes: 16 << 20,
 		Clock:  ownClock{},
 		OnWait: func(what string) { s.mu.Lock(); s.waiting = what; s.mu.Unlock() },
 	}

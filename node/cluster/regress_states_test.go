@@ -22,6 +22,7 @@ type stalledSender struct {
 	after   int64         // bytes that are sent before
 	begun   atomic.Bool   // a sender has stopped already
 	reached chan struct{} // closed when the sender stops
+	sender  string        // its name, from then on
 	goOn    chan struct{} // closed to make the sender give up
 
 	// If ready is set, the state waits for it, and the receiver gets nothing else from the sender in that term.
@@ -29,10 +30,12 @@ type stalledSender struct {
 }
 
 // Read blocks the first sender until goOn is closed.
-func (s *stalledSender) Read([]byte) (int, error) {
+func (t *stallTransport) Read([]byte) (int, error) {
+	s := t.still
 	if s.begun.Swap(true) {
 		return 0, io.EOF
 	}
+	s.sender = t.links.name
 	close(s.reached)
 	<-s.goOn
 	return 0, errors.New("the sender stood still")
@@ -126,7 +129,7 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 	}
 	data = struct{ io.Reader }{data} // hides io.WriterTo, which would begin again
 	first := io.LimitReader(data, t.still.after)
-	return t.memTransport.InstallSnapshot(id, target, q, a, io.MultiReader(first, t.still, data))
+	return t.memTransport.InstallSnapshot(id, target, q, a, io.MultiReader(first, t, data))
 }
 
 // behind makes a follower fall so far behind that it needs the leader's state. The state has at least so many
@@ -159,14 +162,14 @@ func (f *fleet) behind(leader *node, bytes int) *server {
 }
 
 // wait waits until the sender has stopped and the receiver has read what was sent.
-func (f *fleet) wait(still *stalledSender, from, to string) {
+func (f *fleet) wait(still *stalledSender, to string) {
 	f.t.Helper()
 	select {
 	case <-still.reached:
 	case <-time.After(90 * time.Second):
 		f.t.Fatal("no state was sent, or too small a one")
 	}
-	testkit.Eventually(f.t, "what was sent comes", func() bool { return !f.net.onItsWay(from, to) })
+	testkit.Eventually(f.t, "what was sent comes", func() bool { return !f.net.onItsWay(still.sender, to) })
 }
 
 // onItsWay reports whether a Raft request from one node to another has not been read yet.
@@ -216,12 +219,10 @@ func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
 					return n != nil && n.raft.State() == raft.Candidate
 				}
 			}
-			leader := f.allUp()
-			name := leader.cfg.Name
-			receiver := f.behind(leader, int(tt.after)+1)
-			f.wait(still, name, receiver.name)
-			f.net.isolate(name)
-			other := f.leader(name).cfg.Name
+			receiver := f.behind(f.allUp(), int(tt.after)+1)
+			f.wait(still, receiver.name)
+			f.net.isolate(still.sender)
+			other := f.leader(still.sender).cfg.Name
 			_, op := create()
 			f.write(other, op)
 		})
@@ -241,7 +242,7 @@ func TestADeposedLeaderThatStandsStillWhileItSendsItsStateStopsNobody(t *testing
 		_ = sender.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state, new(raft.InstallSnapshotResponse),
 			bytes.NewReader(make([]byte, state.Size)))
 	}()
-	f.wait(still, from, to)
+	f.wait(still, to)
 	f.mustHold(to, f.fill(from, 1)...)
 }
 
@@ -253,7 +254,7 @@ func TestANodeCanBeStoppedWhileItReceivesAState(t *testing.T) {
 			f, still := startWithStalledSender(t, after)
 			leader := f.allUp()
 			receiver := f.behind(leader, int(after)+1)
-			f.wait(still, leader.cfg.Name, receiver.name)
+			f.wait(still, receiver.name)
 			receiver.mustHalt("receives a state")
 		})
 	}
