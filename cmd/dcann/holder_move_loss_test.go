@@ -2,14 +2,17 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // copiesOnly runs a move that copies all files but one named z, and fails at that.
@@ -56,6 +59,37 @@ func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
 			d.phone.prints("precious", "vault", "get", "purchases/lost")
 			d.phone.prints("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
 		})
+	}
+}
+
+// The vault has a place of that name, but only with what the move had copied by then.
+func TestAStrandReturnsFromAVaultThatWentBackIntoItsMove(t *testing.T) {
+	t.Parallel()
+	d := newTwoDevices(t)
+	file := filepath.Join(t.TempDir(), "rows")
+	startOn := func(path string) {
+		rows, err := boltdb.Open(path)
+		d.check(err)
+		t.Cleanup(func() { rows.Close() })
+		d.next.config.Rows = rows
+		d.start(d.next)
+	}
+	startOn(file)
+	d.laptop.copiesOnly(d.next)
+	d.check(d.next.gate.Load().Close())
+	snapshot, err := os.ReadFile(file)
+	d.check(errors.Join(err, os.WriteFile(file+".snapshot", snapshot, 0o600)))
+	d.start(d.next)
+	d.laptop.must(d.move()...)
+	startOn(file + ".snapshot")
+	d.phone.put("purchases/since", "since")
+
+	d.phone.fails(cli.ExitOK, "the strand is at Old Vault again", "vault", "undelete", "purchases")
+	d.phone.prints("z", "vault", "get", "purchases/z")
+	d.phone.must(append(d.move(), "--cancel")...)
+	d.laptop.must(d.move()...)
+	for name, content := range map[string]string{"z": "z", "2026.json": "shoes", "since": "since"} {
+		d.phone.prints(content, "vault", "get", "purchases/"+name)
 	}
 }
 

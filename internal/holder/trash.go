@@ -100,9 +100,15 @@ type Selection struct {
 // deleted in turn.
 func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back []Deleted, err error) {
 	if sel.File == "" && sel.Version == "" {
+		if back, err = tr.returnToOldPlace(ctx, name, false); back != nil || err != nil {
+			return back, err
+		}
 		if back, err = tr.undeletePlace(ctx, name); errors.Is(err, grant.NotYours) {
-			return tr.returnToOldPlace(ctx, name, err)
-		} else if err != nil {
+			if back, failed := tr.returnToOldPlace(ctx, name, true); back != nil || failed != nil {
+				return back, failed
+			}
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -1,7 +1,6 @@
 package holder
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,28 +24,34 @@ func (tr *Trash) placesLeft(ctx context.Context, s registry.Strand) []vault.End 
 	return ends
 }
 
-// returnToOldPlace gives a strand the place that it has moved from, if its vault has lost the new one by going back to a
-// time before the move. Otherwise it returns that vault's refusal.
-func (tr *Trash) returnToOldPlace(ctx context.Context, name string, refusal error) ([]Deleted, error) {
+// returnToOldPlace gives a strand the place that it has moved from, if its vault has gone back to a time before the move, or
+// into it. Otherwise it returns nothing. A place from the time of the move lacks the disclosure, which a gate gets before
+// the registry does. placeIsGone says that the vault has no deleted place for the strand either.
+func (tr *Trash) returnToOldPlace(ctx context.Context, name string, placeIsGone bool) ([]Deleted, error) {
 	d, err := tr.record.strand(name)
 	if err != nil {
-		return nil, err
+		return nil, nil // undeletePlace puts it back
 	}
 	here, err := tr.gates.folder(ctx, d.Strand)
 	if err != nil {
 		return nil, err
 	}
+	place, exists, err := here.place(ctx)
 	earlier, _ := tr.record.placesBefore(d.Strand)
-	if _, exists, err := here.place(ctx); exists || err != nil || len(earlier) == 0 {
-		return nil, cmp.Or(err, refusal)
+	if place.From != (vault.End{}) {
+		earlier = append(earlier, place.From)
+	}
+	lost := !exists && placeIsGone || exists && here.keepsMoves() && !place.Used && place.Disclosure == ""
+	if err != nil || !lost || len(earlier) == 0 {
+		return nil, err
 	}
 	s := placed(d.Strand, earlier[0])
 	old, err := tr.gates.folder(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	_, exists, err := old.place(ctx)
-	if err == nil && !exists {
+	_, open, err := old.place(ctx)
+	if err == nil && !open {
 		err = reopen(ctx, old, s)
 	}
 	if errors.Is(err, fact.MoveUnfinished) {
@@ -61,6 +66,10 @@ func (tr *Trash) returnToOldPlace(ctx context.Context, name string, refusal erro
 	}
 	tr.device.say("WARNING: %s has lost the place of %s, so the strand is at %s again, as it was when it moved. Companies must "+
 		"ask you again", here.vault, name, old.vault)
+	if exists {
+		tr.device.say("WARNING: what you have stored in %s since the loss is still at %s. To fetch it, cancel the move to %s",
+			name, here.vault, d.Strand.Provider)
+	}
 	return []Deleted{{vault.Deleted{Place: name, Path: s.Path}, s.Provider}}, nil
 }
 

@@ -195,7 +195,8 @@ func (r *run) mend(s *strand) {
 			r.perform(pick(r, []string{"put", "put", "append", "delete", "revoke"}), s)
 		}
 		if s.at != s.moving && r.dice.IntN(3) == 0 {
-			r.cancelMove(s)
+			r.do(r.device(), "strand move %s --cancel --yes", s.name)
+			s.moving = nil
 		} else {
 			r.move(s, s.moving)
 		}
@@ -206,15 +207,6 @@ func (r *run) mend(s *strand) {
 		}
 	}
 	r.audit(s)
-}
-
-// cancelMove cancels a move. If that died before the old vault had heard of it, only --to finds the new place. Such a
-// place must not stay: loseArrival needs a vault that had none before the span.
-func (r *run) cancelMove(s *strand) {
-	who := r.device()
-	r.do(who, "strand move %s --cancel --yes", s.name)
-	r.do(who, "strand move %s --cancel --yes --to %s", s.name, s.moving.id)
-	s.moving = nil
 }
 
 // writeDuringMove holds a move after it has copied the files, just before it freezes the old place.
