@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -47,6 +48,7 @@ func TestAWipedFounderFoundsNoSecondRegistry(t *testing.T) {
 			if round == 20 {
 				t.Fatal("n1 has founded nothing without the guard: the test shows nothing")
 			}
+			f.outOfStep()
 			n1.halt()
 			n1.wipe()
 			n1.start()
@@ -85,6 +87,10 @@ func replacedFounders(t *testing.T, network *memNet, change func(name string, c 
 	}
 }
 
+// outOfStep waits for a random part of the time between two greetings of the leader. Otherwise each round of a test
+// would meet them at the same moment.
+func (f *fleet) outOfStep() { time.Sleep(rand.N(f.leader().cfg.HeartbeatTimeout)) }
+
 // founds reports whether the named node soon takes part in a registry, though it is no member of the one that
 // exists.
 func (f *fleet) founds(name string) bool {
@@ -107,6 +113,7 @@ func TestReplacedFoundersFoundNoSecondRegistry(t *testing.T) {
 			if round == 20 {
 				t.Fatal("n2 has founded nothing without the guard: the test shows nothing")
 			}
+			f.outOfStep()
 			begin()
 		}
 		f.mustHold("n1", held...)
