@@ -19,6 +19,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
 
@@ -37,7 +38,7 @@ func TestBenchmarkTools(t *testing.T) {
 	ids := filepath.Join(t.TempDir(), "ids")
 	bench := func(args ...string) (r loadReport) {
 		t.Helper()
-		out := script(t, "", nil, testkit.Binary(t), append([]string{"--registry", url, "-o", "json", "bench"}, args...)...)
+		out := script(t, "", nil, proc.Binary(t), append([]string{"--registry", url, "-o", "json", "bench"}, args...)...)
 		if err := json.Unmarshal([]byte(out), &r); err != nil {
 			t.Fatalf("bench %s printed %q: %v", strings.Join(args, " "), out, err)
 		}
@@ -81,7 +82,7 @@ func TestBenchmarkTools(t *testing.T) {
 		t.Errorf("write: %d of 70 operations were taken", r.Requests)
 	}
 	sample := filepath.Join(t.TempDir(), "created.http")
-	script(t, "", nil, testkit.Binary(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
+	script(t, "", nil, proc.Binary(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
 	checkReference(t, url, all[0], sample)
 }
 
@@ -170,19 +171,19 @@ func TestBenchmarkToolsOfThree(t *testing.T) {
 		urls[name] = "http://" + http
 		args = append(args, "--node", name+"="+testkit.Address(t)+","+http)
 	}
-	script(t, "", nil, testkit.Binary(t), args...)
+	script(t, "", nil, proc.Binary(t), args...)
 	nodes := map[string]*exec.Cmd{}
 	for _, name := range names {
 		nodes[name] = startMember(t, filepath.Join(dir, name, "node.yaml"))
 	}
 	leader := awaitLeader(t, dir, names)
 	for _, name := range names { // a node may learn later than the leader that it is healthy
-		script(t, "", nil, testkit.Binary(t), "--registry", urls[name], "bench", "first")
+		script(t, "", nil, proc.Binary(t), "--registry", urls[name], "bench", "first")
 	}
 	all := strings.Join([]string{urls["n1"], urls["n2"], urls["n3"]}, ",")
 	bench := func(report any, args ...string) {
 		t.Helper()
-		out := script(t, "", nil, testkit.Binary(t), append([]string{"--registry", urls[leader], "-o", "json", "bench"}, args...)...)
+		out := script(t, "", nil, proc.Binary(t), append([]string{"--registry", urls[leader], "-o", "json", "bench"}, args...)...)
 		if err := json.Unmarshal([]byte(out), report); err != nil {
 			t.Fatalf("bench %s printed %q: %v", strings.Join(args, " "), out, err)
 		}
@@ -251,7 +252,7 @@ func journal(url string) (entries int) {
 func startMember(t *testing.T, config string) *exec.Cmd {
 	t.Helper()
 	var log bytes.Buffer
-	cmd := exec.Command(testkit.Binary(t), "serve", "--config", config)
+	cmd := exec.Command(proc.Binary(t), "serve", "--config", config)
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

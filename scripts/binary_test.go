@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 func TestMain(m *testing.M) {
@@ -37,7 +38,7 @@ func TestMain(m *testing.M) {
 	// The tests wait most of the time, so more of them run at once than there are processors, unless -parallel is given.
 	_ = flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0)))
 	code := m.Run()
-	testkit.RemoveBinaries()
+	proc.RemoveBinaries()
 	if err := os.RemoveAll(dir); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1
@@ -52,7 +53,7 @@ func startNode(t *testing.T) (url, data string) {
 	data = filepath.Join(t.TempDir(), "d")
 	ready := filepath.Join(t.TempDir(), "ready.json")
 	var log bytes.Buffer
-	cmd := exec.Command(testkit.Binary(t), "serve", "--dev", "--country", "xz", "--data", data,
+	cmd := exec.Command(proc.Binary(t), "serve", "--dev", "--country", "xz", "--data", data,
 		"--http", "127.0.0.1:0", "--admin", "off", "--ready-file", ready)
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"rsc.io/qr"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -27,7 +28,7 @@ func TestJavaScriptClientHoldsAPassport(t *testing.T) {
 	needNode(t)
 	url, _ := startNode(t)
 	dir := t.TempDir()
-	script(t, dir, nil, testkit.Binary(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")
+	script(t, dir, nil, proc.Binary(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")
 	sheet, err := os.ReadFile(filepath.Join(dir, "sheet.txt"))
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // TestJavaScriptClient uses the package in registry/client/js for every kind of operation and statement on a real
@@ -28,7 +28,7 @@ func TestJavaScriptClient(t *testing.T) {
 	if err := os.WriteFile(file, []byte(made.Policy.Text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	script(t, "", nil, testkit.Binary(t), "policy", "show", file)
+	script(t, "", nil, proc.Binary(t), "policy", "show", file)
 
 	readme, err := os.ReadFile("../registry/client/js/README.md")
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 var nodeLine = regexp.MustCompile(`^  (n1|n2|n3|r1)  (http://\S+)  \(process (\d+)\)`)
@@ -101,7 +102,7 @@ func TestClusterScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	copyFile(t, testkit.Binary(t), filepath.Join(dir, "bin", "dcann")) // the script builds it only if it is missing
+	copyFile(t, proc.Binary(t), filepath.Join(dir, "bin", "dcann")) // the script builds it only if it is missing
 	port := testkit.BasePort(t, 1, 2, 3, 4, 101, 102, 103, 104)
 	r := runCluster(t, dir, port)
 	for name, url := range r.urls {

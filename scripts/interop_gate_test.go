@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // TestInteropGate lets oauth4webapi, jose, curl, PyJWT and Authlib be a company at a real gate, with a real node and a
@@ -26,7 +27,7 @@ func TestInteropGate(t *testing.T) {
 		"DCANN_PROOF_WAIT=2m", "DCANN_RETRY=2m"}
 	dcann := func(words string, more ...string) string {
 		t.Helper()
-		return strings.TrimSpace(script(t, dir, env, testkit.Binary(t), append(strings.Fields(words), more...)...))
+		return strings.TrimSpace(script(t, dir, env, proc.Binary(t), append(strings.Fields(words), more...)...))
 	}
 	save := func(name, text string) {
 		t.Helper()
@@ -66,7 +67,7 @@ func TestInteropGate(t *testing.T) {
 	}
 
 	key := filepath.Join(dir, "ed.pem")
-	t.Log(script(t, modules, env, "node", "links.mjs", testkit.Binary(t), node, bank, domain, key, shop, key))
+	t.Log(script(t, modules, env, "node", "links.mjs", proc.Binary(t), node, bank, domain, key, shop, key))
 
 	// Debian's libraries are those of Debian's Python. It verifies its grants after oauth.mjs has had their key retired.
 	python := func(args ...string) string {
@@ -77,7 +78,7 @@ func TestInteropGate(t *testing.T) {
 		request := python(signer)
 		answered = append(answered, []string{signer, request, dcann("grant approve --yes", request)})
 	}
-	t.Log(script(t, modules, env, "node", "oauth.mjs", testkit.Binary(t), node, shop,
+	t.Log(script(t, modules, env, "node", "oauth.mjs", proc.Binary(t), node, shop,
 		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
 	for _, args := range answered {
 		if got := python(args...); got != "token_with_pyjwt sailing\ntoken_with_authlib sailing" {
@@ -90,7 +91,7 @@ func TestInteropGate(t *testing.T) {
 func startGate(t *testing.T, dir string, env []string, flags ...string) {
 	t.Helper()
 	var log bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), testkit.Binary(t), append([]string{"gate", "--data", "gate", "--admin", "off",
+	cmd := exec.CommandContext(t.Context(), proc.Binary(t), append([]string{"gate", "--data", "gate", "--admin", "off",
 		"--min-free", "1MiB", "--ready-file", "gate.ready"}, flags...)...)
 	cmd.Dir, cmd.Env, cmd.Stderr, cmd.WaitDelay = dir, append(os.Environ(), env...), &log, operatorsPatience
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

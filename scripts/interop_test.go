@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // TestInterop runs independent programs for DIDs, JSON-LD, JOSE, server-sent events and OpenAPI against a
@@ -24,7 +24,7 @@ func TestInterop(t *testing.T) {
 	t.Parallel()
 	needNode(t)
 	modules := installModules(t)
-	t.Log(script(t, modules, nil, "node", "tuf.mjs", testkit.Binary(t)))
+	t.Log(script(t, modules, nil, "node", "tuf.mjs", proc.Binary(t)))
 	url, data := startNode(t)
 
 	var made struct {
@@ -40,7 +40,7 @@ func TestInterop(t *testing.T) {
 	}
 
 	// The registry shows the endpoint of an active provider only. The clients below need it to see services.
-	script(t, "", nil, testkit.Binary(t), "--registry", url, "org", "status",
+	script(t, "", nil, proc.Binary(t), "--registry", url, "org", "status",
 		"--accreditation-key", filepath.Join(data, "accreditation.pem"), "--status", "active", made.Provider)
 	ids := []string{made.Provider}
 	for _, p := range made.Passports {
@@ -64,7 +64,7 @@ func TestTessera(t *testing.T) {
 	tesseraIsCosigned(t, tessera)
 	url, data := startNode(t)
 	dcann := func(args ...string) string {
-		return script(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, testkit.Binary(t), args...)
+		return script(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
 	}
 	key := strings.Fields(dcann("trust"))[1]
 	first := script(t, "", nil, tessera, url, key)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 var (
@@ -99,7 +100,7 @@ func TestFirstDayIsShort(t *testing.T) {
 // TestTrialPage types the indented lines of dcann help trial.
 func TestTrialPage(t *testing.T) {
 	t.Parallel()
-	page := script(t, "..", nil, testkit.Binary(t), "help", "trial")
+	page := script(t, "..", nil, proc.Binary(t), "help", "trial")
 	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)
 	typePage(t, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
@@ -145,7 +146,7 @@ func typePage(t *testing.T, text string) {
 	}
 	installed := t.TempDir() // go install must not replace the program that other tests are running
 	printed := script(t, "..", []string{
-		"PATH=" + installed + ":" + filepath.Dir(testkit.Binary(t)) + ":" + os.Getenv("PATH"),
+		"PATH=" + installed + ":" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
 		"GOBIN=" + installed,
 		"TMPDIR=" + t.TempDir(),
 		"XDG_DATA_HOME=" + t.TempDir(),

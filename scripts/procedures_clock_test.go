@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // procedureClock tries what the runbook says about wrong clocks. All nodes' clocks are set 9 minutes
@@ -17,7 +17,7 @@ import (
 // operations are accepted all the time.
 func procedureClock(t *testing.T) {
 	d := newDesk(t)
-	copyFile(t, testkit.Binary(t, "chaos"), d.dcann)
+	copyFile(t, proc.Binary(t, "chaos"), d.dcann)
 	file := filepath.Join(d.dir, "clock")
 	d.env = []string{"DCANN_CHAOS_CLOCK=" + file}
 	set := func(seconds string) {

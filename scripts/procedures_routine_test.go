@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -145,7 +145,7 @@ func procedureRollingRestart(t *testing.T) {
 func procedureRollingUpgrade(t *testing.T) {
 	const release = "v9.9.9"
 	d := found(t)
-	if err := testkit.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
+	if err := proc.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
 		t.Fatal(err)
 	}
 	w := d.write("7401", "7402", "7403")

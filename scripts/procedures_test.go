@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
@@ -59,7 +60,7 @@ func newDesk(t *testing.T) *desk {
 		}
 	})
 	d := &desk{t: t, dir: dir, dcann: filepath.Join(dir, "bin", "dcann"), address: map[string]string{}, nodes: map[string]*served{}}
-	copyFile(t, testkit.Binary(t), d.dcann)
+	copyFile(t, proc.Binary(t), d.dcann)
 	return d
 }
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -65,7 +65,7 @@ func nextRelease(t *testing.T) (program string) {
 	// The change is in package registry, so everything above it is compiled again. Without optimisation that
 	// takes two thirds of the time.
 	const quickly = "-gcflags=github.com/dcann/dcann/...=-N -l"
-	if err := testkit.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
+	if err := proc.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
 		t.Fatal(err)
 	}
 	return program

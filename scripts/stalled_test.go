@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -55,7 +56,7 @@ func realNodes(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 			t.Error(err)
 		}
 	})
-	if err := testkit.Build(ctx, binary, "chaos"); err != nil {
+	if err := proc.Build(ctx, binary, "chaos"); err != nil {
 		t.Fatal(err)
 	}
 	f, err := fleet.New(ctx, fleet.Config{Binary: binary, Dir: dir, Disks: true, Env: env, Log: slog.New(slog.DiscardHandler)})

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // tesseraIsCosigned has dcann witness cosign a log that tessera's appender keeps. Both are restarted once.
@@ -25,10 +25,10 @@ func tesseraIsCosigned(t *testing.T, tessera string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	script(t, dir, nil, testkit.Binary(t), "key", "new", "--out", "w.pem")
+	script(t, dir, nil, proc.Binary(t), "key", "new", "--out", "w.pem")
 	for _, size := range []string{"300", "600"} {
 		t.Run(size, func(t *testing.T) {
-			witness := exec.CommandContext(t.Context(), testkit.Binary(t), "witness", "-o", "json", "--http", "127.0.0.1:0",
+			witness := exec.CommandContext(t.Context(), proc.Binary(t), "witness", "-o", "json", "--http", "127.0.0.1:0",
 				"--trust", "logs.txt", "--data", "w", "--key", "w.pem", "--name", "witness.example")
 			witness.Dir = dir
 			log, err := witness.StderrPipe()

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 	"github.com/dcann/dcann/scripts/chaos/load"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
@@ -89,7 +89,7 @@ func (t *trial) build(ctx context.Context) error {
 		return nil
 	}
 	t.binary = filepath.Join(t.dir, "dcann")
-	return testkit.Build(ctx, t.binary, "chaos")
+	return proc.Build(ctx, t.binary, "chaos")
 }
 
 func (t *trial) env() []string {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/released"
 )
 
@@ -44,12 +44,12 @@ func binary(t *testing.T, release released.Release) string {
 }
 
 func TestMain(m *testing.M) {
-	defer testkit.RemoveBinaries()
+	defer proc.RemoveBinaries()
 	m.Run()
 }
 
 // current returns the path of this tree's dcann.
-func current(t *testing.T) string { return testkit.Binary(t) }
+func current(t *testing.T) string { return proc.Binary(t) }
 
 // goCommand runs the go command in dir and returns its output.
 func goCommand(t *testing.T, dir string, args ...string) string {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -79,7 +80,7 @@ func withNetwork(ctx context.Context, netns bool, binary string, play func(*netw
 	n.ctx, n.fail = context.WithCancelCause(ctx)
 	n.work.Go(func() {
 		if binary == "" {
-			n.must(testkit.Build(ctx, n.path("dcann"), ""))
+			n.must(proc.Build(ctx, n.path("dcann"), ""))
 		} else {
 			n.must(os.Symlink(rogue.Must(filepath.Abs(binary)), n.path("dcann")))
 		}

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
@@ -94,6 +94,6 @@ func TestCustody(t *testing.T) {
 
 func build(t *testing.T, flags ...string) (program string) {
 	program = filepath.Join(t.TempDir(), "dcann")
-	storagetest.Must(t, testkit.Build(t.Context(), program, "", flags...))
+	storagetest.Must(t, proc.Build(t.Context(), program, "", flags...))
 	return program
 }

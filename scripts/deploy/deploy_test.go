@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 var withTools = flag.Bool("deploy", false, "run the tests that need Prometheus, etcd, Kubernetes, Compose and Linux")
@@ -47,7 +48,7 @@ var build = sync.OnceValue(func() error {
 		if out, err := exec.Command("cp", program, path).CombinedOutput(); err != nil {
 			return fmt.Errorf("copy $DCANN: %w\n%s", err, out)
 		}
-	} else if err := testkit.Build(context.Background(), path, ""); err != nil {
+	} else if err := proc.Build(context.Background(), path, ""); err != nil {
 		return err
 	}
 	return os.Chmod(bin, 0o755)

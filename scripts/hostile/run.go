@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
@@ -36,7 +36,7 @@ func trial(ctx context.Context, o options) (err error) {
 	}()
 	if o.binary == "" {
 		o.binary = filepath.Join(dir, "dcann")
-		if err := testkit.Build(ctx, o.binary, ""); err != nil {
+		if err := proc.Build(ctx, o.binary, ""); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/released"
 )
 
@@ -27,7 +28,7 @@ var enabled = flag.Bool("released", false, "build the released programs, and try
 const patience = 2 * time.Minute
 
 func TestMain(m *testing.M) {
-	defer testkit.RemoveBinaries()
+	defer proc.RemoveBinaries()
 	m.Run()
 }
 
@@ -66,7 +67,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
 			var err error
 			s.old, err = r.Binary(t.Context())
 			s.must(err)
-			s.today = testkit.Binary(t)
+			s.today = proc.Binary(t)
 			s.dir, err = os.MkdirTemp("", "site-")
 			s.must(err)
 			t.Cleanup(func() { s.must(os.RemoveAll(s.dir)) })

@@ -26,6 +26,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/webhooks"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
@@ -34,7 +35,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	defer testkit.RemoveBinaries()
+	defer proc.RemoveBinaries()
 	m.Run()
 }
 
@@ -73,7 +74,7 @@ type attempt struct {
 
 // newScene starts no connector yet. store is empty for the embedded one.
 func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
-	binary, dir, w := testkit.Binary(t), t.TempDir(), gatetest.New(t)
+	binary, dir, w := proc.Binary(t), t.TempDir(), gatetest.New(t)
 	s := &scene{T: t, World: w, vault: w.Vault(nil), log: filepath.Join(dir, "log"), random: rand.New(rand.NewPCG(seed, 0)),
 		took: map[string]time.Duration{}}
 	domain, webhook := httptest.NewUnstartedServer(http.HandlerFunc(s.notice)), httptest.NewServer(http.HandlerFunc(s.webhook))

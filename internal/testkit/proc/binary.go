@@ -1,8 +1,7 @@
-package testkit
+package proc
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -20,11 +19,8 @@ import (
 func Build(ctx context.Context, path, tags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
 	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})
-	out, err := exec.CommandContext(ctx, "go", args...).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("build dcann: %w\n%s", err, out)
-	}
-	return nil
+	_, err := Check(ctx, exec.Command("go", args...))
+	return err
 }
 
 // binaries has a *binary for each list of build tags.

@@ -1,0 +1,44 @@
+//go:build unix
+
+package proc
+
+import (
+	"cmp"
+	"os/exec"
+	"syscall"
+)
+
+// startInGroup starts cmd in a new process group, and returns a function that kills the group.
+//
+// A shell leads the group and reads from a pipe that only this process holds. However this process ends, the pipe
+// closes, and the shell kills the group. Linux's parent-death signal would miss grandchildren, and servers that change
+// their user. While the shell lives, no other group can get the same number.
+func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
+	leader := exec.Command("/bin/sh", "-c", "trap '' HUP INT QUIT TERM USR1 WINCH; echo; read _; kill -s KILL 0")
+	leader.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if _, err := leader.StdinPipe(); err != nil {
+		return nil, err
+	}
+	trapped, err := leader.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := leader.Start(); err != nil {
+		return nil, err
+	}
+	kill = func() {
+		_ = syscall.Kill(-leader.Process.Pid, syscall.SIGKILL)
+		_ = leader.Wait()
+	}
+	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
+	cmd.SysProcAttr.Setpgid, cmd.SysProcAttr.Pgid = true, leader.Process.Pid
+	// Some servers signal their whole group, so the shell must ignore that before cmd starts.
+	if _, err = trapped.Read(make([]byte, 1)); err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		kill()
+		return nil, err
+	}
+	return kill, nil
+}

@@ -1,0 +1,131 @@
+// Package proc runs the child processes of tests and of the programs in scripts/.
+//
+// On Unix, a child and everything that it starts end with the caller, also after a timeout, a panic or SIGKILL.
+// Only a descendant that leaves its process group escapes. Tests call Start, Run and Output. Programs without a
+// testing.TB call Launch, Exec and Check.
+package proc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// A Process is a started command. Its methods may be called concurrently.
+type Process struct {
+	cmd   *exec.Cmd
+	log   *os.File
+	done  chan struct{}
+	close func()
+}
+
+// Launch starts cmd. Where cmd has no Stdout or Stderr, that stream goes to the process's log. The caller must call Close.
+func Launch(cmd *exec.Cmd) (*Process, error) {
+	log, err := newLog()
+	if err != nil {
+		return nil, err
+	}
+	if cmd.Stdout == nil {
+		cmd.Stdout = log
+	}
+	if cmd.Stderr == nil {
+		cmd.Stderr = log
+	}
+	if cmd.WaitDelay == 0 {
+		cmd.WaitDelay = testkit.Patience // a descendant may keep a pipe open
+	}
+	killGroup, err := startInGroup(cmd)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("start %s: %w", cmd.Path, err), log.Close())
+	}
+	p := &Process{cmd: cmd, log: log, done: make(chan struct{})}
+	go func() {
+		_ = cmd.Wait()
+		close(p.done)
+	}()
+	p.close = sync.OnceFunc(func() {
+		p.Signal(os.Kill)
+		killGroup()
+		<-p.done
+	})
+	return p, nil
+}
+
+// Close kills the process and its descendants, and waits for the process. The log can still be read.
+func (p *Process) Close() { p.close() }
+
+// Pid returns the process's ID.
+func (p *Process) Pid() int { return p.cmd.Process.Pid }
+
+// Signal sends a signal to the process alone. It does nothing if the process has ended.
+func (p *Process) Signal(signal os.Signal) { _ = p.cmd.Process.Signal(signal) }
+
+// Done is closed when the process has ended. The command's ProcessState is set by then.
+func (p *Process) Done() <-chan struct{} { return p.done }
+
+// Wait waits until the process ends, and returns its exit code, or -1 if a signal ended it. A process that still runs
+// after testkit.Patience is killed.
+func (p *Process) Wait() int {
+	select {
+	case <-p.done:
+	case <-time.After(testkit.Patience):
+		fmt.Fprintf(p.log, "\nkilled: it did not end within %v\n", testkit.Patience)
+		p.Close()
+	}
+	return p.cmd.ProcessState.ExitCode()
+}
+
+// Stop sends a signal, and then is like Wait.
+func (p *Process) Stop(signal os.Signal) int {
+	p.Signal(signal)
+	return p.Wait()
+}
+
+// Await repeats ready until it returns nil. It gives up when the process or ctx ends, or after testkit.Patience.
+// The error then has the end of the log.
+func (p *Process) Await(ctx context.Context, ready func() error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		select {
+		case <-p.done:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	var last error
+	// The last try sees what a process did just before it ended.
+	if testkit.Poll(ctx, testkit.Patience, ready) != nil {
+		last = ready()
+	}
+	if last != nil {
+		return fmt.Errorf("%w\n%s", last, p.Report())
+	}
+	return nil
+}
+
+// Log returns what the process has written to its log so far.
+func (p *Process) Log() string { return read(p.log) }
+
+// Report describes the process for a failure: its command, its state and the end of its log.
+func (p *Process) Report() string {
+	state := "still runs"
+	select {
+	case <-p.done:
+		state = "ended with " + p.cmd.ProcessState.String()
+	default:
+	}
+	return fmt.Sprintf("%s %s. The end of its log:\n%s", commandLine(p.cmd), state, tail(p.Log()))
+}
+
+func commandLine(cmd *exec.Cmd) string {
+	return fmt.Sprintf("%.300s", strings.Join(append([]string{filepath.Base(cmd.Path)}, cmd.Args[1:]...), " "))
+}

@@ -1,0 +1,83 @@
+//go:build unix
+
+package proc
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func shell(script string) *exec.Cmd { return exec.Command("/bin/sh", "-c", script) }
+
+// The test runs itself as a parent, whose child and grandchild inherit a pipe. The pipe ends only when all have ended.
+func TestDescendantsEndWithTheTest(t *testing.T) {
+	if how := os.Getenv("PROC_TEST_END"); how != "" {
+		cmd := shell("trap '' TERM; kill 0; sleep 1000 & echo started; wait")
+		cmd.Stdout = os.NewFile(3, "pipe")
+		Start(t, cmd)
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		if how == "panic" {
+			go panic("as go test does at its timeout, so no cleanup runs")
+			select {}
+		}
+		return
+	}
+	for _, how := range []string{"return", "panic", "SIGKILL"} {
+		t.Run(how, func(t *testing.T) {
+			r, w, err := os.Pipe()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer r.Close()
+			cmd := exec.Command(os.Args[0], "-test.run", "^TestDescendantsEndWithTheTest$")
+			cmd.Env, cmd.ExtraFiles = append(os.Environ(), "PROC_TEST_END="+how), []*os.File{w}
+			stdin, err := cmd.StdinPipe()
+			if err != nil {
+				t.Fatal(err)
+			}
+			parent := Start(t, cmd)
+			w.Close()
+			lines := bufio.NewReader(r)
+			if _, err := lines.ReadString('\n'); err != nil {
+				t.Fatal(err)
+			}
+			if how == "SIGKILL" {
+				parent.Stop(syscall.SIGKILL)
+			}
+			stdin.Close()
+			if _, err := io.Copy(io.Discard, lines); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+}
+
+func TestRunKeepsStreamsAndExitCode(t *testing.T) {
+	r := Run(t, shell("sleep 1000 & echo out; echo err >&2; exit 3"))
+	if r.Stdout != "out\n" || r.Stderr != "err\n" || r.Code != 3 || !strings.HasSuffix(r.Err().Error(), "exit code 3\nout\nerr\n") {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestExecEndsWithItsContext(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := Exec(ctx, shell("sleep 1000")); !errors.Is(err, context.Canceled) {
+		t.Errorf("%v: expected the end of the context", err)
+	}
+}
+
+func TestAwaitShowsTheLogOfAProcessThatEnded(t *testing.T) {
+	p := Start(t, shell("printf 'no %s' port >&2; exit 4"))
+	err := p.Await(t.Context(), func() error { return io.EOF })
+	if !errors.Is(err, io.EOF) || !strings.Contains(err.Error(), "exit status 4") || !strings.HasSuffix(err.Error(), "no port") {
+		t.Errorf("%v: expected the last error, the exit status and the log", err)
+	}
+}

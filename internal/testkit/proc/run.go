@@ -1,0 +1,61 @@
+package proc
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+)
+
+// A Result is what a finished command left. A stream for which the command had a writer of its own is empty.
+type Result struct {
+	Stdout, Stderr string
+	Code           int // -1 if a signal ended the process
+
+	command string
+}
+
+// Err returns nil if the exit code is 0, and otherwise an error with the command and the end of its output.
+func (r Result) Err() error {
+	if r.Code == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: exit code %d\n%s%s", r.command, r.Code, tail(r.Stdout), tail(r.Stderr))
+}
+
+// Exec runs cmd to its end, and then kills what it has left running. An exit code is no error: see Result.Err. It is an
+// error if cmd does not start, or if ctx ends first.
+func Exec(ctx context.Context, cmd *exec.Cmd) (Result, error) {
+	stdout, err := newLog()
+	if err != nil {
+		return Result{}, err
+	}
+	defer stdout.Close()
+	if cmd.Stdout == nil {
+		cmd.Stdout = stdout
+	}
+	p, err := Launch(cmd)
+	if err != nil {
+		return Result{}, err
+	}
+	defer p.log.Close()
+	select {
+	case <-p.done:
+	case <-ctx.Done():
+		err = context.Cause(ctx)
+	}
+	p.Close()
+	r := Result{Stdout: read(stdout), Stderr: p.Log(), Code: cmd.ProcessState.ExitCode(), command: commandLine(cmd)}
+	if err != nil {
+		return r, fmt.Errorf("%s: %w\n%s%s", r.command, err, tail(r.Stdout), tail(r.Stderr))
+	}
+	return r, nil
+}
+
+// Check is Exec for a command that must exit with 0. It returns the standard output.
+func Check(ctx context.Context, cmd *exec.Cmd) (string, error) {
+	r, err := Exec(ctx, cmd)
+	if err == nil {
+		err = r.Err()
+	}
+	return r.Stdout, err
+}
