@@ -7,12 +7,9 @@ import { freePorts, Server, until } from './world.mjs';
 const find = (name) => spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim();
 const [binary, driver] = [find('firefox-esr') || find('firefox'), find('geckodriver')];
 
-/** Returns a browser that ends with the test, or undefined if the test is skipped. @param {import('node:test').TestContext} t */
+/** Returns a browser that ends with the test. @param {import('node:test').TestContext} t */
 export async function firefox(t) {
-  if (!binary || !driver) {
-    if (process.env.CI) throw new Error('put firefox-esr and geckodriver on PATH');
-    return t.skip('SKIPPED: put firefox-esr and geckodriver on PATH');
-  }
+  if (!binary || !driver) throw new Error('put firefox-esr and geckodriver on PATH: .ci/run tools installs them');
   const [port, socketPort] = await freePorts(2);
   const server = new Server('geckodriver', [driver, '--port', `${port}`, '--websocket-port', `${socketPort}`],
     () => fetch(`http://127.0.0.1:${port}/status`));

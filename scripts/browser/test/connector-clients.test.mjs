@@ -23,7 +23,7 @@ function fromManual(heading, { issuer, id, secret, url }) {
 
 function program(name) {
   const found = [...process.env.PATH.split(delimiter), '/usr/sbin'].map((dir) => join(dir, name)).find(existsSync);
-  assert.ok(found, `${name} is missing: .ci/run browser installs it`);
+  assert.ok(found, `${name} is missing: .ci/run tools installs it`);
   return found;
 }
 

@@ -305,7 +305,6 @@ test('after faults, she has seen the price, her first month holds, and her no le
 
 test('the first yes in Firefox', async (t) => {
   const browser = await firefox(t);
-  if (!browser) return;
   await suggest(t);
   const app = await startApplication(t, 'Fox Shop');
   await browser.goto(app);
