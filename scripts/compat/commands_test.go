@@ -1,3 +1,5 @@
+//go:build e2e
+
 package compat
 
 import (
@@ -7,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 var (
@@ -41,9 +45,10 @@ func TestCommands(t *testing.T) {
 // one of the flags.
 func help(t *testing.T, program, command string, flags ...string) (text string, ok bool) {
 	args := slices.Concat(strings.Fields(command)[1:], []string{"--help"}, flags)
-	out, err := exec.CommandContext(t.Context(), program, args...).CombinedOutput()
-	_, usage, _ := strings.Cut(string(out), "Usage:\n")
-	return string(out), err == nil && strings.HasPrefix(strings.ReplaceAll(usage, "\n", " "), "  "+command+" ")
+	r := proc.Run(t, exec.Command(program, args...))
+	text = r.Stdout + r.Stderr
+	_, usage, _ := strings.Cut(text, "Usage:\n")
+	return text, r.Code == 0 && strings.HasPrefix(strings.ReplaceAll(usage, "\n", " "), "  "+command+" ")
 }
 
 // readHelps adds the help of a command and of all commands below it to helps.

@@ -1,26 +1,16 @@
+//go:build e2e
+
 package compat
 
 import (
-	"bytes"
-	"flag"
-	"fmt"
 	"os/exec"
-	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/released"
 )
 
-const root = "../.."
-
-var withReleases = flag.Bool("released", false, "build the released commits and compare this tree with them")
-
 func needReleases(t *testing.T) []released.Release {
-	t.Helper()
-	if !*withReleases {
-		t.Skip("NOT CHECKED: this test builds the releases. Run go test ./scripts/compat -released")
-	}
 	t.Parallel()
 	return released.All()
 }
@@ -54,22 +44,7 @@ func current(t *testing.T) string { return proc.Binary(t) }
 // goCommand runs the go command in dir and returns its output.
 func goCommand(t *testing.T, dir string, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd := exec.Command("go", args...)
 	cmd.Dir = dir
-	out, err := output(cmd)
-	if err != nil {
-		t.Fatalf("in %s: %v", dir, err)
-	}
-	return out
-}
-
-// output runs cmd and returns its standard output. The error has all that cmd printed.
-func output(cmd *exec.Cmd) (string, error) {
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("%s: %w\n%s%s", strings.Join(cmd.Args, " "), err, out, &stderr)
-	}
-	return string(out), nil
+	return proc.Output(t, cmd)
 }

@@ -2,7 +2,7 @@
 // this tree with each commit in scripts/released/commits: exported Go names, commands and flags, exit codes, JSON
 // members, routes and metrics. The file exceptions.txt lists the differences that are allowed.
 //
-// The comparisons build the releases from the project's history, so they run only on request:
+// The comparisons build the releases from the project's history, so they are in the second tier:
 //
-//	go test ./scripts/compat -released
+//	go test -tags e2e ./scripts/compat
 package compat

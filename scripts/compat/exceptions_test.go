@@ -1,3 +1,5 @@
+//go:build e2e
+
 package compat
 
 import (
@@ -10,6 +12,8 @@ import (
 
 	"github.com/dcann/dcann/scripts/released"
 )
+
+const root = "../.."
 
 // exception is one line of exceptions.txt.
 type exception struct {

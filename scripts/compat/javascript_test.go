@@ -1,3 +1,5 @@
+//go:build e2e
+
 package compat
 
 import (
@@ -7,6 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // listExports prints the exports of a module, and the methods of its classes with those that they inherit.
@@ -47,9 +52,9 @@ func exports(t *testing.T, file string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := output(exec.CommandContext(t.Context(), "node", "--input-type=module", "--eval", listExports, file))
-	if err != nil || out == "" {
-		t.Fatalf("%s exports nothing, or Node.js is missing: %v", file, err)
+	out := proc.Output(t, exec.Command(testkit.Tool(t, "node"), "--input-type=module", "--eval", listExports, file))
+	if out == "" {
+		t.Fatalf("%s exports nothing", file)
 	}
 	return strings.Fields(out)
 }

@@ -1,46 +1,46 @@
+//go:build e2e
+
 package compat
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"regexp"
 	"strings"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // withLogin runs a command with -o json, and logs in to an account of dcann demo login at the address that the command
 // gives as a message on its standard error. It returns the command's output.
 func (u *user) withLogin(ctx context.Context, account string, args []string) (string, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var stdout, said strings.Builder
-	cmd := u.command(ctx, u.program, append(args, "-o", "json")...)
+	var stdout strings.Builder
+	cmd := u.command(u.program, append(args, "-o", "json")...)
 	cmd.Stdout = &stdout
-	stderr, err := cmd.StderrPipe()
+	p := proc.Start(u.t, cmd)
+	var note []string
+	err := p.Await(ctx, func() error {
+		if note = loginNote.FindStringSubmatch(p.Log()); note == nil {
+			return errors.New("it prints no address to log in at")
+		}
+		return nil
+	})
 	if err != nil {
 		return "", err
 	}
-	if err := cmd.Start(); err != nil {
+	if err := logIn(strings.ReplaceAll(note[1], `\u0026`, "&"), account); err != nil {
 		return "", err
 	}
-	login, tried := errors.New("it printed no address to log in at"), false
-	var note struct{ Message string }
-	for notes := json.NewDecoder(io.TeeReader(stderr, &said)); notes.Decode(&note) == nil; {
-		if strings.HasPrefix(note.Message, "http://") && !tried {
-			if login, tried = logIn(note.Message, account), true; login != nil {
-				cancel()
-			}
-		}
-	}
-	if err := errors.Join(login, cmd.Wait()); err != nil {
-		return "", fmt.Errorf("%s: %w\n%s", cmd, err, &said)
+	if p.Wait() != 0 {
+		return "", errors.New(p.Report())
 	}
 	return stdout.String(), nil
 }
+
+var loginNote = regexp.MustCompile(`"message": ?"(http://[^"]+)"`)
 
 // logIn does what a person does in her browser.
 func logIn(address, account string) error {

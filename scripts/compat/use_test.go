@@ -1,7 +1,8 @@
+//go:build e2e
+
 package compat
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/released"
 )
 
@@ -150,7 +152,7 @@ func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
 	args := strings.Fields(os.Expand(rest, u.variable))
 	switch verb {
 	case "dcann":
-		text, err := output(u.command(ctx, u.program, append(args, "-o", "json")...))
+		text, err := proc.Check(ctx, u.command(u.program, append(args, "-o", "json")...))
 		if err != nil {
 			return nil, err
 		}
@@ -159,10 +161,11 @@ func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
 		text, err := u.withLogin(ctx, args[0], args[1:])
 		return u.seen.addJSON("dcann "+strings.Join(args[1:3], " "), text), err
 	case "sh":
-		_, err := output(u.command(ctx, "sh", "-ec", os.Expand(rest, u.variable)))
+		_, err := proc.Check(ctx, u.command("sh", "-ec", os.Expand(rest, u.variable)))
 		return nil, err
 	case "start":
-		return nil, u.start(args)
+		proc.Start(u.t, u.command(u.program, args...))
+		return nil, nil
 	case "files":
 		l, err := net.Listen("tcp", args[0])
 		if err == nil {
@@ -198,8 +201,8 @@ func (u *user) variable(name string) string {
 }
 
 // command returns a command that sees nothing of the caller's wallet and settings.
-func (u *user) command(ctx context.Context, name string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, name, args...)
+func (u *user) command(name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(name, args...)
 	cmd.Dir = u.dir
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(u.program) + string(filepath.ListSeparator) + os.Getenv("PATH"), "HOME=" + u.dir,
@@ -207,22 +210,6 @@ func (u *user) command(ctx context.Context, name string, args ...string) *exec.C
 		"DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m",
 	}
 	return cmd
-}
-
-func (u *user) start(args []string) error {
-	var log bytes.Buffer
-	cmd := u.command(u.t.Context(), u.program, args...)
-	cmd.Stderr = &log
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	u.t.Cleanup(func() {
-		_ = cmd.Wait() // the end of the test's context has killed it
-		if u.t.Failed() {
-			u.t.Logf("the end of the log of %q:\n%s", args, log.Bytes()[max(0, log.Len()-1500):])
-		}
-	})
-	return nil
 }
 
 // request sends a request and returns the body of a good answer. args are the URL and, for POST, the type and the

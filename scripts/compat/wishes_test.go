@@ -1,3 +1,5 @@
+//go:build e2e
+
 package compat
 
 import (
@@ -7,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/released"
 )
 
@@ -46,7 +49,7 @@ func TestSealedWishesOpen(t *testing.T) {
 	}
 	first := slices.IndexFunc(releases, func(r released.Release) bool { return r.String() == "6aaaf98" })
 	for _, release := range releases[first:] {
-		out, err := output(exec.CommandContext(t.Context(), "node", "--input-type=module", "--eval", reopenWishes, tree(t, release), now))
+		out, err := proc.Check(t.Context(), exec.Command("node", "--input-type=module", "--eval", reopenWishes, tree(t, release), now))
 		if err != nil || strings.TrimSpace(out) != `[{"text":"a bicycle"}]` {
 			t.Errorf("the wishes that %s has stored are read as %q: %v", release, out, err)
 		}

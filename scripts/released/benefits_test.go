@@ -1,16 +1,21 @@
+//go:build e2e
+
 package released_test
 
 import (
-	"bufio"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // startBenefits is startGate, for the releases with identity links, offers and coalitions.
@@ -34,27 +39,29 @@ func (s *site) newCompany(address, flags string) (id string) {
 // getLink runs dcann link get, and logs in as a browser would.
 func (s *site) getLink(account, flags string) error {
 	s.t.Helper()
-	var stderr strings.Builder
-	cmd := s.command(s.t.Context(), "link get --wait "+patience.String()+" "+flags)
-	cmd.Stderr = &stderr
-	out, err := cmd.StdoutPipe()
+	p := proc.Start(s.t, s.command("link get --wait "+patience.String()+" "+flags))
+	var address string
+	s.must(p.Await(s.t.Context(), func() error {
+		if address = strings.TrimSpace(loginAddress.FindString(p.Log())); address == "" {
+			return errors.New("it prints no address to log in at")
+		}
+		return nil
+	}))
+	jar, _ := cookiejar.New(nil)
+	browser := &http.Client{Jar: jar, Timeout: patience}
+	login, err := browser.Get(address)
 	s.must(err)
-	s.must(cmd.Start())
-	if line := bufio.NewScanner(out); line.Scan() {
-		jar, _ := cookiejar.New(nil)
-		browser := &http.Client{Jar: jar, Timeout: patience}
-		login, err := browser.Get(line.Text())
-		s.must(err)
-		login.Body.Close()
-		back, err := browser.PostForm(login.Request.URL.String(), url.Values{"account": {account}})
-		s.must(err)
-		back.Body.Close()
-	}
-	if err := cmd.Wait(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", cmd, err, &stderr)
+	login.Body.Close()
+	back, err := browser.PostForm(login.Request.URL.String(), url.Values{"account": {account}})
+	s.must(err)
+	back.Body.Close()
+	if p.Wait() != 0 {
+		return errors.New(p.Report())
 	}
 	return nil
 }
+
+var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
 func TestAttestorAndLinksOpen(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, s *site) {

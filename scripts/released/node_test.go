@@ -1,3 +1,5 @@
+//go:build e2e
+
 package released_test
 
 import (
@@ -227,10 +229,14 @@ func (w *writer) more() {
 	})
 }
 
-func create(ctx context.Context, c *client.Client) (registry.ID, error) {
-	key := testkit.Key()
+// newcomer returns the create of a passport in xa.
+func newcomer(key jws.PrivateKey) (*registry.Operation, error) {
 	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}
-	op, err := registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(key)
+	return registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(key)
+}
+
+func create(ctx context.Context, c *client.Client) (registry.ID, error) {
+	op, err := newcomer(testkit.Key())
 	if err != nil {
 		return "", err
 	}

@@ -6,7 +6,6 @@
 package released
 
 import (
-	"bytes"
 	"context"
 	_ "embed"
 	"fmt"
@@ -17,6 +16,8 @@ import (
 	"strings"
 
 	"github.com/rogpeppe/go-internal/lockedfile"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 //go:embed commits
@@ -108,13 +109,9 @@ func (r Release) cached(name string, create func(path string) error) (string, er
 
 // run returns what a command printed, without the last newline. Its error has the command's own message.
 func run(ctx context.Context, dir, name string, args ...string) (string, error) {
-	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Stderr = dir, &stderr
+	cmd := exec.Command(name, args...)
+	cmd.Dir = dir
 	cmd.Env = append(cmd.Environ(), "GOWORK=off")
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, stderr.Bytes())
-	}
-	return strings.TrimSuffix(string(out), "\n"), nil
+	out, err := proc.Check(ctx, cmd)
+	return strings.TrimSuffix(out, "\n"), err
 }

@@ -1,16 +1,15 @@
+//go:build e2e
+
 package released_test
 
 import (
-	"bytes"
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -21,8 +20,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/released"
 )
-
-var enabled = flag.Bool("released", false, "build the released programs, and try what they store with today's")
 
 // patience limits each step. It is long, since the machine may be busy.
 const patience = 2 * time.Minute
@@ -55,27 +52,30 @@ type site struct {
 
 // forEachRelease runs test once for each release, at a site of its own.
 func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
-	if !*enabled {
-		t.Skip("SKIPPED: the released programs were NOT tried. go test ./scripts/released -released builds and tries them")
-	}
 	t.Parallel()
 	for i, r := range released.All() {
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
-			s := &site{t: t, early: i == 0, gateless: i < 2, unsealed: i < 3, unlinked: i < 4, unjournaled: i < 6,
-				running: map[string]*process{}}
-			var err error
-			s.old, err = r.Binary(t.Context())
-			s.must(err)
-			s.today = proc.Binary(t)
-			s.dir, err = os.MkdirTemp("", "site-")
-			s.must(err)
-			t.Cleanup(func() { s.must(os.RemoveAll(s.dir)) })
-			s.dcann = s.old
-			s.env = []string{"HOME=" + s.dir, "DCANN_RETRY=" + patience.String(), "DCANN_PROOF_WAIT=0"}
+			old, err := r.Binary(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			s := newSite(t, old)
+			s.early, s.gateless, s.unsealed, s.unlinked, s.unjournaled = i == 0, i < 2, i < 3, i < 4, i < 6
 			test(t, s)
 		})
 	}
+}
+
+// newSite makes an empty site, at which the program old is in use.
+func newSite(t *testing.T, old string) *site {
+	s := &site{t: t, old: old, today: proc.Binary(t), dcann: old, running: map[string]*process{}}
+	var err error
+	s.dir, err = os.MkdirTemp("", "site-")
+	s.must(err)
+	t.Cleanup(func() { s.must(os.RemoveAll(s.dir)) })
+	s.env = []string{"HOME=" + s.dir, "DCANN_RETRY=" + patience.String(), "DCANN_PROOF_WAIT=0"}
+	return s
 }
 
 func (s *site) must(err error) {
@@ -93,8 +93,8 @@ func (s *site) save(name, text string) {
 }
 
 // command splits line at spaces. The command sees none of the user's own settings.
-func (s *site) command(ctx context.Context, line string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, s.dcann, strings.Fields(line)...)
+func (s *site) command(line string) *exec.Cmd {
+	cmd := exec.Command(s.dcann, strings.Fields(line)...)
 	cmd.Dir, cmd.Env = s.dir, slices.Clone(s.env)
 	return cmd
 }
@@ -103,14 +103,8 @@ func (s *site) command(ctx context.Context, line string) *exec.Cmd {
 func (s *site) try(format string, args ...any) (string, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*patience)
 	defer cancel()
-	var stderr bytes.Buffer
-	cmd := s.command(ctx, fmt.Sprintf(format, args...))
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		err = fmt.Errorf("%s: %w\n%s%s", cmd, err, out, &stderr)
-	}
-	return strings.TrimSpace(string(out)), err
+	out, err := proc.Check(ctx, s.command(fmt.Sprintf(format, args...)))
+	return strings.TrimSpace(out), err
 }
 
 // run is try for a command that must succeed.
@@ -139,29 +133,15 @@ func (s *site) refuses(reason, format string, args ...any) {
 
 // A process is a server that the site has started.
 type process struct {
-	line  string
-	cmd   *exec.Cmd
-	log   bytes.Buffer // may be read once ended is closed
-	ended chan struct{}
+	*proc.Process
+	line string
 }
 
-// probes matches what a node logs while await asks it whether it is ready.
-var probes = regexp.MustCompile(`.*route=/readyz.*\n`)
-
-// start runs a server under a name. If the test fails, it shows the server's log.
+// start runs a server under a name.
 func (s *site) start(name, format string, args ...any) {
 	s.t.Helper()
-	p := &process{line: fmt.Sprintf(format, args...), ended: make(chan struct{})}
-	p.cmd = s.command(s.t.Context(), p.line)
-	p.cmd.Stderr = &p.log
-	s.must(p.cmd.Start())
-	go func() { defer close(p.ended); _ = p.cmd.Wait() }()
-	s.running[name] = p
-	s.t.Cleanup(func() {
-		if <-p.ended; s.t.Failed() {
-			s.t.Logf("%s\n%s", p.cmd, probes.ReplaceAll(p.log.Bytes(), nil))
-		}
-	})
+	line := fmt.Sprintf(format, args...)
+	s.running[name] = &process{proc.Start(s.t, s.command(line)), line}
 }
 
 // end sends a signal to a server and waits until it has ended. It returns the line that starts it again.
@@ -169,14 +149,8 @@ func (s *site) end(name string, signal syscall.Signal) (line string) {
 	s.t.Helper()
 	p := s.running[name]
 	delete(s.running, name)
-	s.must(p.cmd.Process.Signal(signal))
-	select {
-	case <-p.ended:
-	case <-time.After(patience):
-		s.t.Fatalf("%s does not end", name)
-	}
-	if signal == syscall.SIGTERM && !p.cmd.ProcessState.Success() {
-		s.t.Fatalf("%s ended with %s: expected exit code 0", name, p.cmd.ProcessState)
+	if code := p.Stop(signal); signal == syscall.SIGTERM && code != 0 {
+		s.t.Fatalf("%s ended with exit code %d: expected 0", name, code)
 	}
 	return p.line
 }
@@ -191,8 +165,8 @@ func (s *site) await(check func() error) {
 		}
 		for name, p := range s.running {
 			select {
-			case <-p.ended:
-				s.t.Fatalf("%s has ended: %s", name, p.cmd.ProcessState)
+			case <-p.Done():
+				s.t.Fatalf("%s has ended", name)
 			default:
 			}
 		}

@@ -1,4 +1,6 @@
-package scripts_test
+//go:build e2e
+
+package released_test
 
 import (
 	"encoding/json"
@@ -8,9 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -34,7 +35,7 @@ func nextRelease(t *testing.T) (program string) {
 	}},
 `},
 	} {
-		path, err := filepath.Abs(filepath.Join("..", path))
+		path, err := filepath.Abs(filepath.Join("../..", path))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,10 +72,11 @@ func nextRelease(t *testing.T) (program string) {
 	return program
 }
 
-// newcomerWith returns the operation of newcomer with one more member in its record.
+// newcomerWith returns the create of a passport with one more member in its record.
 func newcomerWith(t *testing.T, member string) []byte {
 	t.Helper()
-	op, key, err := newcomer()
+	key := testkit.Key()
+	op, err := newcomer(key)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,14 +89,12 @@ func newcomerWith(t *testing.T, member string) []byte {
 }
 
 // submit sends an operation to one node. It retries only while the registry cannot take it.
-func (d *desk) submit(address string, op []byte) error {
-	d.t.Helper()
-	c, err := client.New(d.url(address), client.Options{Retry: operatorsPatience})
-	if err != nil {
-		d.t.Fatal(err)
-	}
+func (s *site) submit(url string, op []byte) error {
+	s.t.Helper()
+	c, err := client.New(url, client.Options{Retry: patience})
+	s.must(err)
 	defer c.Close()
-	_, err = c.Submit(d.t.Context(), op)
+	_, err = c.Submit(s.t.Context(), op)
 	return err
 }
 
@@ -102,58 +102,61 @@ func (d *desk) submit(address string, op []byte) error {
 // release treated an operation that it could not read as refused, while the other nodes applied it. Their
 // states then differed, and nothing said so.
 func TestTwoReleasesThatDifferInAMember(t *testing.T) {
-	long.Test(t)
+	t.Parallel()
 	next := nextRelease(t) // takes long, so no nodes wait for it
-	d := found(t)
-	old := d.dcann
-	d.dcann = next
-	for _, name := range []string{"n1", "n2"} {
-		d.stop("D/" + name + "/node.yaml")
-		d.start("D/" + name + "/node.yaml")
-		d.awaitHealthy("D/n1", 3)
-	}
-	d.lead("n1")
+	s := newSite(t, proc.Binary(t))
+	urls := s.found("xa", 3)
+	s.dcann = next
+	s.serve("xa/n1")
+	s.serve("xa/n2")
+	s.dcann = s.today
+	s.serve("xa/n3")
+	s.dcann = next
+	s.awaitHealthy(urls)
+	s.await(func() error { return s.lead("n1") })
 
 	motto := newcomerWith(t, "Motto")
-	for address, says := range map[string]string{
-		"7401": fmt.Sprintf("record.Motto: expected none, as this registry is at level %d and it belongs to level %d", state.MaxLevel, state.MaxLevel+1),
-		"7402": "record.Motto", // n2 forwards it to n1
-		"7403": "unknown member",
+	for i, says := range []string{
+		fmt.Sprintf("record.Motto: expected none, as this registry is at level %d and it belongs to level %d", state.MaxLevel, state.MaxLevel+1),
+		"record.Motto", // n2 forwards it to n1
+		"unknown member",
 	} {
-		if err := d.submit(address, motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), says) {
-			t.Errorf("a member of the next level, at %s: %v: expected to be refused with %q", address, err, says)
+		if err := s.submit(urls[i], motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), says) {
+			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, says)
 		}
 	}
-	d.typed("dcann cluster check --config D/n1/node.yaml")
+	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
 
-	if err := d.submit("7402", newcomerWith(t, "Forgotten")); err != nil {
-		t.Fatal(err)
+	s.must(s.submit(urls[1], newcomerWith(t, "Forgotten")))
+	stops := func() {
+		t.Helper()
+		n3 := s.running["xa/n3"]
+		delete(s.running, "xa/n3")
+		n3.Wait()
+		const why = "upgrade this node to their release"
+		if log := n3.Log(); !strings.Contains(log, why) || !strings.Contains(log, "/record/Forgotten: unknown member") || n3.Wait() <= 0 {
+			t.Fatalf("expected that n3 ends, and says what it cannot read, and %q", why)
+		}
 	}
-	n3 := d.nodes["D/n3/node.yaml"]
-	select {
-	case <-n3.gone:
-	case <-time.After(operatorsPatience):
-		t.Fatal("the node of the old release goes on without what the others have taken")
-	}
-	const why = "upgrade this node to their release"
-	if log := n3.log.String(); !strings.Contains(log, why) || !strings.Contains(log, "/record/Forgotten: unknown member") {
-		t.Errorf("n3 said\n%s\nexpected it to say what it cannot read, and %q", log, why)
-	}
-	w := d.write("7401", "7402")
-	w.more(5)
-	d.dcann = old
-	d.mustEnd("D/n3/node.yaml", why) // it cannot get past that entry
+	stops()
+	w := s.startWriter(urls[:2])
+	w.more()
+	s.dcann = s.today
+	s.serve("xa/n3")
+	stops() // it cannot get past that entry
 
-	d.dcann = next
-	d.start("D/n3/node.yaml")
-	d.await("n1 hears that all know the next level", func() bool {
-		o, _ := d.overview("D/n1")
+	s.dcann = next
+	s.serve("xa/n3")
+	s.await(testkit.Condition("n1 hears that all know the next level", func() bool {
+		o, _ := s.overview()
 		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxLevel != state.MaxLevel+1 })
-	})
-	d.typed("dcann cluster upgrade --config D/n1/node.yaml")
-	if err := d.submit("7403", motto); err != nil {
-		t.Errorf("after the upgrade: %v", err)
+	}))
+	s.run("cluster upgrade --admin unix:xa/n1/data/admin.sock")
+	s.must(s.submit(urls[2], motto))
+	ids := w.stop()
+	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
+	for _, url := range urls {
+		s.awaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
+		s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
 	}
-	d.typed("dcann cluster check --config D/n1/node.yaml")
-	d.holds(w.end(), "7401", "7402", "7403")
 }
