@@ -271,7 +271,7 @@ func BenchmarkLargeFile(b *testing.B) {
 	b.ReportMetric(most, "MiB-anonymous")
 }
 
-func proc(b *testing.B, file string) []byte {
+func procFile(b *testing.B, file string) []byte {
 	if runtime.GOOS != "linux" {
 		b.Skip("this benchmark reads /proc, which only Linux has")
 	}
@@ -279,14 +279,14 @@ func proc(b *testing.B, file string) []byte {
 }
 
 func anonymousMiB(b *testing.B) (kB float64) {
-	_, line, _ := bytes.Cut(proc(b, "status"), []byte("RssAnon:"))
+	_, line, _ := bytes.Cut(procFile(b, "status"), []byte("RssAnon:"))
 	must(fmt.Sscan(string(line), &kB))
 	return kB / 1024
 }
 
 func processorTime(b *testing.B) time.Duration {
 	var user, system time.Duration
-	_, after, _ := bytes.Cut(proc(b, "stat"), []byte(") "))
+	_, after, _ := bytes.Cut(procFile(b, "stat"), []byte(") "))
 	must(fmt.Sscan(strings.Join(strings.Fields(string(after))[11:13], " "), &user, &system))
 	return (user + system) * 10 * time.Millisecond
 }

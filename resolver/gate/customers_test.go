@@ -20,14 +20,13 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
-	"github.com/dcann/dcann/resolver/gate/storage/postgres"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
@@ -224,15 +223,19 @@ func rowsWith(rows storage.Rows, text string) (keys string) {
 	return must(keys, err)
 }
 
-func TestAMoveToPostgresLosesNothing(t *testing.T) {
+func TestAMoveToAnotherStoreLosesNothing(t *testing.T) {
 	t.Parallel()
-	database := storagetest.Postgres(t)
-	s, ctx := newJournalled(t, nil), t.Context()
+	rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+	t.Cleanup(func() { rows.Close() })
+	movesWithoutLoss(newJournalled(t, nil), rows)
+}
+
+// movesWithoutLoss migrates the gate to an empty store.
+func movesWithoutLoss(s *journalled, rows storage.Rows) {
+	ctx := s.Context()
 	kept, early, late := s.give(nil), s.give(func(c *grant.Content) { c.Nonce = "e" }),
 		s.give(func(c *grant.Content) { c.Nonce = "l" })
 	s.is("", s.read(s.under(kept)))
-	rows := must(postgres.Open(ctx, database(t)))
-	t.Cleanup(func() { rows.Close() })
 	migrate := func() (gate.Restored, error) {
 		var backup bytes.Buffer
 		s.is("", s.vault.Gate.Backup(ctx, &backup, false))
@@ -240,7 +243,7 @@ func TestAMoveToPostgresLosesNothing(t *testing.T) {
 		return gate.Migrate(ctx, &backup, rows, nil, bytes.NewReader(must(os.ReadFile(s.vault.Config.Revocations))))
 	}
 	if _, err := migrate(); err == nil || !strings.Contains(err.Error(), "took writes") {
-		t.Fatalf("a backup of a gate that takes writes: %v", err)
+		s.Fatalf("a backup of a gate that takes writes: %v", err)
 	}
 	kept = s.give(func(c *grant.Content) { c.Nonce = "k" })
 	s.is("", s.read(s.under(kept)))

@@ -16,7 +16,6 @@ import (
 
 	"golang.org/x/net/webdav"
 
-	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -24,7 +23,6 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
-	"github.com/dcann/dcann/resolver/gate/storage/postgres"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
@@ -417,28 +415,6 @@ func TestAReplayLeavesAnUpstreamAlone(t *testing.T) {
 	s.compared()
 	s.equal(len(must(s.holder().Holder(t.Context())).Places), 0)
 	s.is("", second(os.Stat(file)))
-}
-
-func TestAFailoverRevivesNoGrant(t *testing.T) {
-	pair := storagetest.PostgresPair(t)
-	rows := must(postgres.Open(t.Context(), pair.URL))
-	t.Cleanup(func() { rows.Close() })
-	s := newScene(t, func(c *gate.Config) { c.Rows, c.Revocations = rows, filepath.Join(t.TempDir(), "journal") })
-	g := s.give(nil)
-	shop := s.signedIn(s.under(g))
-	s.is("", s.read(shop))
-	pair.Lag(t)
-	must(s.holder().Revoke(t.Context(), g.Name))
-	pair.Failover(t)
-	for began := time.Now(); ; {
-		err := s.read(shop)
-		if err == nil || errors.Is(err, grant.Revoked) || time.Since(began) > time.Minute {
-			s.is(grant.Revoked, err)
-			break
-		}
-	}
-	s.Pass(3 * time.Second)
-	s.equal(len(s.lost()), 1)
 }
 
 func TestAnEndingOfAnEndedKeyIsSignedAgain(t *testing.T) {

@@ -16,22 +16,19 @@ import (
 // Name returns a new name for a blob.
 func Name() string { return strings.ToLower(rand.Text())[:26] }
 
-// large is more than one part of an upload to a bucket.
-const large = 17<<20 + 3
-
-// Blobs tests the contract of storage.Blobs.
-func Blobs(t *testing.T, blobs storage.Blobs) {
-	content := make([]byte, large)
+// Blobs tests the contract of storage.Blobs. part is the number of bytes that the store writes at once.
+func Blobs(t *testing.T, blobs storage.Blobs, part int) {
+	content := make([]byte, 2*part+3)
 	rand.Read(content)
 	t.Run("round trip", func(t *testing.T) {
-		for _, size := range []int{0, 1, 1000, 1 << 20, 8 << 20, large} {
+		for _, size := range []int{0, 1, 1000, part / 8, part, len(content)} {
 			roundTrip(t, blobs, content[:size])
 		}
 	})
 	t.Run("a failed upload leaves nothing", func(t *testing.T) {
 		// A request's body that is cut off ends in ErrUnexpectedEOF, which io.ReadFull also gives for a short end.
 		for _, cause := range []error{errRefused, io.ErrUnexpectedEOF} {
-			for _, size := range []int{0, 1000, 9 << 20} {
+			for _, size := range []int{0, 1000, part + 1000} {
 				name := Name()
 				err := blobs.Put(t.Context(), name, io.MultiReader(bytes.NewReader(content[:size]), iotest.ErrReader(cause)))
 				if !errors.Is(err, cause) {

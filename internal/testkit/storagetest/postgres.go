@@ -10,11 +10,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // Postgres starts a PostgreSQL server on loopback for the rest of the test. Each call of the result creates an
@@ -32,14 +32,14 @@ func Postgres(t testing.TB) (database func(testing.TB) string) {
 // Server is a PostgreSQL server on loopback.
 type Server struct {
 	programs, dir, port string
-	end                 func(os.Signal)
+	process             *proc.Process
 }
 
 // URL is that of the database "postgres".
 func (s *Server) URL() string { return postgresURL("postgres", s.port) }
 
 // Crash ends the server without a checkpoint, and without waiting for a standby.
-func (s *Server) Crash() { s.end(syscall.SIGQUIT) }
+func (s *Server) Crash() { s.process.Stop(syscall.SIGQUIT) }
 
 func postgresURL(database string, ports ...string) string {
 	return "postgres://gate:" + Password + "@127.0.0.1:" + strings.Join(ports, ",127.0.0.1:") + "/" + database + "?sslmode=disable"
@@ -51,16 +51,8 @@ func newServer(t testing.TB) *Server {
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
 		initdb, err = found[len(found)-1], nil
 	}
-	Need(t, "PostgreSQL", "install the package postgresql", err)
+	testkit.Need(t, "PostgreSQL", err)
 	return &Server{programs: filepath.Dir(initdb), dir: sharedDir(t), port: testkit.Port(t)}
-}
-
-// sharedDir is for a server that runs as another user, who cannot enter t.TempDir.
-func sharedDir(t testing.TB) string {
-	dir, err := os.MkdirTemp("", "dcann-server")
-	Must(t, err)
-	t.Cleanup(func() { Must(t, os.RemoveAll(dir)) })
-	return dir
 }
 
 func newPrimary(t testing.TB) *Server {
@@ -82,15 +74,14 @@ func (s *Server) command(t testing.TB, name string, args ...string) *exec.Cmd {
 
 func (s *Server) run(t testing.TB, name string, args ...string) {
 	t.Helper()
-	if out, err := s.command(t, name, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", name, err, out)
-	}
+	proc.Output(t, s.command(t, name, args...))
 }
 
 func (s *Server) start(t testing.TB) {
 	t.Helper()
-	cmd := s.command(t, "postgres", "-D", "data", "-h", "127.0.0.1", "-p", s.port, "-k", "", "-c", "shared_buffers=16MB")
-	s.end = start(t, cmd, os.Interrupt, func(ctx context.Context) error { return SQL(ctx, s.URL(), "select 1") })
+	cmd := s.command(t, "postgres", "-D", "data", "-h", "127.0.0.1", "-p", s.port, "-k", "", "-c", "shared_buffers=16MB",
+		"-c", "fsync=off") // no test cuts the power
+	s.process = start(t, cmd, os.Interrupt, func(ctx context.Context) error { return SQL(ctx, s.URL(), "select 1") })
 }
 
 // Pair is a primary with an asynchronous standby.
@@ -105,7 +96,6 @@ type Pair struct {
 // PostgresPair starts a pair for the rest of the test.
 func PostgresPair(t testing.TB) *Pair {
 	t.Helper()
-	notShort(t)
 	p := &Pair{Primary: newPrimary(t), Standby: newServer(t)}
 	p.URL = postgresURL("postgres", p.Primary.port, p.Standby.port)
 	p.startStandby(t)
@@ -165,9 +155,6 @@ func (p *Pair) Failover(t testing.TB) {
 // PgBouncer starts that pooler in transaction mode before a database, and returns the URL that leads through it.
 func PgBouncer(t testing.TB, database string) (url string) {
 	t.Helper()
-	notShort(t)
-	program, err := lookPath("pgbouncer")
-	Need(t, "PgBouncer", "install the package pgbouncer", err)
 	server, err := pgx.ParseConfig(database)
 	Must(t, err)
 	target := fmt.Sprintf("gate = host=%s port=%d dbname=%s", server.Host, server.Port, server.Database)
@@ -184,7 +171,7 @@ pool_mode = transaction
 server_round_robin = 1
 server_login_retry = 0
 `), 0o644))
-	cmd := exec.Command(program, "ini")
+	cmd := exec.Command(testkit.Tool(t, "pgbouncer"), "ini")
 	cmd.Dir, url = dir, postgresURL("gate", port)
 	Must(t, dropRoot(cmd))
 	start(t, cmd, os.Kill, func(ctx context.Context) error { return SQL(ctx, url, "select 1") })
@@ -202,7 +189,7 @@ func Set(t testing.TB, url, name, value string) {
 // Await waits until a condition in SQL is true.
 func Await(t testing.TB, url, condition string) {
 	t.Helper()
-	Must(t, testkit.Poll(t.Context(), time.Minute, func() error {
+	Must(t, testkit.Poll(t.Context(), testkit.Patience, func() error {
 		var is bool
 		if err := query(t.Context(), url, "select "+condition, &is); err != nil || is {
 			return err

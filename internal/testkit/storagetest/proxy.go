@@ -7,16 +7,15 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 // NginxProxy runs nginx for the rest of the test, with these directives in its block "http". They must make it listen
 // at address. It returns the path of the error log.
 func NginxProxy(t testing.TB, address, directives string) (log string) {
 	t.Helper()
-	notShort(t)
-	program, err := lookPath("nginx")
-	Need(t, "nginx", "install the package nginx", err)
-	dir := t.TempDir()
+	program, dir := testkit.Tool(t, "nginx"), t.TempDir()
 	Must(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`daemon off; master_process off; pid pid;
 		error_log errors; events {}
 		http { access_log off; client_body_temp_path 1; proxy_temp_path 2; fastcgi_temp_path 3; uwsgi_temp_path 4; scgi_temp_path 5;

@@ -3,17 +3,21 @@ package storagetest
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // Password is that of the PostgreSQL user, and the secret key of the S3 server.
@@ -23,9 +27,7 @@ const Password = "only-for-this-test"
 // sets the credentials in the environment, so the test cannot be parallel.
 func S3(t testing.TB) (endpoint string) {
 	t.Helper()
-	weed, err := exec.LookPath("weed")
-	Need(t, "an S3 server", "install SeaweedFS, so that weed is on the PATH", err)
-	dir := t.TempDir()
+	weed, dir := testkit.Tool(t, "weed"), t.TempDir()
 	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + Password + `"}],
 		"actions":["Admin","Read","Write","List"]}]}`
 	Must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
@@ -65,39 +67,50 @@ func S3(t testing.TB) (endpoint string) {
 func Solid(t testing.TB) (base string) {
 	t.Helper()
 	const program = "scripts/interop/solid/node_modules/@solid/community-server/bin/server.js"
-	root, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}").Output()
-	Must(t, err)
-	server := filepath.Join(strings.TrimSpace(string(root)), program)
-	_, err = os.Stat(server)
-	Need(t, "a Solid server", "run npm ci --ignore-scripts in scripts/interop/solid", err)
+	root := proc.Output(t, exec.Command("go", "list", "-m", "-f", "{{.Dir}}"))
+	server := filepath.Join(strings.TrimSpace(root), program)
+	if _, err := os.Stat(server); err != nil {
+		t.Fatalf("this test needs a Solid server (%v): run `npm ci --ignore-scripts` in scripts/interop/solid", err)
+	}
 	// The server has no setting for its address. So it listens on a Unix socket, and forward passes loopback on to that.
-	socket, front := filepath.Join(t.TempDir(), "s"), listen(t)
+	socket := filepath.Join(sharedDir(t), "s")
+	front, err := net.Listen("tcp", "127.0.0.1:0")
+	Must(t, err)
 	base = "http://" + front.Addr().String() + "/"
 	forward(t, front, socket)
-	cmd := exec.Command("node", server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
+	cmd := exec.Command(testkit.Tool(t, "node"), server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
 		"--config", "@css:config/file-root.json", "--rootFilePath", "files")
 	cmd.Dir = filepath.Dir(socket)
-	start(t, cmd, os.Kill, func(ctx context.Context) error {
-		req, err := http.NewRequestWithContext(ctx, http.MethodHead, base, nil)
-		if err != nil {
-			return err
-		}
-		resp, err := http.DefaultClient.Do(req)
-		if err != nil {
-			return err
-		}
-		return resp.Body.Close()
-	})
+	proc.Start(t, cmd)
+	// On a busy machine, its start takes longer than Await waits.
+	testkit.Within(t, 4*testkit.Patience, func() error { return answers(http.MethodHead, base)(t.Context()) })
 	return base
 }
 
-// Need skips the test if err says that something is missing, or fails it in CI.
-func Need(t testing.TB, what, remedy string, err error) {
-	t.Helper()
-	if err != nil && os.Getenv("CI") == "true" {
-		t.Fatalf("this is CI, and it lacks %s (%v): %s", what, err, remedy)
+// forward passes the connections of front on to a Unix socket. Each ends when either side closes it.
+func forward(t testing.TB, front net.Listener, socket string) {
+	var wg sync.WaitGroup
+	t.Cleanup(func() {
+		_ = front.Close()
+		wg.Wait()
+	})
+	pipe := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from)
+		_ = to.Close()
 	}
-	if err != nil {
-		t.Skipf("SKIPPED: this was NOT tried with %s (%v): %s", what, err, remedy)
-	}
+	wg.Go(func() {
+		for {
+			in, err := front.Accept()
+			if err != nil {
+				return
+			}
+			out, err := net.Dial("unix", socket)
+			if err != nil {
+				_ = in.Close()
+				continue
+			}
+			wg.Go(func() { pipe(in, out) })
+			wg.Go(func() { pipe(out, in) })
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // Each function in this file starts a WebDAV server on loopback for the rest of the test, as Debian packages it.
@@ -21,7 +22,7 @@ import (
 func Nginx(t testing.TB) (base string) {
 	t.Helper()
 	const module = "/usr/lib/nginx/modules/ngx_http_dav_ext_module.so"
-	d := newDAV(t, "nginx", "nginx and libnginx-mod-http-dav-ext", module)
+	d := newDAV(t, module)
 	return d.nginx("load_module "+module+";", "root DIR/files; dav_methods PUT DELETE MKCOL MOVE; dav_ext_methods PROPFIND OPTIONS;")
 }
 
@@ -29,7 +30,7 @@ func Nginx(t testing.TB) (base string) {
 func Apache(t testing.TB) (base string) {
 	t.Helper()
 	const modules = "/usr/lib/apache2/modules/"
-	d := newDAV(t, "Apache", "apache2", modules+"mod_dav_fs.so")
+	d := newDAV(t, modules+"mod_dav_fs.so")
 	var config string
 	for name := range strings.FieldsSeq("mpm_event authz_core mime dav dav_fs") {
 		config += "LoadModule " + name + "_module " + modules + "mod_" + name + ".so\n"
@@ -53,10 +54,10 @@ func Apache(t testing.TB) (base string) {
 func Sabre(t testing.TB) (base string) {
 	t.Helper()
 	const library = "/usr/share/php/Sabre/autoload.php"
-	d := newDAV(t, "sabre/dav", "php-sabre-dav, php-fpm and nginx", library)
+	d := newDAV(t, library)
 	fpm := "php-fpm"
 	if found, _ := filepath.Glob("/usr/sbin/php-fpm*"); len(found) > 0 {
-		fpm = found[len(found)-1]
+		fpm = filepath.Base(found[len(found)-1])
 	}
 	d.file("dav.php", `<?php
 		error_reporting(E_ERROR);
@@ -76,24 +77,23 @@ func Sabre(t testing.TB) (base string) {
 // Rclone starts rclone serve webdav. It does not tell upper from lower case, as on macOS and Windows.
 func Rclone(t testing.TB) (base string) {
 	t.Helper()
-	d := newDAV(t, "rclone", "rclone")
+	d := newDAV(t)
 	return d.serve("rclone", "serve", "webdav", "files", "--addr", d.address, "--config", d.file("rclone.conf", ""),
 		"--vfs-case-insensitive")
 }
 
 // dav is a server's directory and address.
 type dav struct {
-	t              testing.TB
-	what, packages string
-	dir, address   string
+	t            testing.TB
+	dir, address string
 }
 
-func newDAV(t testing.TB, what, packages string, needed ...string) *dav {
+func newDAV(t testing.TB, needed ...string) *dav {
 	t.Helper()
-	d := &dav{t: t, what: what, packages: packages}
+	d := &dav{t: t}
 	for _, path := range needed {
 		_, err := os.Stat(path)
-		d.need(err)
+		testkit.Need(t, path, err)
 	}
 	dir := sharedDir(t)
 	t.Cleanup(func() {
@@ -102,13 +102,8 @@ func newDAV(t testing.TB, what, packages string, needed ...string) *dav {
 		}
 	})
 	d.dir, d.address = dir, "127.0.0.1:"+testkit.Port(t)
-	Must(t, d.command("mkdir", "files").Run())
+	proc.Output(t, d.command("mkdir", "files"))
 	return d
-}
-
-func (d *dav) need(err error) {
-	d.t.Helper()
-	Need(d.t, d.what, "install Debian's "+d.packages, err)
 }
 
 // file writes a file in the server's directory, with DIR and ADDRESS filled in, and returns its path.
@@ -120,12 +115,9 @@ func (d *dav) file(name, text string) string {
 
 func (d *dav) command(name string, args ...string) *exec.Cmd {
 	d.t.Helper()
-	path, err := lookPath(name)
-	d.need(err)
-	cmd := exec.Command(path, args...)
+	cmd := exec.Command(testkit.Tool(d.t, name), args...)
 	cmd.Dir, cmd.Env = d.dir, []string{"HOME=" + d.dir, "TMPDIR=" + d.dir}
 	Must(d.t, dropRoot(cmd))
-	ownGroup(cmd) // Apache signals its whole process group when it stops
 	return cmd
 }
 
@@ -143,16 +135,6 @@ func (d *dav) nginx(main, location string) (base string) {
 func (d *dav) serve(name string, args ...string) (base string) {
 	d.t.Helper()
 	base = "http://" + d.address + "/"
-	start(d.t, d.command(name, args...), syscall.SIGTERM, func(ctx context.Context) error {
-		req, err := http.NewRequestWithContext(ctx, http.MethodOptions, base, nil)
-		if err != nil {
-			return err
-		}
-		resp, err := http.DefaultClient.Do(req)
-		if err != nil {
-			return err
-		}
-		return resp.Body.Close()
-	})
+	start(d.t, d.command(name, args...), syscall.SIGTERM, answers(http.MethodOptions, base))
 	return base
 }

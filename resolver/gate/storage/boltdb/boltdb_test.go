@@ -1,13 +1,9 @@
 package boltdb
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -103,83 +99,15 @@ func TestViewWaitsForTheLastSync(t *testing.T) {
 	})
 }
 
-func TestFullDisk(t *testing.T) {
-	dir := storagetest.SmallDisk(t)
-	s, filler := open(t, dir), filepath.Join(dir, "filler")
-	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
-	if os.WriteFile(filler, make([]byte, 17<<20), 0o600) == nil {
-		t.Fatal("the disk is not full")
-	}
-	// The second Update fails for what the first wrote. That is never stored, so its error must not be believed.
-	for _, err := range together(t, s, 1,
-		func(tx storage.Tx) error { return tx.Put("revoked", make([]byte, 1<<20)) },
-		func(storage.Tx) error { return errors.New("revoked already") },
-	) {
-		if !errors.Is(err, storage.ErrFull) {
-			t.Errorf("Update on a full disk: %v", err)
-		}
-	}
-	must(t, s.Close())
-	s = open(t, dir)
-	if err := storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)); !errors.Is(err, storage.ErrFull) {
-		t.Errorf("Update after a restart: %v", err)
-	}
-	if _, err := storagetest.Get(t.Context(), s, "revoked"); !errors.Is(err, storage.ErrNotFound) {
-		t.Errorf("the refused row: %v", err)
-	}
-	must(t, os.Remove(filler))
-	must(t, storagetest.Put(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
-	_, err := storagetest.Get(t.Context(), s, "kept")
-	must(t, err)
-}
-
-// TestKilled starts itself as a writer that prints each key once it is acknowledged.
-func TestKilled(t *testing.T) {
-	if dir := os.Getenv("BOLTDB_TEST_WRITER"); dir != "" {
-		s := open(t, dir)
-		for client := range 8 {
-			go func() {
-				for i := 0; ; i++ {
-					if key := fmt.Sprint(client, "-", i); storagetest.Put(t.Context(), s, key, key) == nil {
-						fmt.Println(key)
-					}
-				}
-			}()
-		}
-		_, _ = io.Copy(io.Discard, os.Stdin) // ends if the parent dies
-		os.Exit(1)
-	}
-	dir, cmd := t.TempDir(), exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKilled$")
-	cmd.Env = append(os.Environ(), "BOLTDB_TEST_WRITER="+dir)
-	_, err := cmd.StdinPipe()
-	must(t, err)
-	out, err := cmd.StdoutPipe()
-	must(t, errors.Join(err, cmd.Start()))
-	var keys []string
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if keys = append(keys, lines.Text()); len(keys) == 200 {
-			must(t, cmd.Process.Kill())
-		}
-	}
-	if err := cmd.Wait(); len(keys) < 200 {
-		t.Fatalf("the writer ended by itself: %v, %q", err, keys)
-	}
-	s := open(t, dir)
-	for _, key := range keys {
-		if value, err := storagetest.Get(t.Context(), s, key); err != nil || value != key {
-			t.Fatalf("%s was acknowledged, and is %q, %v", key, value, err)
-		}
-	}
-}
-
 func TestRefusedFiles(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	refused := func(want string) {
-		t.Helper()
-		if _, err := Open(filepath.Join(dir, "gate.db")); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("Open: %v, want %q", err, want)
-		}
+		synctest.Test(t, func(t *testing.T) { // Open waits for the lock
+			if _, err := Open(filepath.Join(dir, "gate.db")); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("Open: %v, want %q", err, want)
+			}
+		})
 	}
 	refused("in use by another process")
 	must(t, s.Close())

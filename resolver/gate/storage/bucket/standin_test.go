@@ -23,10 +23,12 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+var must = storagetest.Must
+
 // atGoogle returns a store that takes h, on loopback, for Google's storage. The S3 client goes by the host's name.
 func atGoogle(t *testing.T, h http.HandlerFunc) *Store {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", storagetest.Password)
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
 	s := newStore("vault", "files", t.TempDir())

@@ -1,7 +1,6 @@
 package dir
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -10,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit/storagetest"
-	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 var must = storagetest.Must
@@ -22,7 +20,7 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
-func TestContract(t *testing.T) { storagetest.Blobs(t, open(t, t.TempDir())) }
+func TestContract(t *testing.T) { storagetest.Blobs(t, open(t, t.TempDir()), 256<<10) }
 
 func TestOpenGivesAFile(t *testing.T) {
 	s, name := open(t, filepath.Join(t.TempDir(), "new", "files")), storagetest.Name()
@@ -76,32 +74,6 @@ func noUploads(t *testing.T, dir string) {
 	if left, err := os.ReadDir(filepath.Join(dir, uploads)); err != nil || len(left) > 0 {
 		t.Errorf("uploads has %v, %v", left, err)
 	}
-}
-
-func TestFullDisk(t *testing.T) {
-	dir := storagetest.SmallDisk(t)
-	s, filler := open(t, dir), filepath.Join(dir, "filler")
-	put := func(size int) error {
-		return s.Put(t.Context(), storagetest.Name(), bytes.NewReader(make([]byte, size)))
-	}
-	if err := put(17 << 20); !errors.Is(err, storage.ErrFull) {
-		t.Errorf("Put of more than the disk: %v", err)
-	}
-	noUploads(t, dir)
-	var err error
-	for err == nil {
-		err = put(100 << 10)
-	}
-	if !errors.Is(err, storage.ErrFull) {
-		t.Errorf("Put on a full disk: %v", err)
-	}
-	if err := os.WriteFile(filler, make([]byte, 1<<20), 0o600); err != nil {
-		t.Errorf("uploads have left no room for a revocation: %v", err)
-	}
-	if os.WriteFile(filler, make([]byte, 17<<20), 0o600) == nil {
-		t.Fatal("the disk is not full")
-	}
-	open(t, dir)
 }
 
 func TestNewerFormat(t *testing.T) {

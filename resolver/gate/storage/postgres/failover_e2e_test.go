@@ -1,3 +1,5 @@
+//go:build e2e
+
 package postgres
 
 import (
@@ -135,7 +137,7 @@ func TestFailover(t *testing.T) {
 	// The connection to the pooler stays open while the server behind it changes.
 	address.lead(t, pair.Standby.URL())
 	pair.Primary.Crash()
-	must(t, testkit.Poll(t.Context(), time.Minute, func() error { return get(t, pooled, "kept") }))
+	testkit.Until(t, func() error { return get(t, pooled, "kept") })
 	for s, before := range epochs {
 		if err := get(t, s, "lost"); !errors.Is(err, storage.ErrNotFound) || s.Epoch() == before {
 			t.Errorf("Get: %v, in epoch %d after %d", err, s.Epoch(), before)

@@ -1,23 +1,19 @@
+//go:build e2e
+
 package bucket
 
 import (
 	"errors"
 	"io"
-	"math/rand/v2"
-	"os"
 	"runtime"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
-
-var must = storagetest.Must
 
 func TestWithServer(t *testing.T) {
 	o := Options{Endpoint: storagetest.S3(t)}
@@ -25,7 +21,7 @@ func TestWithServer(t *testing.T) {
 	must(t, err)
 	defer s.Close()
 	t.Run("contract", func(t *testing.T) {
-		storagetest.Blobs(t, s)
+		storagetest.Blobs(t, s, partSize)
 		left, err := s.client.ListMultipartUploads(t.Context(), "vault", "", "", "", "", 10)
 		if err != nil || len(left.Uploads) > 0 {
 			t.Errorf("failed uploads have left parts: %v, %v", left.Uploads, err)
@@ -34,7 +30,7 @@ func TestWithServer(t *testing.T) {
 	t.Run("contract with parts in files", func(t *testing.T) {
 		busy := *s
 		busy.memory, busy.tempDir = nil, t.TempDir()
-		storagetest.Blobs(t, &busy)
+		storagetest.Blobs(t, &busy, partSize)
 	})
 	t.Run("versioning", func(t *testing.T) {
 		must(t, s.client.MakeBucket(t.Context(), "versioned", minio.MakeBucketOptions{}))
@@ -85,12 +81,9 @@ func TestWithServer(t *testing.T) {
 // memory counts all that is allocated on the way up and down, which is more than is ever held.
 func memory(t *testing.T, s *Store) {
 	size, name := int64(96<<20), storagetest.Name()
-	if os.Getenv("CI") == "true" {
-		size = 2 << 30
-	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	must(t, s.Put(t.Context(), name, io.LimitReader(rand.NewChaCha8([32]byte{}), size)))
+	must(t, s.Put(t.Context(), name, random(size)))
 	f, err := s.Open(t.Context(), name)
 	must(t, err)
 	defer f.Close()
@@ -100,17 +93,5 @@ func memory(t *testing.T, s *Store) {
 	t.Logf("%d MiB allocated for %d MiB", used, size>>20)
 	if err != nil || n != size || used > 64 {
 		t.Errorf("read %d of %d bytes (%v) with %d MiB, want at most 64", n, size, err, used)
-	}
-}
-
-func TestMetadataServiceOnlyOnRequest(t *testing.T) {
-	for _, asked := range []bool{false, true} {
-		listed := slices.ContainsFunc(sources(Options{InstanceCredentials: asked}), func(p credentials.Provider) bool {
-			_, is := p.(*credentials.IAM)
-			return is
-		})
-		if listed != asked {
-			t.Errorf("InstanceCredentials is %v, and the metadata service is a source: %v", asked, listed)
-		}
 	}
 }

@@ -1,0 +1,145 @@
+//go:build e2e
+
+package gate_test
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage/bucket"
+	"github.com/dcann/dcann/resolver/gate/storage/postgres"
+)
+
+// TestTwoGatesOnPostgresAndABucket runs two gates that share nothing but the servers. They take turns at the
+// provider's address, as behind a load balancer.
+func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
+	endpoint, database := storagetest.S3(t), storagetest.Postgres(t)
+	connect := func(t *testing.T, c *gate.Config, url string) {
+		rows := must(postgres.Open(t.Context(), url))
+		blobs := must(bucket.Open(t.Context(), "s3://vault/files", bucket.Options{Endpoint: endpoint}))
+		t.Cleanup(func() { storagetest.Must(t, errors.Join(rows.Close(), blobs.Close())) })
+		c.Rows, c.Blobs = rows, blobs
+	}
+	for name, test := range map[string]func(*scene, [2]*gate.Gate){
+		"files": func(s *scene, _ [2]*gate.Gate) { usesItsStores(s) }, "replay": replayAtTheSibling,
+		"revocation": revocationAtTheSibling, "backup": backupIntoAFile,
+		"shapes": func(s *scene, _ [2]*gate.Gate) { enforcesShapes(s) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			url := database(t)
+			s := newScene(t, func(c *gate.Config) { connect(t, c, url) })
+			connect(t, &s.vault.Config, url)
+			gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
+			s.takeTurns(gates)
+			test(s, gates)
+		})
+	}
+	t.Run("move", func(t *testing.T) {
+		rows := must(postgres.Open(t.Context(), database(t)))
+		t.Cleanup(func() { rows.Close() })
+		movesWithoutLoss(newJournalled(t, nil), rows)
+	})
+}
+
+func replayAtTheSibling(s *scene, gates [2]*gate.Gate) {
+	g := s.give(nil)
+	for range 5 {
+		form := url.Values{"grant_type": {"client_credentials"}, "scope": {string(vault.ScopeOf(g.Name))},
+			"client_assertion_type": {vault.AssertionType}, "client_assertion": {must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now()))}}
+		var tokens, refusals atomic.Int64
+		var wg sync.WaitGroup
+		for i := range 8 {
+			wg.Go(func() {
+				w, r := httptest.NewRecorder(), httptest.NewRequest("POST", s.vault.URL+vault.PathToken, strings.NewReader(form.Encode()))
+				r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+				gates[i%2].ServeHTTP(w, r)
+				if w.Code == http.StatusOK {
+					tokens.Add(1)
+				} else if strings.Contains(w.Body.String(), "used before") {
+					refusals.Add(1)
+				}
+			})
+		}
+		wg.Wait()
+		s.equal([2]int64{tokens.Load(), refusals.Load()}, [2]int64{1, 7})
+	}
+}
+
+// revocationAtTheSibling lets each client stay with one gate, and read until it has been refused after the answer.
+func revocationAtTheSibling(s *scene, gates [2]*gate.Gate) {
+	g := s.give(nil)
+	token := must(s.under(g).Token(s.Context())).AccessToken
+	var answered atomic.Bool
+	var reading, clients sync.WaitGroup
+	for i := range 8 {
+		reading.Add(1)
+		clients.Go(func() {
+			for first, late := true, false; !late; first = false {
+				late = answered.Load()
+				w, r := httptest.NewRecorder(), httptest.NewRequest("GET", s.vault.URL+s.path+"/a.txt", nil)
+				r.Header.Set("Authorization", "Bearer "+token)
+				gates[i%2].ServeHTTP(w, r)
+				if first && w.Body.String() != "hello" || late && !errors.Is(vault.Refusal(w.Result()), grant.Revoked) {
+					s.Errorf("gate %d answers %d %s; after the revocation: %v", i%2, w.Code, w.Body, late)
+				}
+				if first {
+					reading.Done()
+				}
+			}
+		})
+	}
+	reading.Wait()
+	_, err := s.holder().Revoke(s.Context(), g.Name)
+	answered.Store(true)
+	clients.Wait()
+	s.is("", err)
+	s.equal(s.events(s.holder()), "granted read revoked")
+}
+
+// backupIntoAFile moves the provider from the servers to a file and a directory.
+func backupIntoAFile(s *scene, gates [2]*gate.Gate) {
+	var backup bytes.Buffer
+	s.is("", gates[1].Backup(s.Context(), &backup, true))
+	c := &s.vault.Config
+	c.Rows, c.Blobs = nil, nil
+	s.Stores(c)
+	s.is("", second(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs)))
+	s.vault.Serve(s.vault.Sibling())
+	s.Refresh() // assertions from before a restore are refused
+	s.is("", s.read(s.holder()))
+}
+
+func TestAFailoverRevivesNoGrant(t *testing.T) {
+	pair := storagetest.PostgresPair(t)
+	rows := must(postgres.Open(t.Context(), pair.URL))
+	t.Cleanup(func() { rows.Close() })
+	s := newScene(t, func(c *gate.Config) { c.Rows, c.Revocations = rows, filepath.Join(t.TempDir(), "journal") })
+	g := s.give(nil)
+	shop := s.signedIn(s.under(g))
+	s.is("", s.read(shop))
+	pair.Lag(t)
+	must(s.holder().Revoke(t.Context(), g.Name))
+	pair.Failover(t)
+	var err error
+	testkit.Eventually(t, "the gate finds the new primary", func() bool {
+		err = s.read(shop)
+		return err == nil || errors.Is(err, grant.Revoked)
+	})
+	s.is(grant.Revoked, err)
+	s.Pass(3 * time.Second)
+	s.equal(len(s.lost()), 1)
+}

@@ -1,0 +1,62 @@
+//go:build e2e
+
+package gate_test
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+// TestUpstreamContract puts a gate before real servers. Each file comes back whole under its name, or was refused.
+func TestUpstreamContract(t *testing.T) {
+	t.Parallel()
+	for _, server := range []struct {
+		name   string
+		start  func(testing.TB) string
+		habits []string // that dcann gate check must report
+	}{
+		{"nginx", storagetest.Nginx, []string{"ignores If-None-Match", `".dot"`}},
+		{"Apache", storagetest.Apache, []string{"labels .gz", "deletes a folder"}},
+		{"sabre", storagetest.Sabre, []string{"loses a body without a length"}},
+		{"rclone", storagetest.Rclone, []string{`"CASE"`}},
+		{"Solid", storagetest.Solid, []string{"has no MOVE", `"a:b"`}},
+	} {
+		t.Run(server.name, func(t *testing.T) {
+			t.Parallel()
+			base := server.start(t)
+			whole := must(upstream.New(base, upstream.Options{}))
+			var habits string
+			for _, f := range whole.Check(t.Context()) {
+				if habits += f.Test + ": " + f.Habit + "\n"; f.Err != nil {
+					t.Fatalf("%s: %v", f.Test, f.Err)
+				}
+			}
+			if t.Log(habits); slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
+				t.Errorf("expected the habits %q", server.habits)
+			}
+			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
+			s := guardsAnUpstream(t, base+"vault/")
+			for _, step := range []func(*scene){
+				keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders,
+				enforcesShapes,
+			} {
+				step(s)
+				s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
+			}
+			if server.name == "Solid" {
+				answer, listing := s.send(s.under(s.give(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
+				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
+					t.Errorf("the container: %s %v\n%s", answer.Status, answer.Header, listing)
+				}
+			}
+			s.is("", whole.RemoveAll(t.Context(), "vault/"))
+			hasAnOutage(s)
+			s.equal(len(must(whole.ListAll(t.Context(), "vault/"))), 0)
+		})
+	}
+}
