@@ -1,5 +1,6 @@
 // Package scripts_test checks what no single package can see of itself: which package imports which, and
-// their names (DESIGN 2). It also checks that the documents tell the truth.
+// their names (DESIGN 2). It also checks that the documents tell the truth. The first tier only reads files. With the
+// tag e2e, it types the manual, and runs the JavaScript tests and other people's clients.
 package scripts_test
 
 import (

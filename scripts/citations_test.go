@@ -12,7 +12,7 @@ import (
 var (
 	designSection = regexp.MustCompile(`(?m)^## ([0-9]+)\. `)
 	designRule    = regexp.MustCompile(`(?m)^([0-9]+)\. `)
-	citation      = regexp.MustCompile(`\bDESIGN ([0-9]+)(?:,\s+(?://\s+)?rules? ([0-9]+))?`)
+	citation      = regexp.MustCompile(`DESIGN ([0-9]+)(?:,\s+(?://\s+)?rules? ([0-9]+))?`)
 )
 
 // TestCitations checks that registry/DESIGN.md has every section and rule that a comment cites, as in
@@ -38,6 +38,9 @@ func TestCitations(t *testing.T) {
 	}
 	cited := 0
 	err = filepath.WalkDir("..", func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || entry.Name() == ".git") {
+			return filepath.SkipDir
+		}
 		if err != nil || entry.IsDir() || !strings.HasSuffix(file, ".go") {
 			return err
 		}

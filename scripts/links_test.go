@@ -5,14 +5,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
 var (
-	fenced     = regexp.MustCompile("(?ms)^```.*?^```$")
 	link       = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	heading    = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	heading    = regexp.MustCompile(`^#+ (.*)`)
 	notAnchors = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
@@ -20,37 +20,37 @@ var (
 // heading in it if it names one.
 func TestLinks(t *testing.T) {
 	t.Parallel()
-	documents := map[string]string{} // without blocks of code, by path
+	documents := map[string]document{} // by path
 	err := filepath.WalkDir("..", func(file string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && entry.Name() == "node_modules" {
+		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || entry.Name() == ".git") {
 			return filepath.SkipDir
 		}
 		if err != nil || filepath.Ext(file) != ".md" {
 			return err
 		}
 		text, err := os.ReadFile(file)
-		documents[file] = fenced.ReplaceAllString(string(text), "")
+		documents[file] = parseDocument(string(text))
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	links := 0
-	for from, text := range documents {
-		for _, l := range link.FindAllStringSubmatch(text, -1) {
-			if strings.Contains(l[1], "://") {
+	for from, d := range documents {
+		for _, l := range d.links {
+			if strings.Contains(l, "://") {
 				continue
 			}
 			links++
-			path, anchor, _ := strings.Cut(l[1], "#")
+			path, anchor, _ := strings.Cut(l, "#")
 			to := from
 			if path != "" {
 				to = filepath.Join(filepath.Dir(from), path)
 			}
 			if _, err := os.Stat(to); err != nil {
-				t.Errorf("%s: the link %s leads to no file", from, l[1])
-			} else if anchor != "" && !hasHeading(documents[to], anchor) {
-				t.Errorf("%s: the link %s names a heading that %s does not have", from, l[1], to)
+				t.Errorf("%s: the link %s leads to no file", from, l)
+			} else if anchor != "" && !slices.Contains(documents[to].anchors, anchor) {
+				t.Errorf("%s: the link %s names a heading that %s does not have", from, l, to)
 			}
 		}
 	}
@@ -59,12 +59,25 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// hasHeading reports whether a document has a heading that GitHub gives this anchor.
-func hasHeading(text, anchor string) bool {
-	for _, h := range heading.FindAllStringSubmatch(text, -1) {
-		if strings.ReplaceAll(notAnchors.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-") == anchor {
-			return true
+// document has the targets of a page's links, and the anchors that GitHub gives its headings.
+type document struct{ links, anchors []string }
+
+// parseDocument leaves out blocks of code.
+func parseDocument(text string) (d document) {
+	code := false
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(line, "```") {
+			code = !code
+		}
+		if code {
+			continue
+		}
+		for _, l := range link.FindAllStringSubmatch(line, -1) {
+			d.links = append(d.links, l[1])
+		}
+		if h := heading.FindStringSubmatch(line); h != nil {
+			d.anchors = append(d.anchors, strings.ReplaceAll(notAnchors.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
 		}
 	}
-	return false
+	return d
 }

@@ -1,41 +1,23 @@
+//go:build e2e && linux
+
 package main
 
 import (
 	"bytes"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/history"
-	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/scripts/chaos/nemesis"
 )
 
-// TestShortRun does in small what scripts/chaos.sh does, from the build to the summary, on loopback and
-// without root.
-func TestShortRun(t *testing.T) {
-	long.Test(t)
-	var out, told bytes.Buffer
-	code := 1
-	for d := 12 * time.Second; d < 2*time.Minute; d *= 2 { // with a slow disk, three faults take longer
-		out.Reset()
-		told.Reset()
-		code = run(t.Context(), []string{"-d", d.String(), "-faults", "kill-leader,freeze-leader,restart-all", "-min-writes", "30"}, &out, &told)
-		if all := out.String() + told.String(); !strings.Contains(all, "too little to tell") || strings.Contains(all, "VIOLATION") {
-			break
-		}
-	}
-	if code != 0 {
-		t.Fatalf("exit code %d\n%s\n%s", code, &out, &told)
-	}
-	for _, want := range []string{"fault: kill leader", "operations acknowledged", "passports checked", "checkpoints agree", "longest time without a write"} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("the summary does not tell of %q:\n%s", want, &out)
-		}
-	}
+func TestMain(m *testing.M) {
+	proc.Isolate()
+	m.Run()
 }
 
 // TestSeededBug: the harness finds what goes wrong when a guard of the registry is taken out.
@@ -44,10 +26,7 @@ func TestShortRun(t *testing.T) {
 //   - Without the Raft log's fsync, a node whose power is cut comes back without entries that it had
 //     acknowledged. It refuses to go on, or acknowledged writes are gone.
 func TestSeededBug(t *testing.T) {
-	long.Test(t)
-	if os.Getenv("CI") != "true" {
-		t.Skip("needs root: run with CI=true, or scripts/chaos.sh -guards-off confirm -expect-violation")
-	}
+	testkit.NeedRoot(t)
 	// Either of two checks can see an old answer.
 	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
 	for guard, tc := range map[string]struct {

@@ -105,7 +105,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 	f.DurationVar(&o.duration, "d", time.Minute, "how long faults are injected; up to three minutes more while a kind of fault is missing")
 	f.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()), "of the plan of faults; the same seed gives the same plan")
-	f.BoolVar(&o.netns, "netns", false, "a network namespace and a file system for each node; needs root. Where that is not permitted\nthe run goes on without, and says so; with CI=true it fails")
+	f.BoolVar(&o.netns, "netns", false, "a network namespace and a file system for each node; needs root")
 	f.StringVar(&o.guardsOff, "guards-off", "", "guards of the registry to take out: some of confirm, flush and fsync, by commas")
 	f.BoolVar(&o.expect, "expect-violation", false, "succeed only if a violation is found")
 	f.StringVar(&o.keep, "keep", "", "new directory for logs and histories, kept whatever comes out; without it they are kept on failure only")

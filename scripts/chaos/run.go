@@ -60,9 +60,6 @@ func chaos(ctx context.Context, o options) (err error) {
 	if err := t.build(ctx); err != nil {
 		return err
 	}
-	if err := t.permitted(); err != nil {
-		return err
-	}
 	t.fleet, err = fleet.New(ctx, fleet.Config{Binary: t.binary, Dir: t.dir, Wires: t.netns, Disks: t.netns, Env: t.env(), Log: t.log})
 	if err != nil {
 		return err
@@ -97,24 +94,6 @@ func (t *trial) env() []string {
 		return nil
 	}
 	return []string{"DCANN_CHAOS_GUARDS_OFF=" + t.guardsOff}
-}
-
-// permitted checks whether network namespaces and disks can be made. If not, it prints a warning, and the run
-// goes on without them. With CI=true it returns an error instead.
-func (t *trial) permitted() error {
-	if !t.netns {
-		return nil
-	}
-	err := fleet.Possible()
-	switch {
-	case err == nil:
-		return nil
-	case os.Getenv("CI") == "true":
-		return fmt.Errorf("-netns: partitions and full, slow and failing disks cannot be tested, and CI requires them: %w", err)
-	}
-	fmt.Fprintf(t.err, "chaos: *** -netns: %v ***\nchaos: *** partitions, one-way loss, full and slow disks and power cuts are NOT tested ***\n", err)
-	t.netns = false
-	return nil
 }
 
 // found starts all nodes and makes the replica a member, with the operator's own command.

@@ -11,9 +11,11 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -62,7 +64,7 @@ func bench(n *network, passports int, round time.Duration) {
 		n.batch(some)
 		n.batch(some) // the second time, it is also kept rendered
 	}
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.resolver.cmd.Process.Pid))
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.resolver.running.Pid()))
 	if peak := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status); peak != nil {
 		row(fmt.Sprintf("resolver with %d cached records", len(ids)), "%d MiB at its peak",
 			rogue.Must(strconv.Atoi(string(peak[1])))>>10)
@@ -137,20 +139,20 @@ func (n *network) rate(at *process, ids []registry.ID, d time.Duration) float64 
 	n.must(os.WriteFile(n.path("wrk.lua"), fmt.Appendf(nil, `local all, i = {%s}, 0
 function init() for k, id in ipairs(all) do all[k] = wrk.format("GET", %q .. id) end end
 function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], wire.PathIdentifiers), 0o600))
-	out, err := exec.CommandContext(n.ctx, "wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
-		n.path("wrk.lua"), at.url()).Output()
-	found := regexp.MustCompile(`Requests/sec:\s*([0-9.]+)`).FindSubmatch(out)
-	if n.must(err); found == nil || bytes.Contains(out, []byte("Non-2xx")) {
+	out, err := proc.Check(n.ctx, exec.Command("wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
+		n.path("wrk.lua"), at.url()))
+	found := regexp.MustCompile(`Requests/sec:\s*([0-9.]+)`).FindStringSubmatch(out)
+	if n.must(err); found == nil || strings.Contains(out, "Non-2xx") {
 		n.must(fmt.Errorf("wrk: %s", out))
 	}
-	return rogue.Must(strconv.ParseFloat(string(found[1]), 64))
+	return rogue.Must(strconv.ParseFloat(found[1], 64))
 }
 
 // besideCountry measures the first country while the last has got a signal, and is asked for 50 unknown
 // passports a second. It returns the warm rate, and the median time of a resolve that passes the cache.
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
-	n.must(c.nodes[0].cmd.Process.Signal(signal))
+	c.nodes[0].running.Signal(signal)
 	ctx, end := context.WithCancel(n.ctx)
 	defer end()
 	n.work.Go(func() {
@@ -164,7 +166,7 @@ func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time
 		times = append(times, n.timed(n.resolver, hot[i%len(hot)]+"?noCache=true"))
 	}
 	rate = n.rate(n.resolver, hot, d)
-	n.must(c.nodes[0].cmd.Process.Signal(syscall.SIGCONT))
+	c.nodes[0].running.Signal(syscall.SIGCONT)
 	n.shows(c.vault.id, c.vault.url)
 	return rate, median(times)
 }

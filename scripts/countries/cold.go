@@ -36,7 +36,7 @@ func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 func (n *network) processorTime() (sum time.Duration) {
 	const tick = 10 * time.Millisecond // USER_HZ
 	for _, p := range n.processes {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.running.Pid()))
 		n.must(err)
 		afterName := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 		for _, field := range afterName[11:13] { // utime and stime

@@ -56,7 +56,7 @@ type process struct {
 	place         int // or onHost
 	peer, address string
 	args          []string
-	cmd           *exec.Cmd // nil while it is down
+	running       *proc.Process // nil while it is down
 }
 
 func (p *process) url() string { return "http://" + p.address }
@@ -152,14 +152,10 @@ func (n *network) dcann(format string, args ...any) string {
 
 // try is dcann for a command that may fail.
 func (n *network) try(format string, args ...any) (string, error) {
-	var said strings.Builder
-	cmd := exec.CommandContext(n.ctx, n.path("dcann"), strings.Fields(fmt.Sprintf(format, args...))...)
-	cmd.Dir, cmd.Env, cmd.Stderr = n.dir, []string{"DCANN_WALLET=wallet"}, &said
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("%v: %w: %s", cmd.Args, err, &said)
-	}
-	return strings.TrimSpace(string(out)), nil
+	cmd := exec.Command(n.path("dcann"), strings.Fields(fmt.Sprintf(format, args...))...)
+	cmd.Dir, cmd.Env = n.dir, []string{"DCANN_WALLET=wallet"}
+	out, err := proc.Check(n.ctx, cmd)
+	return strings.TrimSpace(out), err
 }
 
 const follow = " --zone zone --zone-root zone/1.root.json"
@@ -184,17 +180,14 @@ func (n *network) start(p *process) {
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir, cmd.Env, cmd.Stderr = n.dir, append([]string{}, n.env...), log
-	if err = cmd.Start(); err == nil {
-		p.cmd = cmd
-	}
+	p.running, err = proc.Launch(cmd)
 	n.must(err)
 }
 
 func (p *process) kill() {
-	if p.cmd != nil {
-		_ = p.cmd.Process.Kill()
-		_ = p.cmd.Wait()
-		p.cmd = nil
+	if p.running != nil {
+		p.running.Close()
+		p.running = nil
 	}
 }
 

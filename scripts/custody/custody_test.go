@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package custody
 
@@ -17,23 +17,24 @@ import (
 )
 
 var (
-	wanted = flag.Bool("custody", false, "play the seeded run, which needs PostgreSQL, SeaweedFS, nginx, Apache and rclone")
 	seed   = flag.Uint64("seed", 0, "the seed of the run (default: a random one)")
 	rounds = flag.Int("rounds", 1, "how often the run plays each scene")
 	only   = flag.String("scene", "", "play only the scenes with this text in their names")
 )
 
-// mutant is the product with one function that does nothing. The run must fail on it, for this reason.
+// mutant is the product with one function that does nothing. The scenes with this text in their names must fail on it,
+// for this reason.
 type mutant struct {
 	name, file, function string
+	scenes               string
 	reason               reason
 }
 
 var mutants = []mutant{
 	{"without the replay", "resolver/gate/replay.go",
-		"func (r *replay) run(ctx context.Context, lines io.Reader) error {", readAfterLoss},
+		"func (r *replay) run(ctx context.Context, lines io.Reader) error {", "goes back", readAfterLoss},
 	{"without the comparison", "internal/holder/move_files.go",
-		"func (c *copier) untilEqual(ctx context.Context) error {", lostInMove},
+		"func (c *copier) untilEqual(ctx context.Context) error {", "write during a move", lostInMove},
 }
 
 // overlay returns the flag with which go builds the mutant.
@@ -51,20 +52,11 @@ func (m mutant) overlay(t *testing.T) string {
 	return "-overlay=" + list
 }
 
-func TestTheMutationsApply(t *testing.T) {
-	for _, m := range mutants {
-		m.overlay(t)
-	}
-}
-
 func TestCustody(t *testing.T) {
-	if !*wanted {
-		t.Skip("NOT RUN: the seeded run. Add -custody, or run .ci/run custody")
-	}
 	if *seed == 0 {
 		*seed = 1 + rand.Uint64N(1e9)
 	}
-	fmt.Printf("to play this run again: go test ./scripts/custody -custody -seed %d -rounds %d\n", *seed, *rounds)
+	fmt.Printf("to play this run again: go test -tags e2e ./scripts/custody -seed %d -rounds %d\n", *seed, *rounds)
 	bucket := storagetest.S3(t)
 	t.Run("product", func(t *testing.T) {
 		program := os.Getenv("DCANN") // such as a release
@@ -72,7 +64,7 @@ func TestCustody(t *testing.T) {
 			program = build(t)
 		}
 		r := newRun(t, program, bucket)
-		if failed := r.play(); failed != nil {
+		if failed := r.play(*only); failed != nil {
 			t.Fatal(r.report(failed))
 		}
 		t.Log(r.tally)
@@ -80,7 +72,7 @@ func TestCustody(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			r := newRun(t, build(t, m.overlay(t)), bucket)
-			switch failed := r.play(); {
+			switch failed := r.play(m.scenes); {
 			case failed == nil:
 				t.Fatal(r.report(&failure{"the run has not noticed the mutation", "expected: " + string(m.reason)}))
 			case failed.reason != m.reason:

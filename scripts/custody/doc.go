@@ -1,6 +1,6 @@
 // Package custody is a seeded run of real processes, which shows that a vault loses no file and forgets no revocation.
 //
-//	go test ./scripts/custody -custody [-seed N] [-rounds N]
+//	go test -tags e2e ./scripts/custody [-seed N] [-rounds N]
 //
 // A person with two devices and two companies use three vaults, while the run kills devices and gates, fails a database
 // over, puts snapshots back and damages blobs. The seed decides the order of the scenes, their files, and the request

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package custody
 
@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // moment is a point in the life of a request.
@@ -34,36 +36,31 @@ const (
 type ambush struct {
 	wants  func(body []byte) bool // sees each request that changes something, until it returns true
 	moment moment
-	strike func(cmd *exec.Cmd, at *gate, request string) (goOn bool)
+	strike func(client *proc.Process, at *gate, request string) (goOn bool)
 
 	sprung  atomic.Bool
-	reached chan func(*exec.Cmd)
+	reached chan func(*proc.Process)
 }
 
-// watch runs a command to its end, and strikes if the command reaches the ambush.
-func (r *run) watch(cmd *exec.Cmd, a *ambush) error {
-	var reached chan func(*exec.Cmd)
+// watch runs a command to its end, and strikes if the command reaches the ambush. It returns the command's log.
+func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
+	var reached chan func(*proc.Process)
 	if a != nil {
-		reached = make(chan func(*exec.Cmd))
+		reached = make(chan func(*proc.Process))
 		a.reached = reached
 	}
 	for _, v := range r.vaults {
 		v.ambush.Store(a)
 	}
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	ended := make(chan struct{})
-	go func() {
-		_ = cmd.Wait()
-		close(ended)
-	}()
+	p, err := proc.Launch(cmd)
+	r.must(err)
+	defer p.Close()
 	for {
 		select {
 		case strike := <-reached:
-			strike(cmd)
-		case <-ended:
-			return nil
+			strike(p)
+		case <-p.Done():
+			return p.Log()
 		}
 	}
 }
@@ -72,9 +69,9 @@ func (r *run) watch(cmd *exec.Cmd, a *ambush) error {
 func (a *ambush) hold(request *http.Request, at *gate) bool {
 	goOn := make(chan bool, 1)
 	select {
-	case a.reached <- func(cmd *exec.Cmd) {
+	case a.reached <- func(client *proc.Process) {
 		defer close(goOn) // also if the run fails in the strike
-		goOn <- a.strike(cmd, at, request.Method+" "+request.URL.Path)
+		goOn <- a.strike(client, at, request.Method+" "+request.URL.Path)
 	}:
 		return <-goOn
 	case <-request.Context().Done():

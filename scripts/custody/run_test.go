@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package custody
 
@@ -13,11 +13,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // run is one play with one binary. One goroutine plays it, and a failure is a panic that play recovers.
@@ -88,24 +88,20 @@ func (r *run) report(failed *failure) string {
 func (r *run) command(ctx context.Context, who string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, r.program, args...)
 	cmd.Dir, cmd.Env = r.dir, append([]string{"DCANN_WALLET=" + r.path(who)}, r.env...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return cmd
 }
 
-// serve starts a server, and returns the function that ends it.
-func (r *run) serve(name string, args ...string) (stop func(os.Signal)) {
+// serve starts a server. All processes of one name write one log.
+func (r *run) serve(name string, args ...string) *proc.Process {
 	log, err := os.OpenFile(r.path(name+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	r.must(err)
 	defer log.Close()
 	cmd := r.command(context.Background(), "operator", args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	r.must(cmd.Start())
-	stop = func(how os.Signal) {
-		_ = cmd.Process.Signal(how)
-		_ = cmd.Wait()
-	}
-	r.t.Cleanup(func() { stop(os.Kill) })
-	return stop
+	p, err := proc.Launch(cmd)
+	r.must(err)
+	r.t.Cleanup(p.Close)
+	return p
 }
 
 // result is what a command has done.
@@ -131,12 +127,12 @@ func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
 	defer cancel()
 	line := fmt.Sprintf(format, args...)
 	cmd := r.command(ctx, who, strings.Fields(line)...)
-	var out, said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &said
+	var out bytes.Buffer
+	cmd.Stdout = &out
 	r.note("%s: dcann %s", who, line)
 	res := result{began: time.Now()}
-	r.must(r.watch(cmd, a))
-	res.out, res.said, res.code, res.ended = out.String(), said.String(), cmd.ProcessState.ExitCode(), time.Now()
+	res.said = r.watch(cmd, a)
+	res.out, res.code, res.ended = out.String(), cmd.ProcessState.ExitCode(), time.Now()
 	if ctx.Err() != nil {
 		r.fail(stuck, "dcann %s does not end: %s", line, res.said)
 	}

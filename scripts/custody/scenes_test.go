@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package custody
 
@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // scene is a part of the run. It ends with all gates up, and with no move unfinished.
@@ -49,8 +50,8 @@ func (r *run) scenes() []scene {
 	return all
 }
 
-// play plays all scenes in the order of the seed, and judges the end.
-func (r *run) play() (failed *failure) {
+// play plays the scenes with a text in their names, in the order of the seed, and judges the end.
+func (r *run) play(only string) (failed *failure) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
@@ -62,9 +63,9 @@ func (r *run) play() (failed *failure) {
 	}()
 	r.open()
 	for range *rounds {
-		all := slices.DeleteFunc(r.scenes(), func(sc scene) bool { return !strings.Contains(sc.name, *only) })
+		all := slices.DeleteFunc(r.scenes(), func(sc scene) bool { return !strings.Contains(sc.name, only) })
 		if len(all) == 0 {
-			r.fail(stuck, "no scene has %q in its name", *only)
+			r.fail(stuck, "no scene has %q in its name", only)
 		}
 		r.dice.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		for _, sc := range all {
@@ -167,12 +168,12 @@ func (r *run) kill(victim, act string) {
 		if victim == "gate" && r.coin() {
 			a.moment = sent
 		}
-		a.strike = func(cmd *exec.Cmd, at *gate, request string) bool {
+		a.strike = func(client *proc.Process, at *gate, request string) bool {
 			r.note("KILL the %s %s: %s", victim, a.moment, request)
 			if struck = true; victim == "gate" {
 				r.stopGate(at, os.Kill)
 			} else {
-				r.must(cmd.Process.Kill())
+				client.Close()
 			}
 			return false
 		}
@@ -215,7 +216,7 @@ func (r *run) writeDuringMove() {
 	overwritten, ended := r.putNew(s, small), r.grant(s)
 	r.onlyDevice = "laptop"
 	hold := &ambush{moment: arrived, wants: func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
-		strike: func(*exec.Cmd, *gate, string) bool {
+		strike: func(*proc.Process, *gate, string) bool {
 			r.note("HOLD the move")
 			r.onlyDevice = "phone"
 			r.delete(s)
@@ -337,7 +338,7 @@ func (r *run) snapshot(v *vault) (lose func()) {
 	g := v.gates[0]
 	r.stopGate(g, os.Kill)
 	r.note("SNAPSHOT of %s", g.name)
-	r.must(exec.Command("cp", "-a", r.path(g.name), r.path("snapshot")).Run())
+	proc.Output(r.t, exec.Command("cp", "-a", r.path(g.name), r.path("snapshot")))
 	r.startGates(v)
 	return func() {
 		r.stopGate(g, pick(r, []os.Signal{os.Kill, syscall.SIGTERM}))

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package custody
 
@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
@@ -33,7 +34,7 @@ type vault struct {
 type gate struct {
 	name, address string
 	args          []string
-	stop          func(os.Signal) // nil while it is down
+	process       *proc.Process // nil while it is down
 }
 
 type company struct{ name, id string }
@@ -108,9 +109,9 @@ func (r *run) newVault(name string, gates int, flags string) *vault {
 // startGates starts the gates of a vault that are down, and waits until all have compared their journals with the store.
 func (r *run) startGates(v *vault) {
 	for _, g := range v.gates {
-		if g.stop == nil {
+		if g.process == nil {
 			r.note("START %s", g.name)
-			g.stop = r.serve(g.name, g.args...)
+			g.process = r.serve(g.name, g.args...)
 		}
 	}
 	for _, g := range v.gates {
@@ -119,8 +120,8 @@ func (r *run) startGates(v *vault) {
 }
 
 func (r *run) stopGate(g *gate, how os.Signal) {
-	g.stop(how)
-	g.stop = nil
+	g.process.Stop(how)
+	g.process = nil
 	r.note("STOP %s: %v", g.name, how)
 }
 

@@ -1,7 +1,7 @@
+// Package deploy_test holds the files of docs/deploy against the tools that read them, and against the real programs.
 package deploy_test
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,6 +11,28 @@ import (
 
 	"go.yaml.in/yaml/v3"
 )
+
+const (
+	top   = "../.."
+	files = top + "/docs/deploy/"
+)
+
+// ports has the port at which testdata/programs.sh has each program answer /metrics.
+var ports = map[string]int{"registry": 7400, "resolver": 7401, "wallet": 7402, "gate": 7403, "witness": 7404, "auditor": 7405,
+	"keeper": 7406, "attestor": 7407, "coalition": 7408, "connector": 7409}
+
+func check(t *testing.T, err error) {
+	if t.Helper(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	check(t, err)
+	return string(text)
+}
 
 type rule struct {
 	Alert, Expr         string
@@ -58,50 +80,6 @@ func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
 			t.Errorf("%s: testdata/alerts.yaml needs a case in which it fires, and one in which it is quiet", r.Alert)
 		}
 	}
-}
-
-type object = map[string]any
-
-func writeYAML(t *testing.T, path string, v object) {
-	text, err := yaml.Marshal(v)
-	check(t, err)
-	check(t, os.WriteFile(path, text, 0o600))
-}
-
-// TestAlertsFire has promtool play the cases. Each alert gets files of its own, or promtool would evaluate all rules
-// in each minute of each case.
-func TestAlertsFire(t *testing.T) {
-	needTools(t)
-	run(t, files, "promtool", "check", "config", "--lint-fatal", "prometheus.yaml") // and the rules that it names
-	dir, all, command := t.TempDir(), readCases(t), []string{"promtool", "test", "rules"}
-	for _, r := range readRules(t) {
-		var tests []object
-		c := all[r.Alert]
-		for i, series := range slices.Concat(c.Fires, c.Quiet) {
-			firing := []object{}
-			if i < len(c.Fires) {
-				firing = []object{{"labels": "{}", "value": 1}}
-			}
-			tests = append(tests, object{"name": series, "interval": "1m", "input_series": inputOf(series), "promql_expr_test": []object{
-				{"expr": `count(ALERTS{alertstate="firing"})`, "eval_time": fmt.Sprintf("%dm", c.At), "exp_samples": firing}}})
-		}
-		writeYAML(t, filepath.Join(dir, r.Alert), object{"groups": []object{{"name": "one", "rules": []rule{r}}}})
-		writeYAML(t, filepath.Join(dir, r.Alert+".test"), object{"rule_files": []string{r.Alert}, "tests": tests})
-		command = append(command, r.Alert+".test")
-	}
-	run(t, dir, command...)
-}
-
-// inputOf turns a case into promtool's input_series.
-func inputOf(text string) (all []object) {
-	for one := range strings.SplitSeq(text, " & ") {
-		series, values, _ := strings.Cut(one, " ")
-		if name, labels, _ := strings.Cut(strings.TrimSuffix(series, "}"), "{"); !strings.Contains(labels, "job=") {
-			series = name + `{job="dcann",instance="a",` + labels + "}"
-		}
-		all = append(all, object{"series": series, "values": values})
-	}
-	return all
 }
 
 func TestPrometheusWatchesEveryServer(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -17,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/scripts/chaos/fleet"
 )
@@ -55,8 +55,8 @@ type deed struct {
 
 // attackers is the process of the hostile clients, as the measuring process sees it.
 type attackers struct {
-	command *exec.Cmd
-	input   io.Closer
+	process *proc.Process
+	input   io.WriteCloser
 	output  bytes.Buffer
 }
 
@@ -80,24 +80,24 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, o optio
 	if err != nil {
 		return nil, err
 	}
-	a := &attackers{command: exec.CommandContext(ctx, "chrt", "--idle", "0", self, argAttack)}
-	a.command.Stdout, a.command.Stderr = &a.output, o.stderr
-	input, err := a.command.StdinPipe()
-	if err != nil {
+	a, cmd := new(attackers), exec.CommandContext(ctx, "chrt", "--idle", "0", self, argAttack)
+	cmd.Stdout = &a.output
+	if a.input, err = cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
-	a.input = input
-	if err := a.command.Start(); err != nil {
-		return nil, fmt.Errorf("start the hostile clients: %w", err)
+	if a.process, err = proc.Launch(cmd); err != nil {
+		return nil, err
 	}
-	_, err = input.Write(text)
+	_, err = a.input.Write(text)
 	return a, err
 }
 
 // stop ends all hostile clients.
 func (a *attackers) stop() (done deeds, err error) {
-	if err := errors.Join(a.input.Close(), a.command.Wait()); err != nil {
-		return done, fmt.Errorf("the hostile clients: %w", err)
+	defer a.process.Close()
+	_ = a.input.Close() // it is closed already if the process has ended
+	if a.process.Wait() != 0 {
+		return done, errors.New(a.process.Report())
 	}
 	return done, json.Unmarshal(a.output.Bytes(), &done)
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -12,9 +11,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 )
@@ -36,17 +35,17 @@ func (s *stage) check(err error) { s.err = cmp.Or(s.err, err) }
 func (s *stage) path(p party, suffix string) string { return filepath.Join(s.dir, string(p)+suffix) }
 
 func (s *stage) command(p party, args ...string) *exec.Cmd {
-	c := exec.CommandContext(s.ctx, s.dcann, append(args, "--trust", s.path(p, ".txt"), "--wallet", s.path(p, ""))...)
+	c := exec.Command(s.dcann, append(args, "--trust", s.path(p, ".txt"), "--wallet", s.path(p, ""))...)
 	c.Env = []string{} // none of the user's settings
 	return c
 }
 
 // run runs dcann as a party, and returns what it printed. That is also the text of the error.
 func (s *stage) run(p party, args ...string) (string, error) {
-	out, err := s.command(p, args...).CombinedOutput()
-	text := strings.TrimSpace(string(out))
-	if err != nil && text != "" {
-		err = errors.New(text)
+	r, err := proc.Exec(s.ctx, s.command(p, args...))
+	text := strings.TrimSpace(r.Stdout + r.Stderr)
+	if err == nil && r.Code != 0 {
+		err = errors.New(cmp.Or(text, r.Err().Error()))
 	}
 	return text, err
 }
@@ -62,22 +61,18 @@ var readyLine = regexp.MustCompile(`msg=ready http=(\S+) key="?([^"\s]+)`)
 func (s *stage) start(p party, args ...string) {
 	s.demand(p, "none")
 	s.check(os.WriteFile(s.path(p, ".pem"), rogue.Must(testkit.Key().PEM()), 0o600))
-	c := s.command(p, append(args, "--data", s.path(p, ""), "--key", s.path(p, ".pem"), "--name", string(p)+".example", "--http",
-		"127.0.0.1:0")...)
-	log := rogue.Must(c.StderrPipe())
-	if s.check(c.Start()); c.Process == nil {
+	server, err := proc.Launch(s.command(p, append(args, "--data", s.path(p, ""), "--key", s.path(p, ".pem"),
+		"--name", string(p)+".example", "--http", "127.0.0.1:0")...))
+	if err != nil {
+		s.check(err)
 		return
 	}
-	s.stop[p] = sync.OnceFunc(func() { _, _ = c.Process.Kill(), c.Wait() })
-	said := ""
-	for lines := bufio.NewScanner(log); lines.Scan(); said = lines.Text() {
-		if ready := readyLine.FindStringSubmatch(lines.Text()); ready != nil {
-			s.urls[p] = ready[1]
-			s.signers += fmt.Sprintf("witness %s %s %s\n", p, ready[2], ready[1])
-			return
-		}
+	s.stop[p] = server.Close
+	s.check(server.Await(s.ctx, testkit.Condition("the "+string(p), func() bool { return readyLine.MatchString(server.Log()) })))
+	if ready := readyLine.FindStringSubmatch(server.Log()); ready != nil {
+		s.urls[p] = ready[1]
+		s.signers += fmt.Sprintf("witness %s %s %s\n", p, ready[2], ready[1])
 	}
-	s.check(fmt.Errorf("the %s has ended: %s", p, said))
 }
 
 // judge is the third party that checks evidence.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +10,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // message is what the driver and the three processes send each other, one JSON object after the other:
@@ -33,11 +34,10 @@ type message struct {
 
 // process is one of the three processes, as the driver sees it.
 type process struct {
+	*proc.Process
 	name string
-	cmd  *exec.Cmd
 	in   io.WriteCloser
 	out  *json.Decoder
-	log  bytes.Buffer // its standard error; read it only when the process is gone
 }
 
 func start(ctx context.Context, dir, name string) (*process, error) {
@@ -46,22 +46,18 @@ func start(ctx context.Context, dir, name string) (*process, error) {
 		return nil, err
 	}
 	cmd := exec.CommandContext(ctx, self, "-dir", filepath.Join(dir, name), "-member", name)
-	p := &process{name: name, cmd: cmd}
-	cmd.Stderr = &p.log
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay = 10 * time.Second
+	p := &process{name: name}
 	if p.in, err = cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
-	out, err := cmd.StdoutPipe()
+	out, w, err := os.Pipe() // that of StdoutPipe would be closed before the last message is read
 	if err != nil {
 		return nil, err
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	p.out = json.NewDecoder(out)
-	return p, nil
+	defer w.Close()
+	cmd.Stdout, p.out = w, json.NewDecoder(out)
+	p.Process, err = proc.Launch(cmd)
+	return p, err
 }
 
 func (p *process) say(m message) error { return json.NewEncoder(p.in).Encode(m) }
@@ -76,20 +72,18 @@ func (p *process) hear() (m message, err error) {
 	return m, nil
 }
 
-// end ends all processes by closing their input, and waits until they are gone. After a failure it prints
-// their standard error.
+// end ends all processes by closing their input, and waits until they are gone. After a failure, the error
+// has their logs.
 func end(all []*process, failed bool) error {
 	var errs []error
 	for _, p := range all {
 		_ = p.in.Close() // it may be gone already
 	}
 	for _, p := range all {
-		if err := p.cmd.Wait(); err != nil && !failed {
-			errs = append(errs, fmt.Errorf("process %s: %w", p.name, err))
+		if p.Wait() != 0 || failed {
+			errs = append(errs, errors.New(p.Report()))
 		}
-		if failed || len(errs) > 0 {
-			_, _ = p.log.WriteTo(os.Stderr)
-		}
+		p.Close()
 	}
 	return errors.Join(errs...)
 }

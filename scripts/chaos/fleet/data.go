@@ -1,19 +1,18 @@
 package fleet
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // kept is the directory on a node's disk that holds an older copy of its data.
@@ -162,17 +161,11 @@ func (n *Node) runOnce(ctx context.Context, place int, env ...string) (End, erro
 		return End{}, err
 	}
 	defer log.Close()
-	var said bytes.Buffer
 	cmd := n.command(place, env...)
-	cmd.Stdout, cmd.Stderr = log, io.MultiWriter(log, &said)
-	if err := cmd.Start(); err != nil {
+	r, err := proc.Exec(ctx, cmd)
+	if cmd.ProcessState == nil { // otherwise the error is the end of ctx
 		return End{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
 	}
-	ended := context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() })
-	defer ended()
-	err = cmd.Wait()
-	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
-		return End{}, err
-	}
-	return End{cmd.ProcessState.ExitCode(), said.String()}, nil
+	_, err = log.WriteString(r.Stdout + r.Stderr)
+	return End{r.Code, r.Stderr}, err
 }

@@ -6,7 +6,7 @@
 // There are three founding members and a read replica. dcann cluster init sets them up and dcann serve starts
 // them, as an operator would. A node that ends by itself is started again, as systemd would.
 //
-// Two kinds of faults need root, and rights that root lacks in most containers (Possible). Each has its own
+// Two kinds of faults need root, and rights that root lacks in most containers. Each has its own
 // switch in Config, so that a run without them cannot be mistaken for a run with them:
 //
 //   - Wires: every node has a network namespace of its own (wires.go). All are on one bridge. To cut a cable

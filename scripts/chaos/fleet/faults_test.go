@@ -1,40 +1,55 @@
+//go:build e2e && linux
+
 package fleet
 
 import (
 	"errors"
-	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// possible calls Possible once for all tests.
-var possible = sync.OnceValue(Possible)
+func TestMain(m *testing.M) {
+	proc.Isolate()
+	m.Run()
+}
 
-// asRoot skips a test where namespaces and disks cannot be made, and says that this is not tested. With
-// CI=true the test fails instead.
-func asRoot(t *testing.T) {
+// listenIn opens a UDP socket in the network of a node.
+func listenIn(t *testing.T, n *namespaces, node int) (socket net.PacketConn) {
 	t.Helper()
-	switch err := possible(); {
-	case err == nil:
-	case os.Getenv("CI") == "true":
+	network, err := os.Open("/run/netns/" + n.name(node))
+	if err != nil {
 		t.Fatal(err)
-	default:
-		t.Skipf("that cables and disks fail as they should is NOT tested: %v", err)
 	}
+	defer network.Close()
+	var entered sync.WaitGroup
+	entered.Go(func() {
+		runtime.LockOSThread() // never unlocked, so no other goroutine gets this thread
+		if err = unix.Setns(int(network.Fd()), unix.CLONE_NEWNET); err == nil {
+			socket, err = net.ListenPacket("udp4", n.ip(node)+":0")
+		}
+	})
+	entered.Wait()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { socket.Close() })
+	return socket
 }
 
 // TestCut: a cut cable loses what one node sends to another, and nothing else.
 func TestCut(t *testing.T) {
 	t.Parallel()
-	asRoot(t)
+	testkit.NeedRoot(t)
 	n, err := newNamespaces(2)
 	if err != nil {
 		t.Fatal(err)
@@ -44,97 +59,39 @@ func TestCut(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	udp, err := net.ListenPacket("udp4", n.subnet+".254:0")
+	client, err := net.ListenPacket("udp4", n.subnet+".254:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer udp.Close()
-	// Node 1 receives UDP packets and repeats them to this test. So each direction is seen by itself.
-	const script = `exec 3<>/dev/udp/%s; echo "$1" >&3`
-	say := func(from int, to, word string) {
-		t.Helper()
-		argv := n.Command(from, []string{"bash", "-c", fmt.Sprintf(script, strings.Replace(to, ":", "/", 1)), "bash", word})
-		_ = exec.Command(argv[0], argv[1:]...).Run()
-	}
-	ears := n.Command(1, []string{os.Args[0], "-test.run", "^TestEars$"})
-	cmd := exec.Command(ears[0], ears[1:]...)
-	cmd.Env = append(os.Environ(), "CHAOS_EARS="+n.ip(1)+":9000", "CHAOS_REPEAT="+udp.LocalAddr().String())
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	heard := func(word string, within time.Duration) bool {
-		buf := make([]byte, 100)
-		deadline := time.Now().Add(within)
-		for {
-			_ = udp.SetReadDeadline(deadline)
-			k, _, err := udp.ReadFrom(buf)
-			if err != nil {
-				return false
-			}
-			if strings.TrimSpace(string(buf[:k])) == word {
-				return true
+	defer client.Close()
+	a, b := listenIn(t, n, 0), listenIn(t, n, 1)
+	// UDP needs no answer, so each direction is seen by itself.
+	arrives := func(from, to net.PacketConn, word string) bool {
+		_, _ = from.WriteTo([]byte(word), to.LocalAddr())
+		_ = to.SetReadDeadline(time.Now().Add(300 * time.Millisecond))
+		for buf := make([]byte, 100); ; {
+			if k, _, err := to.ReadFrom(buf); err != nil || string(buf[:k]) == word {
+				return err == nil
 			}
 		}
 	}
-	arrives := func(word string) bool {
-		for range 100 {
-			say(0, n.ip(1)+":9000", word)
-			if heard(word, 100*time.Millisecond) {
-				return true
-			}
-		}
-		return false
-	}
-	if !arrives("before") {
-		t.Fatal("nothing arrives on a whole cable")
-	}
+	testkit.Eventually(t, "a whole cable carries", func() bool { return arrives(a, b, "before") })
 	if err := n.Cut(0, 1); err != nil {
 		t.Fatal(err)
 	}
-	for range 5 {
-		say(0, n.ip(1)+":9000", "lost")
-	}
-	if heard("lost", 300*time.Millisecond) {
+	if arrives(a, b, "lost") {
 		t.Error("a cut cable still carries")
 	}
-	if say(1, udp.LocalAddr().String(), "client"); !heard("client", 2*time.Second) {
-		t.Error("a node that is cut off from another cannot reach clients")
-	}
+	testkit.Eventually(t, "a node that is cut off from another reaches clients", func() bool { return arrives(a, client, "client") })
 	if err := n.Mend(0, 1); err != nil {
 		t.Fatal(err)
 	}
-	if !arrives("after") {
-		t.Error("a mended cable does not carry")
-	}
-}
-
-// TestEars is not a test. It is the node that TestCut sends to.
-func TestEars(t *testing.T) {
-	if os.Getenv("CHAOS_EARS") == "" {
-		t.Skip("run by TestCut")
-	}
-	in, err := net.ListenPacket("udp4", os.Getenv("CHAOS_EARS"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := net.Dial("udp4", os.Getenv("CHAOS_REPEAT"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	buf := make([]byte, 100)
-	for {
-		k, _, err := in.ReadFrom(buf)
-		if err != nil {
-			return
-		}
-		_, _ = out.Write(buf[:k])
-	}
+	testkit.Eventually(t, "a mended cable carries", func() bool { return arrives(a, b, "after") })
 }
 
 func testDisk(t *testing.T) *disk {
 	t.Helper()
-	asRoot(t)
+	testkit.NeedRoot(t)
 	dir := t.TempDir()
 	mount := filepath.Join(dir, "m")
 	if err := os.Mkdir(mount, 0o700); err != nil {
@@ -220,7 +177,7 @@ func TestFreezeAndFill(t *testing.T) {
 	go func() { written <- os.WriteFile(filepath.Join(d.mount, "late"), []byte("x"), 0o600) }()
 	select {
 	case err := <-written:
-		t.Errorf("a frozen disk takes writes: %v", err)
+		t.Fatalf("a frozen disk takes writes: %v", err)
 	case <-time.After(200 * time.Millisecond):
 	}
 	if err := d.thaw(); err != nil {

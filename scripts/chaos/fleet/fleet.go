@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,10 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -114,13 +115,10 @@ func (f *Fleet) HasClocks() bool { return f.clocks }
 
 // Command runs dcann as an operator would, and returns its output.
 func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
-	c := exec.CommandContext(ctx, f.config.Binary, args...)
+	c := exec.Command(f.config.Binary, args...)
 	c.Env = append(os.Environ(), f.config.Env...)
-	out, err := c.CombinedOutput()
-	if err != nil {
-		return string(out), fmt.Errorf("dcann %s: %w\n%s", strings.Join(args, " "), err, out)
-	}
-	return string(out), nil
+	r, err := proc.Exec(ctx, c)
+	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 
 // NodeCommand runs dcann cluster what --admin …, with the operator's address of n.

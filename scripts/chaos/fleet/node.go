@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // Node is one node: its disk, and its process while one runs.
@@ -28,14 +30,14 @@ type Node struct {
 	disks   sync.Mutex // held while atRest works on the data
 	reading sync.Mutex // held while the log is read, and by StallLog; taken before mu
 
-	mu     sync.Mutex
-	wanted bool          // whether to start it again when it ends
-	held   int           // calls of atRest under way; the node is started after the last
-	cmd    *exec.Cmd     // nil while no process runs
-	log    *os.File      // the pipe that cmd writes its log to
-	gone   chan struct{} // closed when cmd has ended
-	killed *exec.Cmd     // the last process that Kill has ended, or is ending
-	exits  map[string]int
+	mu      sync.Mutex
+	wanted  bool          // whether to start it again when it ends
+	held    int           // calls of atRest under way; the node is started after the last
+	process *proc.Process // nil while none runs
+	log     *os.File      // the pipe that the process writes its log to
+	gone    chan struct{} // closed when the process has ended, and is forgotten here
+	killed  *proc.Process // the last one that Kill has ended, or is ending
+	exits   map[string]int
 }
 
 // restartDelay is the pause between the end of a process and the next start. It is shorter than that of the
@@ -60,7 +62,7 @@ func (n *Node) Start() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.wanted = true
-	if n.cmd != nil || n.held > 0 {
+	if n.process != nil || n.held > 0 {
 		return nil
 	}
 	return n.spawn()
@@ -74,12 +76,13 @@ func (n *Node) spawn() error {
 	}
 	cmd := n.command(n.number)
 	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		return errors.Join(fmt.Errorf("start %s: %w", n.Name, err), log.Close())
+	p, err := proc.Launch(cmd)
+	if err != nil {
+		return errors.Join(fmt.Errorf("%s: %w", n.Name, err), log.Close())
 	}
 	gone := make(chan struct{})
-	n.cmd, n.gone, n.log = cmd, gone, log
-	n.fleet.guards.Go(func() { n.supervise(cmd, gone) })
+	n.process, n.gone, n.log = p, gone, log
+	n.fleet.guards.Go(func() { n.supervise(p, cmd, gone) })
 	return nil
 }
 
@@ -96,18 +99,17 @@ func (n *Node) command(place int, env ...string) *exec.Cmd {
 		cmd.Env = append(cmd.Env, "DCANN_CHAOS_CLOCK="+n.clockFile())
 	}
 	cmd.Env = append(append(cmd.Env, n.fleet.config.Env...), env...)
-	// A process group of its own keeps a signal to this program, such as Ctrl-C, from the node.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	return cmd
 }
 
 // supervise waits for the end of a process, and starts the next one if the node is to go on.
-func (n *Node) supervise(cmd *exec.Cmd, gone chan struct{}) {
-	_ = cmd.Wait()
+func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
+	<-p.Done()
+	p.Close()
 	n.mu.Lock()
 	_ = n.log.Close()
-	n.cmd, n.log = nil, nil
-	again, unasked := n.wanted, n.killed != cmd
+	n.process, n.log = nil, nil
+	again, unasked := n.wanted, n.killed != p
 	if unasked {
 		if n.exits == nil {
 			n.exits = map[string]int{}
@@ -124,7 +126,7 @@ func (n *Node) supervise(cmd *exec.Cmd, gone chan struct{}) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.wanted && n.cmd == nil && n.held == 0 {
+	if n.wanted && n.process == nil && n.held == 0 {
 		if err := n.spawn(); err != nil {
 			n.fleet.config.Log.Error("a node cannot be started", "node", n.Name, "error", err)
 		}
@@ -136,13 +138,13 @@ func (n *Node) supervise(cmd *exec.Cmd, gone chan struct{}) {
 func (n *Node) Kill() bool {
 	n.mu.Lock()
 	n.wanted = false
-	cmd, gone := n.cmd, n.gone
-	n.killed = cmd
+	p, gone := n.process, n.gone
+	n.killed = p
 	n.mu.Unlock()
-	if cmd == nil {
+	if p == nil {
 		return false
 	}
-	_ = cmd.Process.Kill()
+	p.Close()
 	<-gone
 	return true
 }
@@ -168,7 +170,10 @@ func (n *Node) Continue() { n.signal(syscall.SIGCONT) }
 func (n *Node) signal(s syscall.Signal) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.cmd != nil && n.cmd.Process.Signal(s) == nil
+	if n.process != nil {
+		n.process.Signal(s)
+	}
+	return n.process != nil
 }
 
 // state returns the kernel's letter for the state of the process, such as T for stopped. It returns 0 if
@@ -176,10 +181,10 @@ func (n *Node) signal(s syscall.Signal) bool {
 func (n *Node) state() byte {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cmd == nil {
+	if n.process == nil {
 		return 0
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.process.Pid()))
 	if err != nil {
 		return 0
 	}
@@ -195,7 +200,7 @@ func (n *Node) state() byte {
 func (n *Node) Runs() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.cmd != nil
+	return n.process != nil
 }
 
 // Exits returns how the node's processes have ended by themselves, and how often.
@@ -227,7 +232,7 @@ func (n *Node) atRest(do func() error) error {
 	n.disks.Unlock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.held--; n.held > 0 || !n.wanted || n.cmd != nil {
+	if n.held--; n.held > 0 || !n.wanted || n.process != nil {
 		return err
 	}
 	return errors.Join(err, n.spawn())
@@ -237,10 +242,10 @@ func (n *Node) atRest(do func() error) error {
 func (n *Node) MostMemory() (int64, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cmd == nil {
+	if n.process == nil {
 		return 0, fmt.Errorf("%s does not run", n.Name)
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.process.Pid()))
 	if err != nil {
 		return 0, err
 	}
@@ -258,10 +263,10 @@ func (n *Node) MostMemory() (int64, error) {
 func (n *Node) Dying() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cmd == nil {
+	if n.process == nil {
 		return false
 	}
-	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", n.cmd.Process.Pid))
+	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", n.process.Pid()))
 	if err != nil || len(threads) == 0 {
 		return false
 	}

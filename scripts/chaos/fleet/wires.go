@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // Wires is the network between the nodes. Nodes are numbered from 0.
@@ -141,11 +143,7 @@ func (n *namespaces) Close() error {
 
 // run runs a system command and returns its output.
 func run(name string, args ...string) (string, error) {
-	out, err := exec.Command(name, args...).CombinedOutput()
-	if err != nil {
-		return string(out), fmt.Errorf("%s %s: %w: %s", name, strings.Join(args, " "), err, strings.TrimSpace(string(out)))
-	}
-	return string(out), nil
+	return proc.Check(context.Background(), exec.Command(name, args...))
 }
 
 // NewWires returns a network for so many nodes: in namespaces, which takes root, or on loopback.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs one of each server at the address $1, in the present directory, and keeps sending them requests.
-# metrics_test.go has the ports at which they answer /metrics. $2 is an OpenID Connect provider. The other arguments
+# alerts_test.go has the ports at which they answer /metrics. $2 is an OpenID Connect provider. The other arguments
 # are free ports of localhost, the only name that a record may have without HTTPS.
 set -euo pipefail
 h=$1 oidc=$2 gate_port=$3 attestor_port=$4 club_port=$5

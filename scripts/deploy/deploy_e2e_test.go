@@ -1,0 +1,94 @@
+//go:build e2e
+
+package deploy_test
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// bin is the directory of the real program. Every user may run it.
+var bin string
+
+func TestMain(m *testing.M) {
+	var err error
+	if bin, err = os.MkdirTemp("", "dcann-deploy-"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(bin)
+	os.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	os.Setenv("XDG_DATA_HOME", filepath.Join(bin, "share"))
+	m.Run()
+}
+
+// build puts the program into bin: the one that DCANN names, or else that of this tree.
+var build = sync.OnceValue(func() error {
+	path := filepath.Join(bin, "dcann")
+	if program := os.Getenv("DCANN"); program != "" {
+		if _, err := try("", "cp", program, path); err != nil {
+			return err
+		}
+	} else if err := proc.Build(context.Background(), path, ""); err != nil {
+		return err
+	}
+	return os.Chmod(bin, 0o755)
+})
+
+func needTools(t *testing.T, names ...string) {
+	t.Helper()
+	t.Parallel()
+	for _, name := range names {
+		testkit.Tool(t, name)
+	}
+}
+
+// try runs a command in a directory, and returns its output.
+func try(dir string, args ...string) (string, error) {
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = dir
+	out, err := proc.Check(context.Background(), cmd)
+	return strings.TrimSpace(out), err
+}
+
+func run(t *testing.T, dir string, args ...string) string {
+	t.Helper()
+	out, err := try(dir, args...)
+	check(t, err)
+	return out
+}
+
+// start runs a server, which must last until the test ends.
+func start(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	p := proc.Start(t, cmd)
+	var watch sync.WaitGroup
+	watch.Go(func() {
+		select {
+		case <-p.Done():
+			t.Errorf("%s has ended", cmd.Path)
+		case <-t.Context().Done():
+		}
+	})
+	t.Cleanup(watch.Wait)
+}
+
+// until repeats a step until it succeeds. It gives up at once if the test has failed.
+func until(t *testing.T, step func() error) {
+	t.Helper()
+	testkit.Within(t, 3*time.Minute, func() error {
+		err := step()
+		if err != nil && t.Failed() {
+			t.Fatal(err)
+		}
+		return err
+	})
+}

@@ -1,0 +1,203 @@
+//go:build e2e
+
+package deploy_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// prometheus is the URL of a Prometheus.
+type prometheus string
+
+// watchPrograms starts all programs, and a Prometheus with the rules that watches them.
+func watchPrograms(t *testing.T) prometheus {
+	check(t, build())
+	dir, host := openDir(t), testkit.Loopback()
+	script, err := filepath.Abs("testdata/programs.sh")
+	check(t, err)
+	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in
+		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
+	}))
+	t.Cleanup(oidc.Close)
+	programs := exec.Command("bash", script, host, oidc.URL, testkit.Port(t), testkit.Port(t), testkit.Port(t))
+	programs.Dir = dir
+	start(t, programs)
+	var jobs []object
+	for name, port := range ports {
+		jobs = append(jobs, object{"job_name": "dcann-" + name,
+			"static_configs": []object{{"targets": []string{fmt.Sprint(host, ":", port)}}}})
+	}
+	rules, err := filepath.Abs(files + "rules.yaml")
+	check(t, err)
+	writeYAML(t, filepath.Join(dir, "prometheus.yaml"), object{"scrape_configs": jobs, "rule_files": []string{rules},
+		"global": object{"scrape_interval": "2s", "evaluation_interval": "2s"}})
+	start(t, exec.Command("prometheus", "--config.file", filepath.Join(dir, "prometheus.yaml"),
+		"--storage.tsdb.path", filepath.Join(dir, "tsdb"), "--web.listen-address", host+":9090"))
+	return prometheus("http://" + host + ":9090")
+}
+
+func (p prometheus) get(path string, query url.Values, data any) error {
+	res, err := http.Get(string(p) + "/api/v1/" + path + "?" + query.Encode())
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	answer := struct {
+		Error string
+		Data  any
+	}{Data: data}
+	if err := json.NewDecoder(res.Body).Decode(&answer); err != nil || answer.Error != "" {
+		return fmt.Errorf("%s: %v %s", query, err, answer.Error)
+	}
+	return nil
+}
+
+// query returns the labels of each series in the result.
+func (p prometheus) query(expr string) (all []map[string]string, _ error) {
+	var data struct {
+		Result []struct{ Metric map[string]string }
+	}
+	err := p.get("query", url.Values{"query": {expr}}, &data)
+	for _, r := range data.Result {
+		all = append(all, r.Metric)
+	}
+	return all, err
+}
+
+func (p prometheus) expectNone(expr string) error {
+	all, err := p.query(expr)
+	if len(all) > 0 {
+		return fmt.Errorf("%s: %v: expected nothing", expr, all)
+	}
+	return err
+}
+
+var (
+	selector = regexp.MustCompile(`\b(up|(?:dcann|process|go)_\w+)\b(?:\{([^}]*)\})?`)
+	matcher  = regexp.MustCompile(`(\w+)(=~|!~|!=|=)"([^"]*)"`)
+	grouping = regexp.MustCompile(`\b(?:by|on) \(([^)]*)\)`)
+	shown    = regexp.MustCompile(`\{\{(?: \$labels\.)?(\w+) ?\}\}`)
+	status   = regexp.MustCompile(`^[1-5]\d\d$`)
+)
+
+// fits returns an error if an expression, or the text that shows its result, names a metric, a label or a value that no
+// program has. A value that only a failure produces must be in the help of its metric, or in the gate's description.
+func (p prometheus) fits(expr, text, gateAPI string) error {
+	has := map[string]bool{}
+	for _, s := range selector.FindAllStringSubmatch(expr, -1) {
+		all, err := p.query(s[1])
+		var help map[string][]struct{ Help string }
+		if err = cmp.Or(err, p.get("metadata", url.Values{"metric": {s[1]}}, &help)); err != nil || len(all) == 0 {
+			return errors.Join(fmt.Errorf("no program has the metric %s", s[1]), err)
+		}
+		own := map[string][]string{}
+		for _, series := range all {
+			for label, value := range series {
+				own[label], has[label] = append(own[label], value), true
+			}
+		}
+		described := strings.FieldsFunc(fmt.Sprint(help[s[1]]), func(r rune) bool { return strings.ContainsRune(" ,.:{}[]", r) })
+		for _, m := range matcher.FindAllStringSubmatch(s[2], -1) {
+			for value := range strings.SplitSeq(m[3], "|") {
+				known := slices.Contains(own[m[1]], value) || slices.Contains(described, value) || status.MatchString(value) ||
+					m[1] == "job" || m[1] == "instance" || m[1] == "reason" && strings.Contains(gateAPI, value)
+				if own[m[1]] == nil || !known {
+					return fmt.Errorf("%s has no label %s with the value %q", s[1], m[1], value)
+				}
+			}
+		}
+	}
+	for _, list := range slices.Concat(grouping.FindAllStringSubmatch(expr, -1), shown.FindAllStringSubmatch(text, -1)) {
+		for label := range strings.SplitSeq(list[1], ", ") {
+			if !has[label] {
+				return fmt.Errorf("no metric of %s has the label %s", expr, label)
+			}
+		}
+	}
+	for _, label := range shown.FindAllStringSubmatch(text, -1) {
+		for _, kept := range grouping.FindAllStringSubmatch(expr, -1) {
+			if !slices.Contains(strings.Split(kept[1], ", "), label[1]) {
+				return fmt.Errorf("%s drops the label %s", expr, label[1])
+			}
+		}
+	}
+	return nil
+}
+
+// variables has values for those of the dashboard.
+var variables = strings.NewReplacer("$job", "dcann.*", "$instance", ".*", "$__rate_interval", "1m")
+
+func TestQueriesFitThePrograms(t *testing.T) {
+	needTools(t, "prometheus", "curl")
+	var dashboard struct {
+		Panels []struct {
+			Title, Type string
+			Targets     []struct{ Expr, LegendFormat string }
+		}
+	}
+	check(t, json.Unmarshal([]byte(read(t, files+"dashboard.json")), &dashboard))
+	p, rules, gateAPI := watchPrograms(t), readRules(t), read(t, top+"/cmd/dcann/internal/gatecmd/openapi.yaml")
+	until(t, func() error {
+		if all, err := p.query("dcann_ready == 1 or dcann_node_ready == 1"); len(all) != len(ports) {
+			return errors.Join(fmt.Errorf("ready are %v: expected all %d programs", all, len(ports)), err)
+		}
+		return nil
+	})
+	for _, metric := range []string{"dcann_build_info", "dcann_disk_free_bytes", "dcann_http_connections", "process_open_fds"} {
+		check(t, p.expectNone("up unless on (job) "+metric))
+	}
+	until(t, func() error { // some series appear with the first request, and a rate takes two scrapes
+		var errs []error
+		for _, r := range rules {
+			errs = append(errs, p.fits(r.Expr, r.Annotations["summary"], gateAPI))
+		}
+		for _, panel := range dashboard.Panels {
+			if len(panel.Targets) == 0 && panel.Type != "row" {
+				t.Fatalf("the panel %q has no query", panel.Title)
+			}
+			for _, target := range panel.Targets {
+				expr := variables.Replace(target.Expr)
+				if all, err := p.query(expr); len(all) == 0 {
+					errs = append(errs, errors.Join(fmt.Errorf("the panel %q shows nothing for %s", panel.Title, expr), err))
+				}
+				errs = append(errs, p.fits(expr, target.LegendFormat, gateAPI))
+			}
+		}
+		return errors.Join(errs...)
+	})
+	// No page is even pending for programs that are well. The machine's own disk may be slow or nearly full.
+	until(t, func() error {
+		return p.expectNone(`ALERTS{severity="page",alertname!~"DcannDisk(FillsUp|Slow)|DcannFlushFails"}`)
+	})
+	var loaded struct {
+		Groups []struct {
+			Rules []struct{ Name, Health, LastError string }
+		}
+	}
+	check(t, p.get("rules", nil, &loaded))
+	healthy := 0
+	for _, g := range loaded.Groups {
+		for _, r := range g.Rules {
+			if healthy++; r.Health != "ok" {
+				t.Errorf("%s is %s: %s", r.Name, r.Health, r.LastError)
+			}
+		}
+	}
+	if healthy != len(rules) {
+		t.Errorf("Prometheus has %d rules: expected %d", healthy, len(rules))
+	}
+}

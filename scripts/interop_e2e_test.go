@@ -1,0 +1,102 @@
+//go:build e2e
+
+package scripts_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// TestInterop runs independent programs for DIDs, JSON-LD, JOSE, server-sent events and OpenAPI against a
+// real node. None of them was written for this registry. The scripts that drive them are in interop/, and
+// need Node.js and npm. The test installs their packages, from the network.
+func TestInterop(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	modules := installModules(t)
+	t.Log(script(t, modules, nil, "node", "tuf.mjs", proc.Binary(t)))
+	url, data := startNode(t)
+
+	var made struct {
+		Provider  string
+		Passports []struct{ ID, Alg, VersionID string }
+	}
+	out := script(t, "interop", nil, "node", "opmaker.mjs", url)
+	if err := json.Unmarshal([]byte(out), &made); err != nil {
+		t.Fatalf("opmaker.mjs printed %q: %v", out, err)
+	}
+	if len(made.Passports) != 2 {
+		t.Fatalf("opmaker.mjs made %d passports: expected one per algorithm", len(made.Passports))
+	}
+
+	// The registry shows the endpoint of an active provider only. The clients below need it to see services.
+	script(t, "", nil, proc.Binary(t), "--registry", url, "org", "status",
+		"--accreditation-key", filepath.Join(data, "accreditation.pem"), "--status", "active", made.Provider)
+	ids := []string{made.Provider}
+	for _, p := range made.Passports {
+		ids = append(ids, p.ID)
+	}
+	t.Log(script(t, modules, nil, "node", append([]string{"peers.mjs", url}, ids...)...))
+}
+
+// TestTessera lets the client and the fsck of transparency-dev/tessera check what a real node publishes. The
+// program that drives them is a module of its own, so that the registry does not depend on theirs.
+func TestTessera(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	tessera, ids := filepath.Join(dir, "tessera"), filepath.Join(dir, "ids")
+	script(t, "interop/tessera", nil, "go", "build", "-o", tessera)
+	tesseraIsCosigned(t, tessera)
+	url, data := startNode(t)
+	dcann := func(args ...string) string {
+		return script(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
+	}
+	key := strings.Fields(dcann("trust"))[1]
+	first := script(t, "", nil, tessera, url, key)
+	dcann("bench", "fill", "-n", "700", "--ids", ids, "--accreditation-key", filepath.Join(data, "accreditation.pem"))
+	made, err := os.ReadFile(ids)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dcann("prove", strings.Fields(string(made))[0]) // waits until all is published
+	last := script(t, "", nil, tessera, url, key, first)
+	if size, _ := strconv.Atoi(strings.Fields(last)[1]); size < 700 {
+		t.Errorf("tessera has checked this checkpoint, which lacks entries:\n%s", last)
+	}
+}
+
+func needNode(t *testing.T) {
+	t.Helper()
+	testkit.Tool(t, "node")
+}
+
+// installModules copies interop/ to a temporary directory and installs the packages that it needs. It returns
+// the directory.
+func installModules(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	archive := filepath.Join(t.TempDir(), "interop.tar")
+	script(t, "interop", nil, "tar", "-cf", archive, "--exclude", "node_modules", ".") // those of solid/ are large
+	script(t, dir, nil, "tar", "-xf", archive)
+	script(t, "../registry/client/js", nil, "cp", "-R", ".", filepath.Join(dir, "client")) // over the files that forward to it
+	script(t, dir, nil, "npm", "ci", "--no-audit", "--no-fund", "--loglevel=error")
+	return dir
+}
+
+// TestInteropShapes lets ajv judge the same vectors by the same schemas.
+func TestInteropShapes(t *testing.T) {
+	t.Parallel()
+	needNode(t)
+	shapes, err := filepath.Abs("../registry/shape")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log(script(t, installModules(t), nil, "node", "shapes.mjs", shapes))
+}
