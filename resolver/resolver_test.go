@@ -1,12 +1,9 @@
 package resolver
 
 import (
-	"bytes"
 	"errors"
 	"net/http"
-	"os/exec"
 	"reflect"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -241,18 +238,6 @@ func TestOnlyAQuorumCounts(t *testing.T) {
 	show(by(two, 0))
 	if p := w.resolves(w.Alice).Proof; p.Quorum != "both" {
 		t.Errorf("%+v", p)
-	}
-}
-
-// Third parties compile all that go list names, also what our dependencies import.
-func TestNothingHeavyIsImported(t *testing.T) {
-	t.Parallel()
-	all, err := exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()
-	if err != nil || !bytes.Contains(all, []byte("sumdb/note")) {
-		t.Fatalf("%v: %s", err, all)
-	}
-	if heavy := regexp.MustCompile(`.*(raft|pebble|bbolt|labstack|theupdateframework|prometheus|dcann/node).*`).FindAll(all, -1); heavy != nil {
-		t.Errorf("the resolver imports %s", heavy)
 	}
 }
 

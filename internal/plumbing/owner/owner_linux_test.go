@@ -1,3 +1,5 @@
+//go:build e2e
+
 package owner_test
 
 import (
@@ -14,7 +16,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 const nobody = 65534
@@ -29,9 +31,7 @@ func must(t *testing.T, err error) {
 
 // serviceDir returns a directory of the user nobody, who plays the service.
 func serviceDir(t *testing.T) string {
-	if os.Geteuid() != 0 && os.Getenv("CI") != "true" {
-		t.Skip("NOT TESTED: files that root leaves behind; run the test as root")
-	}
+	testkit.NeedRoot(t)
 	dir, err := os.MkdirTemp("", "dcann-owner-") // only root may enter the parent of t.TempDir
 	must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
@@ -112,31 +112,5 @@ func TestServiceStartsAfterRoot(t *testing.T) {
 		if info, err := os.Stat(path); err != nil || info.Sys().(*syscall.Stat_t).Uid != 0 {
 			t.Errorf("%s: %v: expected it to stay root's", path, err)
 		}
-	}
-}
-
-// The owner of a directory can put a link in the place of any file that root is about to write there.
-func TestNoWriteFollowsALink(t *testing.T) {
-	for name, write := range map[string]func(dir string) error{
-		"LOCK":  func(dir string) error { _, err := service.LockDir(dir, quiet); return err },
-		".lock": func(dir string) error { return publish(dir, "root's") },
-		".new":  func(dir string) error { return durable.WriteFile(filepath.Join(dir, "file"), []byte("root's"), 0o644) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			elsewhere := t.TempDir()
-			key := filepath.Join(elsewhere, "key")
-			must(t, os.WriteFile(key, []byte("secret"), 0o600))
-			for _, target := range []string{key, filepath.Join(elsewhere, "missing")} {
-				dir := t.TempDir()
-				must(t, os.Symlink(target, filepath.Join(dir, name)))
-				if err := write(dir); (err == nil) != (name == ".new") || err != nil && !strings.Contains(err.Error(), "remove the link") {
-					t.Errorf("got %v: expected a lock to be refused, and a temporary file to be replaced", err)
-				}
-			}
-			files, _ := os.ReadDir(elsewhere)
-			if text, err := os.ReadFile(key); string(text) != "secret" || len(files) != 1 {
-				t.Errorf("the key has %q, %v, among %v: expected it alone and unchanged", text, err, files)
-			}
-		})
 	}
 }

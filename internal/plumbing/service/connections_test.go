@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -126,33 +125,6 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 		t.Errorf("%d were refused: expected 1", refused)
 	}
 	busy.Close()
-}
-
-// TestShareOfAnAddress checks that an address which has used up its share takes no connection away from other
-// addresses.
-func TestShareOfAnAddress(t *testing.T) {
-	t.Parallel()
-	if runtime.GOOS != "linux" {
-		t.Skip("LEFT OUT: this system has one loopback address")
-	}
-	c, gate := crowded(t, 16, false) // 4 for each
-	defer close(gate)
-	other := visit(t, c, "127.0.0.2", "/")
-	for range 4 {
-		visit(t, c, "127.0.0.3", "/wait")
-	}
-	if visit(t, c, "127.0.0.3", "").ask(t, "/") {
-		t.Error("an address got more than its share")
-	}
-	for range 8 {
-		visit(t, c, "127.0.0.4", "/")
-	}
-	if open, gaveWay, refused := c.Counts(); open != 9 || gaveWay != 4 || refused != 1 {
-		t.Errorf("%d are open, %d gave way, %d were refused: expected 9, 4 and 1", open, gaveWay, refused)
-	}
-	if !other.ask(t, "/") {
-		t.Error("another address lost its connection")
-	}
 }
 
 // TestWhoMayTakeMore checks which addresses may have any number of connections: those of this machine and of

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -66,25 +65,20 @@ func TestOthersMayNotChangeTheData(t *testing.T) {
 // Former bug: a node that was started on /tmp took the permission to write there away from everybody.
 func TestASharedDirectoryStaysAsItIs(t *testing.T) {
 	t.Parallel()
-	dirs := map[string]os.FileMode{t.TempDir(): os.ModeSticky | 0o777}
-	if os.Geteuid() == 0 { // only root can make files of another user
-		dir := t.TempDir()
-		theirs := filepath.Join(dir, "theirs")
-		if err := errors.Join(os.WriteFile(theirs, nil, 0o600), os.Chown(theirs, 12345, 12345)); err != nil {
-			t.Fatal(err)
-		}
-		dirs[dir] = 0o777
+	refusesShared(t, t.TempDir(), os.ModeSticky|0o777)
+}
+
+// refusesShared gives dir a mode, and expects that LockDir refuses it and keeps the mode.
+func refusesShared(t *testing.T, dir string, mode os.FileMode) {
+	t.Helper()
+	if err := os.Chmod(dir, mode); err != nil {
+		t.Fatal(err)
 	}
-	for dir, mode := range dirs {
-		if err := os.Chmod(dir, mode); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := LockDir(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "of the server's own") {
-			t.Errorf("mode %v: got %v", mode, err)
-		}
-		if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|mode {
-			t.Errorf("mode %v became %v, %v", mode, info.Mode(), err)
-		}
+	if _, err := LockDir(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "of the server's own") {
+		t.Errorf("mode %v: got %v", mode, err)
+	}
+	if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|mode {
+		t.Errorf("mode %v became %v, %v", mode, info.Mode(), err)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -85,6 +87,7 @@ func TestBenchPick(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	pick.random = rand.New(rand.NewPCG(1, 2))
 	counts := make([]int, 50_000)
 	const draws = 200_000
 	for range draws {
@@ -166,15 +169,17 @@ func TestLoadCountsOnlySuccesses(t *testing.T) {
 // With a schedule, the delay of a slow answer must also count for the requests queued behind it.
 func TestLoadKeepsItsSchedule(t *testing.T) {
 	t.Parallel()
-	l := loadRun{rate: 1000}
-	start := time.Now().Add(-time.Second)
-	if got := l.waitTurn(time.Now(), start, 10); !got.Equal(start.Add(10 * time.Millisecond)) {
-		t.Errorf("a late request counts from %v after the start: expected from when it was due", got.Sub(start))
-	}
-	future := time.Now()
-	if got := l.waitTurn(future, future, 20); got.Sub(future) < 20*time.Millisecond {
-		t.Errorf("the request went out %v after the start: expected at least 20ms", got.Sub(future))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		l := loadRun{rate: 1000}
+		start := time.Now().Add(-time.Second)
+		if got := l.waitTurn(time.Now(), start, 10); !got.Equal(start.Add(10 * time.Millisecond)) {
+			t.Errorf("a late request counts from %v after the start: expected from when it was due", got.Sub(start))
+		}
+		future := time.Now()
+		if got := l.waitTurn(future, future, 20); got.Sub(future) != 20*time.Millisecond {
+			t.Errorf("the request went out %v after the start: expected 20ms", got.Sub(future))
+		}
+	})
 }
 
 func TestFillResumesBeforeAGap(t *testing.T) {

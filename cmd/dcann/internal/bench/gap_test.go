@@ -36,14 +36,14 @@ func TestLongestTimeWithoutAWrite(t *testing.T) {
 // not repeated.
 func TestGapWritesGoOnElsewhere(t *testing.T) {
 	t.Parallel()
-	for duration := 200 * time.Millisecond; !gapWritesGoOnElsewhere(t, duration); duration *= 4 {
+	for duration := 50 * time.Millisecond; !gapWritesGoOnElsewhere(t, duration); duration *= 4 {
 		if duration > time.Minute {
-			t.Fatalf("in %s not two writes were taken", duration)
+			t.Fatalf("in %s there were not two writes and a read", duration)
 		}
 	}
 }
 
-// gapWritesGoOnElsewhere returns false if the duration was too short for two writes.
+// gapWritesGoOnElsewhere returns false if the duration was too short for two writes and a read.
 func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 	t.Helper()
 	var refused sync.Map // bodies
@@ -74,7 +74,7 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 		people: &population{seed: "gap", country: "xz", provider: testProvider}, ids: passports(strings.Repeat("a", lineLen-1) + "\n"),
 	}
 	r := g.run(t.Context())
-	if r.Writes < 2 {
+	if r.Writes < 2 || r.Reads+r.ReadFailed == 0 {
 		return false
 	}
 	// Only the first write meets the node that refuses, because the client then stays with the other node.
@@ -84,7 +84,7 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 	if got := strangers.Load(); got != int64(r.Writes-1) {
 		t.Errorf("%d of %d writes had not been refused before: expected all but the first", got, r.Writes)
 	}
-	if r.Reads != 0 || r.ReadFailed == 0 || r.ReadErrors[targets[0].address+" 503 unavailable"] != r.ReadFailed {
+	if r.Reads != 0 || r.ReadErrors[targets[0].address+" 503 unavailable"] != r.ReadFailed {
 		t.Errorf("%d reads answered, failed: %v: expected every one to be refused once", r.Reads, r.ReadErrors)
 	}
 	return true

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package demo
 
 import (
@@ -11,10 +13,12 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/apps/shop"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/shape"
 )
 
 func TestAliceGetsTheSamePurchasesWithAndWithoutNode(t *testing.T) {
+	testkit.Tool(t, "node")
 	for name, path := range map[string]string{"importer": os.Getenv("PATH"), "without Node.js": t.TempDir()} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("PATH", path)
@@ -26,10 +30,7 @@ func TestAliceGetsTheSamePurchasesWithAndWithoutNode(t *testing.T) {
 			if err := s.importExport(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			switch missing := strings.Contains(out.String(), "No Node.js"); {
-			case missing && name == "importer" && os.Getenv("CI") != "true":
-				t.Skip("SKIPPED: the importer needs Node.js 22")
-			case missing == (name == "importer"):
+			if missing := strings.Contains(out.String(), "No Node.js"); missing == (name == "importer") {
 				t.Fatalf("the demo says %q", &out)
 			}
 			got := purchasesIn(t, s.path("records", shop.Shape))

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package faulty
 
 import (
@@ -5,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 func TestTheFileSetsTheClockWrong(t *testing.T) {
@@ -18,12 +22,8 @@ func TestTheFileSetsTheClockWrong(t *testing.T) {
 		if err := os.WriteFile(file, []byte(tt.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		for began := time.Now(); ; time.Sleep(time.Millisecond) {
-			if off := (time.Until(c.Now()) - tt.by).Abs(); off < 100*time.Millisecond {
-				break
-			} else if time.Since(began) > 10*time.Second {
-				t.Fatalf("%q: the clock is %s off what it should be", tt.text, off)
-			}
-		}
+		testkit.Eventually(t, "the clock is wrong by "+tt.by.String(), func() bool {
+			return (time.Until(c.Now()) - tt.by).Abs() < 100*time.Millisecond
+		})
 	}
 }

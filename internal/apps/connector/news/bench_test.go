@@ -1,6 +1,7 @@
 package news_test
 
 import (
+	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,17 +20,15 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+var nOthers = flag.Int("others", 100_000, "customers who revoke nothing in BenchmarkRevocation")
+
 // BenchmarkRevocation measures the time from the start of her request to the application's webhook, at 20 revocations a
 // second over ten real gates. It then counts the gates' requests while nothing happens.
 //
 // The b.N customers who revoke are real. The others are written into the connector's store alone: no gate or registry
-// knows them. The run without them is the reference. With -short they are 1,000.
+// knows them. The run without them is the reference.
 func BenchmarkRevocation(b *testing.B) {
-	others := 100_000
-	if testing.Short() {
-		others = 1000
-	}
-	for _, n := range []int{0, others} {
+	for _, n := range []int{0, *nOthers} {
 		b.Run(fmt.Sprintf("others=%d", n), func(b *testing.B) { revocations(b, n) })
 	}
 }

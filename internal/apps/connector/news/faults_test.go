@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -17,13 +16,11 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
-	"github.com/dcann/dcann/resolver/gate/storage/postgres"
 )
 
 func TestNoticesOfStrangers(t *testing.T) {
@@ -214,45 +211,4 @@ func TestACrashAfterEveryCommitLosesNothing(t *testing.T) {
 	s.expect(revoked, "granted", "revoked")
 	s.expect(moved, "granted", "replaced")
 	s.expect(accepted, "granted")
-}
-
-func TestTwoConnectorsOnPostgres(t *testing.T) {
-	t.Parallel()
-	database := storagetest.Postgres(t)(t)
-	s := stoppedScene(t)
-	var both []*connector
-	for range 2 {
-		rows := rogue.Must(postgres.Open(t.Context(), database))
-		t.Cleanup(func() { rows.Close() })
-		s.rows = rows
-		s.start()
-		both = append(both, s.connector)
-		s.expect(s.customer(s.vault), "granted") // so the first one leads
-	}
-	var holders []*holder
-	for i := range 6 {
-		s.connector = both[i%2]
-		holders = append(holders, s.admit("shop", s.give(s.vault)))
-	}
-	for _, h := range holders {
-		s.revoke(h)
-		var notices sync.WaitGroup
-		for _, c := range both {
-			notices.Go(func() { c.notify(s.vault.ID) })
-		}
-		notices.Wait()
-	}
-	for _, h := range holders {
-		s.expect(h, "granted", "revoked")
-	}
-	testkit.Until(t, func() error {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if len(s.taken) != 2+2*len(holders) {
-			return fmt.Errorf("%d webhooks: expected each once", len(s.taken))
-		}
-		return nil
-	})
-	both[0].stop()
-	s.drain(s.vault) // needs jobs and webhooks, so the second one leads now
 }

@@ -1,21 +1,18 @@
-//go:build linux
+//go:build e2e && linux
 
 package connector_test
 
 import (
-	"bytes"
 	"fmt"
 	"net/http"
 	"os"
+	"strings"
 	"testing"
-
-	"github.com/dcann/dcann/internal/testkit/long"
-	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
 // This test needs the binary, because zitadel/oidc writes to the default logger of the process.
 func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
-	long.Test(t)
+	t.Parallel()
 	s := newScene(t, "", 1, 0)
 	p := s.connectors[0]
 	const rounds = 100
@@ -31,7 +28,7 @@ func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
 		}
 	}
 	p.end(os.Interrupt)
-	if n := bytes.Count(rogue.Must(os.ReadFile(s.log)), []byte("oidc_error.type")); n == 0 || n >= rounds/2 {
+	if n := strings.Count(s.log(), "oidc_error.type"); n == 0 || n >= rounds/2 {
 		t.Errorf("the log has %d of %d refusals: expected a few", n, 3*rounds)
 	}
 }

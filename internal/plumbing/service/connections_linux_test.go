@@ -31,7 +31,7 @@ func TestLittleIsKeptForWhoReadsNothing(t *testing.T) {
 	defer conn.Close()
 	taken := 0
 	for piece := make([]byte, 16<<10); taken < 8<<20; {
-		if err := conn.SetWriteDeadline(time.Now().Add(time.Second)); err != nil {
+		if err := conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)); err != nil {
 			t.Fatal(err)
 		}
 		n, err := conn.Write(piece)
@@ -45,5 +45,29 @@ func TestLittleIsKeptForWhoReadsNothing(t *testing.T) {
 	t.Logf("%d KiB", taken>>10)
 	if most := 4 * MostUnsent; taken > most {
 		t.Errorf("the system has taken %d bytes: expected at most %d", taken, most)
+	}
+}
+
+// TestShareOfAnAddress checks that an address which has used up its share takes no connection away from other
+// addresses. Only Linux has several loopback addresses.
+func TestShareOfAnAddress(t *testing.T) {
+	t.Parallel()
+	c, gate := crowded(t, 16, false) // 4 for each
+	defer close(gate)
+	other := visit(t, c, "127.0.0.2", "/")
+	for range 4 {
+		visit(t, c, "127.0.0.3", "/wait")
+	}
+	if visit(t, c, "127.0.0.3", "").ask(t, "/") {
+		t.Error("an address got more than its share")
+	}
+	for range 8 {
+		visit(t, c, "127.0.0.4", "/")
+	}
+	if open, gaveWay, refused := c.Counts(); open != 9 || gaveWay != 4 || refused != 1 {
+		t.Errorf("%d are open, %d gave way, %d were refused: expected 9, 4 and 1", open, gaveWay, refused)
+	}
+	if !other.ask(t, "/") {
+		t.Error("another address lost its connection")
 	}
 }

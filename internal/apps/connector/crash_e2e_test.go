@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package connector_test
 
@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
-	"github.com/dcann/dcann/internal/testkit/long"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry"
@@ -48,7 +48,7 @@ var (
 )
 
 func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
-	long.Test(t) // the leases of a killed connector last 15 seconds
+	t.Parallel() // the leases of a killed connector last 15 seconds
 	t.Run("embedded", func(t *testing.T) {
 		t.Parallel()
 		newScene(t, "", 1, *seed).crash()
@@ -322,13 +322,15 @@ func (s *scene) checkEvents(p *process, all []*holder) {
 // checkFiles looks for her data, plain and in base64. It must find her passport in the store, so it can read that.
 func (s *scene) checkFiles(p *process, h *holder) {
 	backup := filepath.Join(s.TempDir(), "backup")
-	if out, err := exec.Command(p.binary, "connector", "backup", "--config", p.config, "--to", backup).CombinedOutput(); err != nil {
-		s.Fatalf("backup: %v: %s", err, out)
-	}
+	proc.Output(s.T, exec.Command(p.binary, "connector", "backup", "--config", p.config, "--to", backup))
 	p.end(os.Interrupt) // which completes the log
-	for _, file := range append(rogue.Must(filepath.Glob(filepath.Join(p.data, "*.db"))), backup, s.log) {
-		content := rogue.Must(os.ReadFile(file))
-		if named := bytes.Contains(content, []byte(h.ID)); named == (file == s.log) {
+	const log = "the log"
+	files := map[string][]byte{log: []byte(s.log())}
+	for _, file := range append(rogue.Must(filepath.Glob(filepath.Join(p.data, "*.db"))), backup) {
+		files[file] = rogue.Must(os.ReadFile(file))
+	}
+	for file, content := range files {
+		if named := bytes.Contains(content, []byte(h.ID)); named == (file == log) {
 			s.Errorf("%s names her passport: %v", file, named)
 		}
 		for _, text := range secrets {

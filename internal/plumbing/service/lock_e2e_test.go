@@ -1,3 +1,5 @@
+//go:build e2e && linux
+
 package service
 
 import (
@@ -5,11 +7,13 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -18,9 +22,7 @@ import (
 // directory.
 func TestDataDirectoryOfAnother(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("only root can make directories of other users")
-	}
+	testkit.NeedRoot(t)
 	const node, other = 54321, 54322
 	for _, c := range []struct {
 		what        string
@@ -61,6 +63,17 @@ func TestDataDirectoryOfAnother(t *testing.T) {
 			t.Errorf("%s: the log says %q: expected %q", c.what, said.String(), c.warned)
 		}
 	}
+}
+
+func TestADirectoryWithFilesOfOthersStaysAsItIs(t *testing.T) {
+	t.Parallel()
+	testkit.NeedRoot(t)
+	dir := t.TempDir()
+	theirs := filepath.Join(dir, "theirs")
+	if err := errors.Join(os.WriteFile(theirs, nil, 0o600), os.Chown(theirs, 12345, 12345)); err != nil {
+		t.Fatal(err)
+	}
+	refusesShared(t, dir, 0o777)
 }
 
 // as runs f as a user, and as the group with the same number. Linux keeps user and group per thread. So f

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package connector_test
 
@@ -16,9 +16,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -50,7 +50,6 @@ type scene struct {
 	*gatetest.World
 	vault      *gatetest.Vault
 	connectors []*process
-	log        string // the file of all connectors
 
 	random  *rand.Rand
 	victims []*process               // that may be killed now
@@ -75,7 +74,7 @@ type attempt struct {
 // newScene starts no connector yet. store is empty for the embedded one.
 func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 	binary, dir, w := proc.Binary(t), t.TempDir(), gatetest.New(t)
-	s := &scene{T: t, World: w, vault: w.Vault(nil), log: filepath.Join(dir, "log"), random: rand.New(rand.NewPCG(seed, 0)),
+	s := &scene{T: t, World: w, vault: w.Vault(nil), random: rand.New(rand.NewPCG(seed, 0)),
 		took: map[string]time.Duration{}}
 	domain, webhook := httptest.NewUnstartedServer(http.HandlerFunc(s.notice)), httptest.NewServer(http.HandlerFunc(s.webhook))
 	t.Cleanup(domain.Close)
@@ -92,12 +91,6 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 		storagetest.Must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 		return filepath.Join(dir, name)
 	}
-	log := rogue.Must(os.OpenFile(s.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600))
-	t.Cleanup(func() {
-		if log.Close(); t.Failed() {
-			t.Logf("the connectors' log:\n%s", rogue.Must(os.ReadFile(s.log)))
-		}
-	})
 	type m = map[string]any
 	settings := m{"company": shop.ID, "sign-key": write("sign.pem", rogue.Must(shop.Signer.Key.(jws.PrivateKey).PEM())),
 		"url": "http://" + shop.Domain, "trust": write("trust.txt", []byte(w.TrustFile)), "registry": w.Node, "poll": "1s",
@@ -110,12 +103,11 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 		settings["store"] = store
 	}
 	for i := range connectors {
-		p := &process{binary: binary, log: log, data: filepath.Join(dir, fmt.Sprint(i)),
+		p := &process{binary: binary, data: filepath.Join(dir, fmt.Sprint(i)),
 			public: testkit.AddressOn(t, "127.0.0.1"), api: testkit.AddressOn(t, "127.0.0.1")}
 		settings["http"], settings["api"], settings["data"] = p.public, p.api, p.data
 		p.config = write(fmt.Sprint(i, ".yaml"), rogue.Must(json.Marshal(settings)))
 		s.connectors = append(s.connectors, p)
-		t.Cleanup(p.kill)
 	}
 	domain.Start()
 	return s
@@ -194,15 +186,27 @@ func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Reques
 	return reply{}, false
 }
 
+// log returns what all runs of all connectors have logged.
+func (s *scene) log() string {
+	var all strings.Builder
+	for _, p := range s.connectors {
+		p.mu.Lock()
+		for _, run := range p.runs {
+			all.WriteString(run.Log())
+		}
+		p.mu.Unlock()
+	}
+	return all.String()
+}
+
 // process is one connector, which may be down.
 type process struct {
 	binary, config, data string
 	public, api          string // addresses
-	log                  *os.File
 
-	mu    sync.Mutex
-	cmd   *exec.Cmd     // nil while it is down
-	ended chan struct{} // closed when cmd has ended
+	mu   sync.Mutex
+	runs []*proc.Process
+	up   bool // the last run has not been ended
 }
 
 // start returns when the connector answers. It does nothing if that runs.
@@ -210,28 +214,21 @@ func (p *process) start(t *testing.T) {
 	t.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.cmd != nil {
+	if p.up {
 		return
 	}
-	cmd, ended := exec.Command(p.binary, "connector", "--config", p.config), make(chan struct{})
-	cmd.Stdout, cmd.Stderr, cmd.Env = p.log, p.log, []string{}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // in case the test itself is killed
-	storagetest.Must(t, cmd.Start())
-	p.cmd, p.ended = cmd, ended
-	go func() { _ = cmd.Wait(); close(ended) }()
-	testkit.Until(t, func() error {
-		select {
-		case <-ended:
-			t.Fatal("a connector has ended at its start:", cmd.ProcessState)
-		default:
-		}
+	cmd := exec.Command(p.binary, "connector", "--config", p.config)
+	cmd.Env = []string{}
+	run := proc.Start(t, cmd)
+	p.runs, p.up = append(p.runs, run), true
+	storagetest.Must(t, run.Await(t.Context(), func() error {
 		answer, err := (&http.Client{Transport: transport}).Get("http://" + p.public + "/keys")
 		if err != nil {
 			return err
 		}
 		answer.Body.Close()
 		return testkit.Condition("the keys, not "+answer.Status, func() bool { return answer.StatusCode == http.StatusOK })()
-	})
+	}))
 }
 
 func (p *process) kill() { p.end(os.Kill) }
@@ -246,9 +243,8 @@ func (p *process) killAfter(d time.Duration) (wait func()) {
 func (p *process) end(signal os.Signal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.cmd != nil {
-		_ = p.cmd.Process.Signal(signal)
-		<-p.ended
-		p.cmd = nil
+	if p.up {
+		p.runs[len(p.runs)-1].Stop(signal)
+		p.up = false
 	}
 }
