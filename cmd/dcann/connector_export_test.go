@@ -1,4 +1,4 @@
-package connectorcmd
+package main
 
 import (
 	"net/http"
@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/connector"
@@ -49,14 +48,8 @@ func TestExportSaysWhomItLacksAndGoesOn(t *testing.T) {
 	rogue.Must(0, os.WriteFile(secretFile, []byte("\ufeff"+secret+"\r\n"), 0o600))
 	export := func(code int, part string) {
 		t.Helper()
-		var said strings.Builder
-		command := newExportCommand(&cli.Session{Stdout: &said, Stderr: &said, Now: time.Now, Output: "text"})
-		command.SetOut(&said)
-		command.SetErr(&said)
-		command.SetArgs([]string{"--api", api.Listener.Addr().String(), "--secret-file", secretFile, "purchase", out})
-		if err := command.ExecuteContext(ctx); cli.ExitCode(err) != code || !strings.Contains(said.String(), part) {
-			t.Errorf("got %v after %q: expected the exit code %d and %q", err, &said, code, part)
-		}
+		runAt(t, w.Node, "connector", "export", "--api", api.Listener.Addr().String(), "--secret-file", secretFile, "purchase", out).
+			is(code, part)
 	}
 	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	export(cli.ExitUnavailable, string(alice.ID)+"  unreachable")

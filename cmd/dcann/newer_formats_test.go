@@ -1,4 +1,4 @@
-package newer_test
+package main
 
 import (
 	"bytes"
@@ -17,42 +17,44 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func refusal[T any](_ T, err error) error { return err }
+func errorOfParse[T any](_ T, err error) error { return err }
 
 // A newer release raises the version, and may add members. Neither is damage, and damage is no newer release.
 func TestFormatsNameANewerRelease(t *testing.T) {
 	key := testkit.Key()
 	for name, read := range map[string]func(text string) error{
-		"bundle":   func(text string) error { return refusal(proof.ParseBundle([]byte(text))) },
-		"zone":     func(text string) error { return refusal(federation.ParseCountries([]byte(text))) },
-		"proposal": func(text string) error { return refusal(board.ParseProposal([]byte(`{"countries":` + text + `}`))) },
+		"bundle": func(text string) error { return errorOfParse(proof.ParseBundle([]byte(text))) },
+		"zone":   func(text string) error { return errorOfParse(federation.ParseCountries([]byte(text))) },
+		"proposal": func(text string) error {
+			return errorOfParse(board.ParseProposal([]byte(`{"countries":` + text + `}`)))
+		},
 		"policy": func(text string) error {
 			signed, err := jws.Sign(key, string(key.Public().Multikey()), registry.TypPolicy, []byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			return refusal(registry.ParseSignedPolicy([]byte(signed.Compact())))
+			return errorOfParse(registry.ParseSignedPolicy([]byte(signed.Compact())))
 		},
 	} {
 		for text, newer := range map[string]bool{`{"v":2}`: true, `{"more":[1],"v":2}`: true, `{"v":1,"more":1}`: false, `{"v":"2"}`: false} {
-			expect(t, name+" "+text, read(text), newer)
+			expectNewer(t, name+" "+text, read(text), newer)
 		}
 	}
 	for version, newer := range map[byte]bool{2: true, 0: false} {
-		expect(t, "leaf", refusal(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
+		expectNewer(t, "leaf", errorOfParse(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
 	}
 	backup := func(magic, header string) error {
 		sum := sha256.Sum256([]byte(header))
 		b := append(binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header))), header...)
-		return refusal(archive.Verify(bytes.NewReader(append(b, sum[:]...))))
+		return errorOfParse(archive.Verify(bytes.NewReader(append(b, sum[:]...))))
 	}
-	expect(t, "backup 2", backup("dcann archive 2\n", "{}"), true)
-	expect(t, "backup 10", backup("dcann archive 10\n", "{}"), true)
-	expect(t, "backup with a new member", backup("dcann archive 1\n", `{"more":1}`), true)
-	expect(t, "no backup", backup("dcann archive x\n", "{}"), false)
+	expectNewer(t, "backup 2", backup("dcann archive 2\n", "{}"), true)
+	expectNewer(t, "backup 10", backup("dcann archive 10\n", "{}"), true)
+	expectNewer(t, "backup with a new member", backup("dcann archive 1\n", `{"more":1}`), true)
+	expectNewer(t, "no backup", backup("dcann archive x\n", "{}"), false)
 }
 
-func expect(t *testing.T, name string, err error, newer bool) {
+func expectNewer(t *testing.T, name string, err error, newer bool) {
 	t.Helper()
 	if err == nil || strings.Contains(err.Error(), "newer release") != newer || newer && strings.Contains(err.Error(), "damaged") {
 		t.Errorf("%s: %v: expected a refusal that names a newer release: %t", name, err, newer)

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+func TestWhatAKeyCanUndo(t *testing.T) {
+	t.Parallel()
+	safe, middle, daily, thief := testkit.Key(), testkit.Key(), testkit.Key(), testkit.Key()
+	const historyStart = registry.Millis(1_795_000_000_000)
+	passport := func(keys ...jws.PrivateKey) *registry.Record {
+		r := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands(nil)}
+		for _, k := range keys {
+			r.Rotation = append(r.Rotation, k.Public().Multikey())
+		}
+		return r
+	}
+	build := func(signers ...jws.PrivateKey) (*registry.Replay, []registry.OpID) {
+		history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
+		now := historyStart
+		add := func(d *wallet.Draft, key jws.PrivateKey) registry.OpID {
+			op, err := d.Sign(key, now.Time())
+			if err == nil {
+				_, err = history.Apply(op, now)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			now++
+			return op.Name
+		}
+		add(wallet.Create("xz", passport(safe, middle, daily)), safe)
+		var ops []registry.OpID
+		for _, s := range signers {
+			d := wallet.Update(history)
+			d.Record = passport(safe, middle, daily, thief)
+			ops = append(ops, add(d, s))
+		}
+		return history, ops
+	}
+	soon := historyStart.Add(time.Hour)
+	for _, tt := range []struct {
+		name    string
+		signers []jws.PrivateKey
+		by      jws.PrivateKey
+		now     registry.Millis
+		last    int // so many of the last operations can be undone
+	}{
+		{"the only one", []jws.PrivateKey{daily}, safe, soon, 1},
+		{"several", []jws.PrivateKey{daily, daily}, safe, soon, 2},
+		{"only what comes after one's own", []jws.PrivateKey{middle, daily}, middle, soon, 1},
+		{"too weak", []jws.PrivateKey{middle}, daily, soon, 0},
+		{"a stranger", []jws.PrivateKey{daily}, testkit.Key(), soon, 0},
+		{"too late", []jws.PrivateKey{daily}, safe, historyStart.Add(73 * time.Hour), 0},
+		{"nothing happened", nil, safe, soon, 0},
+	} {
+		history, ops := build(tt.signers...)
+		able, err := wallet.Undoable(history, tt.by, tt.now.Time())
+		if err != nil || len(able) != tt.last {
+			t.Fatalf("%s: %v, %v: expected %d operations", tt.name, able, err, tt.last)
+		}
+		for i, want := range ops[len(ops)-tt.last:] {
+			d := rogue.Must(wallet.Recover(history, able[i].Op))
+			if d.Undo != want || d.Seq != uint64(len(ops)+1) || d.Prev != history.Lineage().Head {
+				t.Errorf("%s: got undo %s, seq %d, prev %s", tt.name, d.Undo, d.Seq, d.Prev)
+			}
+		}
+	}
+}
+
+func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
+	t.Parallel()
+	address, _ := devNode(t)
+	safe, daily, thief := keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key())
+	do := func(args ...string) string {
+		t.Helper()
+		return strings.TrimSpace(runAt(t, address, args...).is(cli.ExitOK).stdout)
+	}
+	id := do("passport", "create", "--rotation", safe+","+daily)
+	undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
+	undo().is(cli.ExitRefused, "there is nothing in the last")
+	do("passport", "rotate", "--key", daily, "--rotation", thief, id)
+	undo().is(cli.ExitOK)
+	first := do("passport", "rotate", "--key", daily, "--rotation", safe+","+thief, id)
+	second := do("passport", "rotate", "--key", thief, "--rotation", safe+","+daily, id)
+	undo().is(cli.ExitUsage, "several operations can be undone", first, second)
+}
