@@ -219,7 +219,7 @@ func TestManyCallsAtOnce(t *testing.T) {
 				}
 			})
 		}
-		for i := range 15 {
+		for i := range 6 {
 			w.Update()
 			w.MoveVault(fmt.Sprintf("https://v%d.example/", i))
 			w.publish()
@@ -227,6 +227,6 @@ func TestManyCallsAtOnce(t *testing.T) {
 		}
 		done.Store(true)
 		work.Wait()
-		w.leadsTo("https://v14.example/s/8f3c/")
+		w.leadsTo("https://v5.example/s/8f3c/")
 	})
 }

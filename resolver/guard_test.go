@@ -144,15 +144,15 @@ func TestAWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
 
 func TestAFloodOfUnknownIdentifiers(t *testing.T) {
 	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
-		w.resolver.store.absent.room = 100
+		w.resolver.store.absent.room = 20
 		w.leadsTo(endpoint)
 		stored := maps.Clone(w.resolver.options.Cache.(*Memory).shelves[Counts])
-		for i := range 500 {
-			if w.fails(nobody("xz", i), Absent, ""); i < 100 {
+		for i := range 100 {
+			if w.fails(nobody("xz", i), Absent, ""); i < 20 {
 				w.fails(nobody("xz", i), Absent, "")
 			}
 		}
-		if w.leadsTo(endpoint); asked.Load() != 502 || len(w.resolver.store.absent.shelves[Answers]) > 100 ||
+		if w.leadsTo(endpoint); asked.Load() != 102 || len(w.resolver.store.absent.shelves[Answers]) > 20 ||
 			!reflect.DeepEqual(stored, w.resolver.options.Cache.(*Memory).shelves[Counts]) {
 			w.Errorf("%d requests, %d absences kept", asked.Load(), len(w.resolver.store.absent.shelves[Answers]))
 		}

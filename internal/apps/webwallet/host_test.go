@@ -93,8 +93,15 @@ func TestNamesAndPaths(t *testing.T) {
 	}
 }
 
-func TestFilesAreServedAsListed(t *testing.T) {
+// The subtests share a host, since it compresses all files at its start.
+func TestFiles(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
+	t.Run("are served as listed", func(t *testing.T) { servedAsListed(t, h) })
+	t.Run("have their types", func(t *testing.T) { haveTheirTypes(t, h) })
+	t.Run("of the first load are preloaded and small", func(t *testing.T) { preloadedAndSmall(t, h) })
+}
+
+func servedAsListed(t *testing.T, h *Host) {
 	for path, f := range h.files {
 		plain, packed := get(h, LocalName+path, "Accept-Encoding", "gzip;q=0"), get(h, LocalName+path, "Accept-Encoding", "br, gzip")
 		if sum := fmt.Sprintf("%x", sha256.Sum256(plain.Body.Bytes())); sum != f.SHA256 {
@@ -116,8 +123,7 @@ func TestFilesAreServedAsListed(t *testing.T) {
 	}
 }
 
-func TestManifestAndIconsHaveTheirTypes(t *testing.T) {
-	h := newHost(t, LocalName, "xz")
+func haveTheirTypes(t *testing.T, h *Host) {
 	for name, want := range map[string]string{"manifest.webmanifest": "application/manifest+json", "icon-512.png": "image/png"} {
 		if got := get(h, LocalName+pathPage+name).Header().Get("Content-Type"); got != want {
 			t.Errorf("%s has the type %q, expected %q", name, got, want)
@@ -137,8 +143,7 @@ func TestStaticImports(t *testing.T) {
 }
 
 // The first load is the page with its style, and all modules that run before the first screen is chosen.
-func TestFirstLoadIsPreloadedAndSmall(t *testing.T) {
-	h := newHost(t, LocalName, "xz")
+func preloadedAndSmall(t *testing.T, h *Host) {
 	texts := map[string][]byte{}
 	for path, f := range h.files {
 		texts[path] = f.text

@@ -1,8 +1,8 @@
 package service
 
 import (
+	"runtime"
 	"testing"
-	"time"
 )
 
 // TestHandlersEnd checks that end waits for running handlers, and that no handler begins afterwards.
@@ -17,10 +17,14 @@ func TestHandlersEnd(t *testing.T) {
 	<-entered
 	ended := make(chan struct{})
 	go func() { h.End(); close(ended) }()
-	select {
-	case <-ended:
-		t.Fatal("end did not wait for the handler")
-	case <-time.After(20 * time.Millisecond):
+	for h.running.TryRLock() { // which fails once End waits
+		h.running.RUnlock()
+		select {
+		case <-ended:
+			t.Fatal("end did not wait for the handler")
+		default:
+			runtime.Gosched()
+		}
 	}
 	close(leave)
 	<-ended

@@ -119,34 +119,34 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
 	var answers []string
-	for range 450 {
+	for range 420 {
 		answers = append(answers, b.begin("openid").Denied())
 	}
 	if cookies := fmt.Sprint(b.client.Jar.Cookies(rogue.Must(url.Parse(issuer)))); len(cookies) > 4000 {
 		t.Errorf("the browser has %d bytes of cookies", len(cookies))
 	}
-	burn := func(address func(int) string, least, most int) {
+	burn := func(address func(int) string, want int) {
 		t.Helper()
-		stranger, began := s.browser(), time.Now()
+		stranger := s.browser()
 		for i, answer := range answers {
 			stranger.address = address(i)
 			stranger.send(answer, nil)
 		}
-		if n := len(s.rows("login/outcome/")); n < least || n > most+2*int(time.Since(began).Seconds()) {
-			t.Errorf("there are %d rows: expected %d to %d", n, least, most)
+		if n := len(s.rows("login/outcome/")); n != want {
+			t.Errorf("there are %d rows: expected %d", n, want)
 		}
 	}
 	if len(s.rows("login/outcome/")) > 0 {
 		t.Error("logins that nobody has answered have rows")
 	}
-	burn(func(int) string { return "192.0.2.1:1" }, 10, 11)
+	burn(func(int) string { return "192.0.2.1:1" }, 10)
 	b.address = "192.0.2.1:1"
 	for i := 0; b.authorize().StatusCode != 429; i++ {
 		if i > 1000 {
 			t.Fatal("one address has no limit")
 		}
 	}
-	burn(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390, 402)
+	burn(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390) // the first ten cost twice
 	his, hers := s.browser(), s.browser()
 	hers.address = "192.0.2.2:1"
 	answer := yes(s.alice, his.begin("openid"), nil)

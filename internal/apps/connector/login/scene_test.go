@@ -2,7 +2,12 @@ package login_test
 
 import (
 	"bytes"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -12,6 +17,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,6 +26,7 @@ import (
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -50,7 +57,8 @@ type scene struct {
 	config   login.Config
 	provider *login.Provider
 	mux      *http.ServeMux
-	ahead    atomic.Int64 // the connector's clock alone
+	began    time.Time
+	ahead    atomic.Int64 // of began: the connector's clock, which only the test moves
 	log      bytes.Buffer
 }
 
@@ -58,10 +66,26 @@ func scope(shapes ...string) login.Scope {
 	return login.Scope{Permission: grant.Permission{Purpose: gatetest.Purpose, Shapes: shapes}, Life: 90}
 }
 
+// rsaKey is made once, since that takes longer than most tests.
+var rsaKey = sync.OnceValue(func() []byte { return x509.MarshalPKCS1PrivateKey(rogue.Must(rsa.GenerateKey(rand.Reader, 2048))) })
+
+const keyPeriod = 30 * 24 * time.Hour
+
+// newScene has the keys of this period and of the next in its store.
 func newScene(t *testing.T) *scene {
+	s := sceneWithoutKeys(t)
+	row := rogue.Must(json.Marshal(map[string][]byte{"rsa": rsaKey(), "seal": testkit.Seed("seal")}))
+	period := s.began.UnixNano() / int64(keyPeriod)
+	rogue.Must(0, s.config.Rows.Update(s.Context(), func(tx storage.Tx) error {
+		return errors.Join(tx.Put(fmt.Sprintf("login/key/%06d", period), row), tx.Put(fmt.Sprintf("login/key/%06d", period+1), row))
+	}))
+	return s
+}
+
+func sceneWithoutKeys(t *testing.T) *scene {
 	t.Parallel()
 	w := gatetest.New(t)
-	s := &scene{T: t, World: w, vault: w.Vault(nil), shop: w.Company(nil), alice: w.Passport()}
+	s := &scene{T: t, World: w, began: time.Now(), vault: w.Vault(nil), shop: w.Company(nil), alice: w.Passport()}
 	for _, name := range []string{"name", "email", "address"} {
 		sh, _ := shape.Find(name)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, sh.Class)
@@ -89,7 +113,7 @@ func newScene(t *testing.T) *scene {
 
 func (s *scene) list(applications ...customers.Application) {
 	s.config.Store = rogue.Must(customers.Open(s.Context(), s.config.Rows, s.config.Company, customers.Options{Company: s.shop.ID,
-		Applications: applications, Now: func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }}))
+		Applications: applications, Now: func() time.Time { return s.began.Add(time.Duration(s.ahead.Load())) }}))
 }
 
 // restart goes on with another provider on the same store.

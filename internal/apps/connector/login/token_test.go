@@ -158,7 +158,7 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 }
 
 func TestKeysRotateAndAreShared(t *testing.T) {
-	s := newScene(t)
+	s := sceneWithoutKeys(t)
 	published := func() (ids []string) {
 		set := s.browser().send(issuer+"/keys", nil).json()
 		for _, key := range set["keys"].([]any) {
@@ -169,8 +169,7 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 		}
 		return ids
 	}
-	const period = 30 * 24 * time.Hour
-	s.wait(period - time.Duration(time.Now().UnixNano())%period - 20*time.Minute)
+	s.wait(keyPeriod - time.Duration(s.began.UnixNano())%keyPeriod - 20*time.Minute)
 	first, b := published(), s.browser()
 	old, request := s.redeem(s.signIn()).json(), b.begin("openid")
 
@@ -186,7 +185,7 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 	s.says(s.userinfo(old["access_token"]), 200, "sub")
 	s.idToken(s.redeem(b.code(yes(s.alice, request, nil))).json())
 
-	if s.wait(period); slices.Contains(published(), first[0]) || len(s.rows("login/key/")) != 3 {
+	if s.wait(keyPeriod); slices.Contains(published(), first[0]) || len(s.rows("login/key/")) != 3 {
 		t.Error("the oldest key is still there")
 	}
 }
