@@ -96,6 +96,7 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, o optio
 func (a *attackers) stop() (done deeds, err error) {
 	defer a.process.Close()
 	_ = a.input.Close() // it is closed already if the process has ended
+	<-a.process.Done()  // with idle priority, it may take longer than Wait allows
 	if a.process.Wait() != 0 {
 		return done, errors.New(a.process.Report())
 	}

@@ -1,4 +1,4 @@
-// A holder and a company at a real gate. client_gate_test.go sets the scene, and passes it as JSON.
+// A holder and a company at a real gate. client_gate_e2e_test.go sets the scene, and passes it as JSON.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { sha256Of } from '../digest.js'
